@@ -1,6 +1,5 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
-using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote;
 using ShardedKv.Actors.Clients;
@@ -70,22 +69,7 @@ public sealed class ShardedKvClientNode : IExtension
 
         Store = new RegionStore(region, system, settings.Region.Deadline);
         _stopped = new Lazy<Task>(StopClientAsync);
-
-        var shutdown = CoordinatedShutdown.Get(system);
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "sharded-kv-client-downed", () =>
-        {
-            if (shutdown.ShutdownReason is CoordinatedShutdown.ClusterDowningReason)
-            {
-                Region.Tell(NodeDowned.Instance);
-            }
-
-            return Task.FromResult(Akka.Done.Instance);
-        });
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "sharded-kv-client-stop", async () =>
-        {
-            await StopAsync().ConfigureAwait(false);
-            return Akka.Done.Instance;
-        });
+        OrderlyEnd.Register(system, region, ("sharded-kv-client-downed", () => Task.CompletedTask), ("sharded-kv-client-stop", StopAsync));
     }
 
     /// <summary>As <see cref="ShardedKvExtension.Region"/>.</summary>

@@ -1,6 +1,7 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Configuration;
+using Akka.Event;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Gatherings;
@@ -70,6 +71,7 @@ public sealed class ShardedKvExtension : IExtension
                 ? system.SystemActorOf(GatheringActor.Of(gathering, settings.Node, directory, clock, region, end, first => Start(settings.With(first))), GatheringActor.ActorName)
                 : Start(settings);
             Ended = EndAsync(_node, end, door);
+            _ = new ObjectCleaning(Store, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
 
             IActorRef Start(ShardedKvSettings with) => system.SystemActorOf(
                 Props.Create(() => new NodeActor(new NodeSpec(with, directory, clock, region, fence, meter, end, opened, placement))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
@@ -85,18 +87,7 @@ public sealed class ShardedKvExtension : IExtension
         _stopped = new Lazy<Task>(StopNodeAsync);
 
         // Entities that are handed off in between write their last state through a node that serves.
-        var shutdown = CoordinatedShutdown.Get(system);
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, "sharded-kv-hand-over", () =>
-        {
-            // Entities here have most of a shutdown left to write in, and run elsewhere already.
-            if (shutdown.ShutdownReason is CoordinatedShutdown.ClusterDowningReason)
-            {
-                Region.Tell(NodeDowned.Instance);
-            }
-
-            return DoneAfter(HandOverAsync());
-        });
-        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, "sharded-kv-stop", () => DoneAfter(StopAsync()));
+        OrderlyEnd.Register(system, Region, ("sharded-kv-hand-over", HandOverAsync), ("sharded-kv-stop", StopAsync));
     }
 
     /// <summary>
@@ -220,12 +211,6 @@ public sealed class ShardedKvExtension : IExtension
         return end.Reason;
     }
 
-    private static async Task<Akka.Done> DoneAfter(Task task)
-    {
-        await task.ConfigureAwait(false);
-        return Akka.Done.Instance;
-    }
-
     /// <summary>A node that has ended leads nothing.</summary>
     private async Task HandOverAsync() =>
         await Task.WhenAny(_node.Ask<HandedOver>(HandOverLeaderships.Instance, AskSlack), Ended).ConfigureAwait(false);
@@ -236,11 +221,4 @@ public sealed class ShardedKvExtension : IExtension
         _node.Tell(StopNode.Instance);
         await Ended.ConfigureAwait(false);
     }
-}
-
-/// <summary>Registers <see cref="ShardedKvExtension"/> with an actor system; also for <c>akka.extensions</c>.</summary>
-public sealed class ShardedKvExtensionProvider : ExtensionIdProvider<ShardedKvExtension>
-{
-    /// <inheritdoc />
-    public override ShardedKvExtension CreateExtension(ExtendedActorSystem system) => new(system);
 }

@@ -19,7 +19,7 @@ internal static class CommandLine
     private static readonly ParserConfiguration Literal = new() { ResponseFileTokenReplacer = null };
 
     /// <summary>Verbs that end in order when a signal comes, or must not be left half-way by one.</summary>
-    private static readonly HashSet<string> OwnSignals = ["up", "node", "repair"];
+    private static readonly HashSet<string> OwnSignals = ["up", "node", "repair", "lock"];
 
     public static RootCommand Root()
     {
@@ -30,14 +30,18 @@ internal static class CommandLine
             GetVerb.Create(),
             ScanVerb.Create(),
             ScanVerb.Keys(),
-            WriteVerb.Put(),
+            WatchVerb.Create(),
+            PutVerb.Create(),
+            PutManyVerb.Create(),
             WriteVerb.Append(),
             CompareAndSetVerb.Create(),
             IncrementVerb.Create(),
             BatchVerb.Create(),
+            TransactionVerb.Create(),
             WriteVerb.PutHash(),
             WriteVerb.Delete(),
             ExpireVerb.Create(),
+            LockVerb.Create(),
             HealthVerb.Create(),
             StatusVerb.Create(),
             StatusVerb.Nodes(),

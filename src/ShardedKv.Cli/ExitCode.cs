@@ -21,7 +21,7 @@ internal enum ExitCode
     DataDirectory = 7,
     Settings = 8,
 
-    /// <summary>A compare-and-set found something else; nothing was changed.</summary>
+    /// <summary>A compare-and-set found something else, and nothing was changed; or a transaction did, and its other list was done.</summary>
     ConditionFailed = 9,
 
     /// <summary>A backup is damaged, or is none; nothing was written to the cluster.</summary>
@@ -32,4 +32,10 @@ internal enum ExitCode
 
     /// <summary>A data directory's disk has no room; with some the same command succeeds.</summary>
     DiskFull = 12,
+
+    /// <summary>A watch cannot go on where it was to: changes are missing.</summary>
+    Compacted = 13,
+
+    /// <summary>Somebody else has the lock, or has got it while the command ran.</summary>
+    LockTaken = 14,
 }

@@ -7,7 +7,7 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Client;
 
-/// <summary>A batch as HTTP has it, and its replies.</summary>
+/// <summary>A batch as HTTP has it, and its replies; and the parts of it that a transaction has, too.</summary>
 internal static class BatchExchange
 {
     /// <exception cref="ArgumentException">An operation that no batch takes.</exception>
@@ -16,37 +16,77 @@ internal static class BatchExchange
         var text = new ArrayBufferWriter<byte>();
         using (var json = new Utf8JsonWriter(text))
         {
-            json.WriteStartArray();
-            foreach (var operation in batch.Operations.IsDefault ? [] : batch.Operations)
-            {
-                json.WriteStartObject();
-                Write(json, operation);
-                json.WriteEndObject();
-            }
-
-            json.WriteEndArray();
+            Write(json, batch.Operations);
         }
 
         return text.WrittenSpan.ToArray();
     }
 
+    /// <inheritdoc cref="Write(Batch)"/>
+    public static void Write(Utf8JsonWriter json, ImmutableArray<KvRequest> operations)
+    {
+        json.WriteStartArray();
+        foreach (var operation in operations.IsDefault ? [] : operations)
+        {
+            json.WriteStartObject();
+            Write(json, operation);
+            json.WriteEndObject();
+        }
+
+        json.WriteEndArray();
+    }
+
+    /// <summary>Null writes nothing.</summary>
+    public static void Write(Utf8JsonWriter json, Condition? condition)
+    {
+        switch (condition)
+        {
+            case IfRevision at:
+                json.WriteNumber("ifRevision", at.Revision.Value);
+                break;
+            case IfValue expected:
+                json.WriteString("ifValue64", Base64Url.EncodeToString(expected.Value.Span));
+                break;
+            case IfAbsent:
+                json.WriteBoolean("ifAbsent", true);
+                break;
+            case IfPresent:
+                json.WriteBoolean("ifPresent", true);
+                break;
+        }
+    }
+
     /// <param name="refused">Makes a reply of a problem.</param>
     /// <returns>Null: the text is no list of replies to this batch.</returns>
-    public static BatchDone? Read(Batch batch, ReadOnlyMemory<byte> text, Func<KvRequest, ProblemDocument, KvReply> refused)
+    public static BatchDone? Read(Batch batch, ReadOnlyMemory<byte> text, Func<KvRequest, ProblemDocument, KvReply> refused) =>
+        Read(batch.Operations, text, refused) is { } replies ? new BatchDone(replies) : null;
+
+    /// <inheritdoc cref="Read(Batch, ReadOnlyMemory{byte}, Func{KvRequest, ProblemDocument, KvReply})"/>
+    public static ImmutableArray<KvReply>? Read(IReadOnlyList<KvRequest> operations, ReadOnlyMemory<byte> text, Func<KvRequest, ProblemDocument, KvReply> refused)
     {
         try
         {
             using var document = JsonDocument.Parse(text);
-            var replies = document.RootElement.EnumerateArray().ToArray();
-            return replies.Length == batch.Operations.Length
-                ? new BatchDone([.. batch.Operations.Zip(replies, (operation, reply) => Read(operation, reply, refused))])
-                : null;
+            return Read(operations, document.RootElement, refused);
         }
-        catch (Exception failure) when (failure is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
+        catch (Exception failure) when (IsForeign(failure))
         {
             return null;
         }
     }
+
+    /// <returns>Null: as many replies are not there.</returns>
+    /// <exception cref="Exception">One that <see cref="IsForeign"/>: this is no list of replies.</exception>
+    public static ImmutableArray<KvReply>? Read(IReadOnlyList<KvRequest> operations, JsonElement list, Func<KvRequest, ProblemDocument, KvReply> refused)
+    {
+        var replies = list.EnumerateArray().ToArray();
+        return replies.Length == operations.Count
+            ? [.. operations.Zip(replies, (operation, reply) => Read(operation, reply, refused))]
+            : null;
+    }
+
+    /// <summary>What reading JSON throws that is not what a node writes.</summary>
+    public static bool IsForeign(Exception failure) => failure is JsonException or KeyNotFoundException or InvalidOperationException or FormatException;
 
     private static KvReply Read(KvRequest operation, JsonElement reply, Func<KvRequest, ProblemDocument, KvReply> refused)
     {
@@ -61,7 +101,7 @@ internal static class BatchExchange
             : [];
         return operation switch
         {
-            Get => new Found(value, revision),
+            Get => new Found(value, revision) { ExpiresIn = reply.TryGetProperty("expiresInMs", out var left) ? TimeSpan.FromMilliseconds(left.GetInt64()) : null },
             PutHash => new Replaced(revision, value),
             Increment => new Counted(revision, long.Parse(value, System.Globalization.CultureInfo.InvariantCulture)),
             _ => new Done(revision),
@@ -72,7 +112,7 @@ internal static class BatchExchange
     {
         if (operation is KvWrite { Id: not null })
         {
-            throw new ArgumentException("an operation of a batch has no id of its own; give the id to the batch", nameof(operation));
+            throw new ArgumentException("an operation has no id of its own; give the id to the whole batch or transaction", nameof(operation));
         }
 
         var (op, value, condition) = operation switch
@@ -86,7 +126,7 @@ internal static class BatchExchange
             CompareAndDelete delete => ("delete", null, delete.Condition),
             Increment => ("increment", null, null),
             Expire => ("expire", null, null),
-            _ => throw new ArgumentException($"{operation?.GetType().Name ?? "null"} is no operation that a batch takes", nameof(operation)),
+            _ => throw new ArgumentException($"{operation?.GetType().Name ?? "null"} is no operation that a batch or transaction takes", nameof(operation)),
         };
         json.WriteString("op", op);
         json.WriteString("key64", Base64Url.EncodeToString(operation.Key.Span));
@@ -105,20 +145,6 @@ internal static class BatchExchange
             json.WriteNumber("expiresAfterMs", (long)Math.Ceiling(after.TotalMilliseconds));
         }
 
-        switch (condition)
-        {
-            case IfRevision at:
-                json.WriteNumber("ifRevision", at.Revision.Value);
-                break;
-            case IfValue expected:
-                json.WriteString("ifValue64", Base64Url.EncodeToString(expected.Value.Span));
-                break;
-            case IfAbsent:
-                json.WriteBoolean("ifAbsent", true);
-                break;
-            case IfPresent:
-                json.WriteBoolean("ifPresent", true);
-                break;
-        }
+        Write(json, condition);
     }
 }

@@ -12,7 +12,8 @@ public sealed record KvAnswer(KvReply Reply)
     /// <summary>What the session has seen up to now; null when nothing was seen. Goes with the session's next request.</summary>
     public string? SessionToken { get; init; }
 
-    /// <summary>Under this key the same write can be sent again, and is done once. Null for a read, and where the cluster knows no such keys yet.</summary>
+    /// <summary>Under this key the same write can be sent again, and is done once: for an hour if the caller gave it, for half an hour if the client made it. Null for a read, where
+    /// the cluster knows no such keys yet, and when the outcome of a write is known under a key of the client's, which the cluster then forgets.</summary>
     public string? IdempotencyKey { get; init; }
 }
 

@@ -10,6 +10,8 @@ namespace ShardedKv.Client;
 /// <summary>A key's requests as HTTP has them, and its answers as replies.</summary>
 internal static class KvExchange
 {
+    private const string ForeignAnswer = "the answer is none to this request: whatever gave it is no node of this store, or something between changed it";
+
     private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(1);
 
     public static NodeRequest Of(KvRequest request)
@@ -19,16 +21,31 @@ internal static class KvExchange
             return new NodeRequest(HttpMethod.Get, ScanExchange.TargetOf(scan) + TierOf(scan.Tier)) { TakesTimeout = true };
         }
 
+        if (request is Watch watch)
+        {
+            return WatchExchange.Of(watch) with { TakesTimeout = true };
+        }
+
         if (request is Batch batch)
         {
             return new NodeRequest(HttpMethod.Post, "/v1/batch", BatchExchange.Write(batch)) { TakesTimeout = true };
+        }
+
+        if (request is Transaction transaction)
+        {
+            return new NodeRequest(HttpMethod.Post, "/v1/transaction", TransactionExchange.Write(transaction)) { TakesTimeout = true };
+        }
+
+        if ((LockExchange.Of(request) ?? ManyExchange.Of(request)) is { } many)
+        {
+            return many with { TakesTimeout = true };
         }
 
         // Base64url needs no escaping, and no proxy or Uri finds dots or slashes in it to tidy up.
         var target = "/v1/kv?key64=" + Base64Url.EncodeToString(request.Key.Span);
         var http = request switch
         {
-            Get get => new NodeRequest(HttpMethod.Get, target + TierOf(get.Tier)),
+            Get get => new NodeRequest(HttpMethod.Get, target + TierOf(get.Tier)).With("Object", "head"),
             Put put => new NodeRequest(HttpMethod.Put, target + ExpiryOf(put.ExpiresAfter), put.Value),
             Expire expire => new NodeRequest(HttpMethod.Post, target + "&op=expire" + (expire.After is null ? "&expires-after=never" : ExpiryOf(expire.After)), default(ReadOnlyMemory<byte>)),
             Append append => new NodeRequest(HttpMethod.Post, target + "&op=append", append.Value),
@@ -56,6 +73,7 @@ internal static class KvExchange
     {
         Get get => get.Tier,
         Scan scan => scan.Tier,
+        GetMany many => many.Tier,
         _ => null,
     }) is ReadTier.SessionTier { Token.IsEmpty: false } session ? session.Token.ToText() : null;
 
@@ -72,7 +90,7 @@ internal static class KvExchange
     private static string ExpiryOf(TimeSpan? after) =>
         after is { } time ? string.Create(CultureInfo.InvariantCulture, $"&expires-after={(long)Math.Ceiling(time.TotalMilliseconds)}ms") : "";
 
-    private static string TierOf(ReadTier tier) => tier switch
+    internal static string TierOf(ReadTier tier) => tier switch
     {
         ReadTier.LinearizableTier => "",
         ReadTier.LeaseTier => "&read=lease",
@@ -87,13 +105,33 @@ internal static class KvExchange
         if (request is Scan)
         {
             return ScanExchange.Read(MemoryMarshal.AsMemory(answer.Body)) is { } shown
-                ? shown with { Seen = SessionToken.TryParse(answer.Token ?? "", out var seen) ? seen : SessionToken.Empty }
-                : new Unavailable("the answer is none to a scan: whatever gave it is no node of this store, or something between changed it");
+                ? shown with { Seen = SeenOf(answer) }
+                : new Unavailable(ForeignAnswer);
+        }
+
+        if (request is Watch)
+        {
+            return WatchExchange.Read(answer.Body) is { } news ? news : new Unavailable(ForeignAnswer);
         }
 
         if (request is Batch batch)
         {
             return BatchExchange.Read(batch, answer.Body, Refusal) is { } done ? done : new OutcomeUnknown("an answer without the replies came: something between changed it");
+        }
+
+        if (request is Transaction transaction)
+        {
+            return TransactionExchange.Read(transaction, answer.Body, Refusal) is { } done ? done with { Seen = SeenOf(answer) } : new OutcomeUnknown("an answer without the replies came: something between changed it");
+        }
+
+        if (request is AcquireLock or RenewLock or ReleaseLock or GetLock)
+        {
+            return LockExchange.Read(request, answer.Body) is { } known ? known : new OutcomeUnknown(ForeignAnswer);
+        }
+
+        if (request is GetMany or PutMany)
+        {
+            return ManyExchange.Read(request, answer, Refusal);
         }
 
         var sum = 0L;
@@ -114,10 +152,17 @@ internal static class KvExchange
         };
     }
 
-    private static KvReply Refusal(KvRequest request, ProblemDocument problem) => (problem.Status, problem.Name) switch
+    public static SessionToken SeenOf(NodeAnswer.Answered answer) => SessionToken.TryParse(answer.Token ?? "", out var seen) ? seen : SessionToken.Empty;
+
+    private static KvReply Refusal(KvRequest request, ProblemDocument problem) =>
+        WhyOf(request, problem) is var why && request is Transaction && problem.Key is { } key && why is Rejected rejected ? new TransactionRefused(key, rejected) : why;
+
+    private static KvReply WhyOf(KvRequest request, ProblemDocument problem) => (problem.Status, problem.Name) switch
     {
         (404, "no-such-resource") or (400, "unknown-op") => new Rejected(RejectReason.FeatureLevel, "the node runs an earlier version, which does not know the request yet"),
         (404, _) => new NotFound(),
+        (410, "compacted") => new Compacted(),
+        (410, _) => new OutcomeUnknown(problem.Detail),
         (412, _) => new ConditionFailed(problem.Revision is { } revision ? new PresentValue(new Revision(revision), problem.Value) : null),
         (503, "busy") => new Busy(problem.RetryAfter ?? ElectionTime),
         (503, "too-stale") => new TooStale(null),
@@ -125,6 +170,9 @@ internal static class KvExchange
         (507, _) => new ReadOnly(problem.Detail),
         (501, _) => new Rejected(RejectReason.FeatureLevel, problem.Detail),
         (409, "not-a-number") => new Rejected(RejectReason.NotANumber, problem.Detail),
+        (409, "lock-lost") => new Rejected(RejectReason.LockLost, problem.Detail),
+        (409, "is-object") => new Rejected(RejectReason.IsObject, problem.Detail),
+        (409, "lock-line") => new Rejected(RejectReason.LockLine, problem.Detail),
         (409, "number-range") => new Rejected(RejectReason.NumberRange, problem.Detail),
         (400, "malformed-expires-after") => new Rejected(RejectReason.ExpiryBounds, problem.Detail),
         (409, _) => new Rejected(RejectReason.OtherCluster, problem.Detail),

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Text;
 using System.Text.Json;
+using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Client;
 
@@ -18,6 +19,9 @@ public sealed record ProblemDocument(int Status, string Name, string Title, stri
 
     /// <summary>The key's value where a condition failed; null when the key is absent or its value long.</summary>
     public ReadOnlyMemory<byte>? Value { get; init; }
+
+    /// <summary>Of the operation for which a transaction was refused; null for any other problem.</summary>
+    public Key? Key { get; init; }
 
     /// <summary>When the same request may succeed; null when the node does not say.</summary>
     public TimeSpan? RetryAfter { get; init; }
@@ -39,6 +43,7 @@ public sealed record ProblemDocument(int Status, string Name, string Title, stri
                 root.GetProperty("detail").GetString() ?? "")
             {
                 Revision = root.TryGetProperty("revision", out var revision) ? revision.GetInt64() : null,
+                Key = TransactionExchange.ReadKey(root, "key"),
                 Value = root.TryGetProperty("value64", out var value) ? (ReadOnlyMemory<byte>?)Base64Url.DecodeFromChars(value.GetString()) : null,
             };
         }

@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using Akka.Actor;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Status;

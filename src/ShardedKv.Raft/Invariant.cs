@@ -15,22 +15,3 @@ public static class Invariant
         }
     }
 }
-
-/// <summary>An invariant is broken. Never caught to go on: whoever holds the replica stops it.</summary>
-public sealed class InvariantException : Exception
-{
-    public InvariantException()
-        : this("unnamed")
-    {
-    }
-
-    public InvariantException(string reason)
-        : base($"Broken invariant: {reason}")
-    {
-    }
-
-    public InvariantException(string reason, Exception inner)
-        : base($"Broken invariant: {reason}", inner)
-    {
-    }
-}

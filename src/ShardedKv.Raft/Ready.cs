@@ -2,9 +2,6 @@ using System.Collections.Immutable;
 
 namespace ShardedKv.Raft;
 
-/// <summary>A confirmed read: linearizable from a state that has applied Index or more.</summary>
-public sealed record ReadState(ReadToken Token, LogIndex Index);
-
 /// <summary>What the caller must do for the replica. Several may be outstanding; their writes complete in order.</summary>
 public sealed record Ready
 {

@@ -2,16 +2,6 @@ using System.Collections.Immutable;
 
 namespace ShardedKv.Raft;
 
-public enum ReplicaRole
-{
-    Follower = 0,
-    Candidate = 1,
-    Leader = 2,
-
-    /// <summary>Asks whether it would be elected (thesis §9.6).</summary>
-    PreCandidate = 3,
-}
-
 /// <summary>A replica as it stands; a copy.</summary>
 /// <param name="Leader">Of the current term; null when not known. The replica itself when it leads.</param>
 /// <param name="Commit">Known to be committed; may lie beyond what is durable here.</param>
@@ -40,6 +30,3 @@ public sealed record ReplicaStatus(
     /// <summary>The snapshot that this leader points followers to; null: none, and every other that was made may be deleted.</summary>
     public SnapshotId? OfferedSnapshot { get; init; }
 }
-
-/// <param name="Match">The follower's log is durable and equal to the leader's up to here.</param>
-public sealed record FollowerStatus(ReplicaId Replica, LogIndex Match);

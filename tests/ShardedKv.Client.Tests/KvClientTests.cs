@@ -28,8 +28,58 @@ public class KvClientTests
         var answer = await AskAsync(Write, Patience, null, first.Address, second.Address);
 
         Assert.Equal(new Done(new Revision(7)), answer.Reply);
-        var ids = first.Requests.Concat(second.Requests).Select(request => ((Append)request).Id).ToArray();
-        Assert.Equal([RequestId.FromText(answer.IdempotencyKey!), RequestId.FromText(answer.IdempotencyKey!)], ids);
+        Assert.Null(answer.IdempotencyKey);
+        RequestId?[] ids = [.. first.Requests.Concat(second.Requests).Select(request => ((Append)request).Id)];
+        Assert.Equal(2, ids.Length);
+        Assert.NotNull(ids[0]);
+        Assert.Equal(ids[0], ids[1]);
+    }
+
+    /// <summary>The shard keeps two answers at most. A client that sent each write under a key of its own, and no more, would be refused from the third on.</summary>
+    [Fact]
+    public async Task However_many_writes_a_client_sends_no_shard_is_full_of_their_answers()
+    {
+        await using var store = await StoreInProcess.StartAsync(1, limits: new StoreLimits { SessionsMax = 2 });
+        using var client = new KvClient(new KvClientOptions([store.Address]) { Timeout = Patience });
+
+        for (var write = 1; write <= 20; write++)
+        {
+            Assert.Equal(new Done(new Revision(write)), (await client.AskAsync(Write)).Reply);
+        }
+
+        Assert.IsType<BatchDone>((await client.AskAsync(new Batch([Write, new Get(K)]))).Reply);
+        Assert.Equal(new Done(new Revision(22)), (await client.AskAsync(Write, new AskOptions { IdempotencyKey = "theirs" })).Reply);
+        Assert.Equal(new Done(new Revision(23)), (await client.AskAsync(Write)).Reply);
+        Assert.Equal(new Done(new Revision(22)), (await client.AskAsync(Write, new AskOptions { IdempotencyKey = "theirs" })).Reply);
+    }
+
+    /// <summary>Its caller may ask for it in half an hour: it must not be among what is said to be answered.</summary>
+    [Fact]
+    public async Task A_write_whose_outcome_stays_open_can_be_asked_for_after_many_others()
+    {
+        await using var store = await StoreInProcess.StartAsync(1);
+        using var client = new KvClient(new KvClientOptions([store.Address]) { Timeout = Patience });
+        using var patience = new CancellationTokenSource();
+        KvRequest? held = null;
+        store.Instead = request =>
+        {
+            held = request;
+            patience.Cancel();
+            return Open;
+        };
+        var open = await Assert.ThrowsAsync<WriteCanceledException>(() => client.AskAsync(Write, cancellation: patience.Token));
+        store.Instead = _ => null;
+        var first = await store.AskAsync(held!);
+        for (var write = 0; write < 3; write++)
+        {
+            await client.AskAsync(Write);
+        }
+
+        var again = await client.AskAsync(Write, new AskOptions { IdempotencyKey = open.IdempotencyKey });
+
+        Assert.Equal(new Done(new Revision(1)), first);
+        Assert.Equal(first, again.Reply);
+        Assert.Equal("vvvv@v4", store.Text("k"));
     }
 
     [Fact]
@@ -171,6 +221,22 @@ public class KvClientTests
         using var first = await silent.AcceptTcpClientAsync();
         var text = new byte[4096];
         Assert.Contains("&timeout=2", Encoding.ASCII.GetString(text, 0, await first.GetStream().ReadAsync(text)), StringComparison.Ordinal);
+    }
+
+    /// <summary>A node that stands still keeps its connections. Whoever is at work for longer says that it lives.</summary>
+    [Fact]
+    public async Task Another_node_answers_within_seconds_when_the_first_stands_still()
+    {
+        using var silent = new TcpListener(IPAddress.Loopback, 0);
+        silent.Start();
+        await using var store = await StoreInProcess.StartAsync(4);
+        using var client = new KvClient(new KvClientOptions([AddressOf(silent), store.Address]));
+        var began = TimeProvider.System.GetTimestamp();
+
+        var written = await client.AskAsync(new Put(K, "value"u8.ToArray()));
+
+        Assert.IsType<Done>(written.Reply);
+        Assert.InRange(TimeProvider.System.GetElapsedTime(began), TimeSpan.FromSeconds(2), TimeSpan.FromSeconds(9));
     }
 
     /// <summary>"It may be done" would be a lie, and one that costs its reader time.</summary>

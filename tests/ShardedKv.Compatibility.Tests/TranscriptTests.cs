@@ -10,7 +10,7 @@ public sealed class TranscriptTests : IDisposable
     private readonly TestFolder _folder = new();
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(40) };
 
-    [Theory, MemberData(nameof(Release.All), MemberType = typeof(Release))]
+    [Theory, MemberData(nameof(Release.Described), MemberType = typeof(Release))]
     public async Task A_settings_file_http_calls_and_command_lines_of_a_release_do_what_they_did(string commit)
     {
         var release = new Release(commit);

@@ -101,6 +101,8 @@ live() {
   send POST '/v1/kv/counter?op=increment' '2'
   send PUT /v1/kv/%7Bcart17%7D/items 'of a cart'
   send PUT /v1/kv/%7Bcart17%7D/owner 'of the same cart'
+  send POST /v1/transaction '{"if":[{"key":"counter","ifValue":"42"}],"then":[{"op":"put","key":"moved","value":"all"},{"op":"append","key":"log","value":"or nothing;"},{"op":"get","key":"hash"}]}'
+  send POST /v1/lock '{"op":"acquire","lock":"kept","holder":"the release","expiresAfterMs":3000000000000}'
 
   # Both directions, so that each of two groups has shards with a past in the other.
   send POST /v1/controller/move '{"shard":0,"group":2}'
@@ -115,6 +117,7 @@ live() {
   printf '%b' "$(printf '\\x%02x' $(seq 0 255))" | put /v1/kv/kinds/every-byte
   # Often enough for the segmented log to drop its first segments.
   for _ in $(seq 18); do head -c 1048576 <(yes 'a long value') | put /v1/kv/kinds/one-mebibyte; done
+  head -c 3000000 <(yes 'in parts') | put /v1/kv/kinds/large
   printf 'slash' | put /v1/kv/a%2Fb/../c//d
   printf 'zero' | put /v1/kv/zero%00byte
   printf 'schön' | put /v1/kv/%E9%94%AE%20%2B+
@@ -127,8 +130,9 @@ live() {
 record() {
   local target status token= number
   { seq -f '/v1/kv/row/%g' 240
+    printf '%s\n' /v1/kv/moved
     cut -f 3 "$out/writes.tsv" | grep ^/v1/kv | cut -d '?' -f 1 | sort -u
-    printf '%s\n' /v1/kv/kinds/{empty,every-byte,one-mebibyte} /v1/kv/a%2Fb/../c//d /v1/kv/zero%00byte /v1/kv/%E9%94%AE%20%2B+ /v1/kv/%FF%FE \
+    printf '%s\n' /v1/kv/kinds/{empty,every-byte,one-mebibyte,large} /v1/kv/a%2Fb/../c//d /v1/kv/zero%00byte /v1/kv/%E9%94%AE%20%2B+ /v1/kv/%FF%FE \
       "/v1/kv/$(printf 'k%.0s' $(seq 4096))"
   } | while read -r target; do
     status=$(curl -sS --path-as-is ${token:+-H "Session-Token: $token"} -D "$work/head" -o "$work/body" -w '%{http_code}' "$(address n1)$target")

@@ -1,6 +1,7 @@
 using System.Globalization;
 using ShardedKv.Cli;
 using ShardedKv.EndToEnd.Benchmarks;
+using ShardedKv.EndToEnd.Benchmarks.Bank;
 using ShardedKv.EndToEnd.Benchmarks.Entities;
 using ShardedKv.EndToEnd.Benchmarks.Etcd;
 using ShardedKv.EndToEnd.Benchmarks.Gaps;
@@ -16,12 +17,35 @@ switch (args)
             return 0;
         }
 
-    case ["etcd", .. var rest] when EtcdOptions.Read(rest) is { } options:
+    case ["etcd", .. var rest] when EtcdOptions.Read(rest, 1, 64, 256) is { } options:
         await EtcdComparison.RunAsync(options, Console.Out, Console.Error);
         return 0;
 
+    case ["builds", .. var rest] when EtcdOptions.Read(rest, 1, 64) is { } options:
+        await BuildsComparison.RunAsync(options, Console.Out, Console.Error);
+        return 0;
+
+    case ["doors"]:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await DoorsMeasurement.RunAsync(folder.Sub("data"), Console.Out, Console.Error);
+            return 0;
+        }
+
     case ["scan", .. var rest] when EtcdOptions.Read(rest) is { } options:
         await ScanComparison.RunAsync(options, Console.Out, Console.Error);
+        return 0;
+
+    case ["watch", .. var rest] when EtcdOptions.Read(rest) is { } options:
+        await WatchComparison.RunAsync(options, Console.Out, Console.Error);
+        return 0;
+
+    case ["transactions", .. var rest] when EtcdOptions.Read(rest, 1, 16, 64) is { } options:
+        await TransactionsComparison.RunAsync(options, Console.Out, Console.Error);
+        return 0;
+
+    case ["locks", .. var rest] when EtcdOptions.Read(rest, 2, 16) is { } options:
+        await LocksComparison.RunAsync(options, Console.Out, Console.Error);
         return 0;
 
     case ["first-minute", var text, .. var settings]
@@ -40,12 +64,22 @@ switch (args)
             return 0;
         }
 
+    case ["expiry", .. var rest] when rest is [] || (rest is [var number] && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var parsed) && parsed is > 0 and <= 1_000_000):
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await ExpiryMeasurement.RunAsync(rest is [var keys] ? int.Parse(keys, CultureInfo.InvariantCulture) : 50_000, folder.Sub("data"), Console.Out);
+            return 0;
+        }
+
     case ["gaps"] or ["gaps", "rolling-restart"]:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
             await GapsMeasurement.RunAsync(folder.Path, args.Length > 1, Console.Out);
             return 0;
         }
+
+    case ["bank", .. var rest] when BankOptions.Read(rest) is { } options:
+        return await BankRun.RunAsync(options, Console.Out);
 
     case ["starts"]:
         {
@@ -81,6 +115,6 @@ switch (args)
         return await CommandLine.RunAsync(args);
 
     default:
-        Console.Error.WriteLine(string.Join("\n\n", "One of these:", MovesOptions.Usage, EtcdOptions.Usage, ScanComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, GapsMeasurement.Usage, StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage));
+        Console.Error.WriteLine(string.Join("\n\n", "One of these:", MovesOptions.Usage, EtcdOptions.Usage, BuildsComparison.Usage, DoorsMeasurement.Usage, ScanComparison.Usage, WatchComparison.Usage, TransactionsComparison.Usage, LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage));
         return 1;
 }

@@ -1,6 +1,9 @@
 using System.Diagnostics;
 using System.Globalization;
 using ShardedKv.Actors.Status;
+using ShardedKv.Client;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using Xunit.Abstractions;
 
 namespace ShardedKv.EndToEnd.Tests;
@@ -13,15 +16,23 @@ public class ClusterTests(ITestOutputHelper output)
     private const int Parallel = 32;
 
     [Fact]
-    public async Task Every_acknowledged_write_outlives_the_death_of_the_busiest_node_and_writes_go_on_within_two_seconds()
+    public async Task Every_acknowledged_write_outlives_the_death_of_the_busiest_node_and_is_told_to_who_watches_there_and_writes_go_on_within_two_seconds()
     {
         using var folder = new TestFolder();
         await using var cluster = await RunningCluster.StartAsync(folder.Sub("data"), FreePorts.Blocks(3));
         using var writers = new Writers(cluster.Addresses, Keys, Parallel);
+        using var client = new KvClient(new KvClientOptions(cluster.Addresses));
+        var begun = Assert.IsType<Watched>((await client.AskAsync(new Watch(KeyRange.All))).Reply).Next;
 
-        var writing = writers.RunAsync();
-        await writers.ReachedAsync(Keys / 4);
+        await writers.RunAsync(Keys / 4);
         var busiest = Busiest(await cluster.StatusAsync(cluster.Addresses[0]));
+        var nodes = cluster.Addresses.OrderByDescending(address => address == cluster.AddressOf(busiest));
+        using var watch = SkvProcess.Create("watch", "--prefix", "key-", "--keys", "--json", "--since", begun.ToText(), "--address", string.Join(',', nodes));
+        watch.Start();
+        var told = new ToldChanges(watch.StandardOutput);
+        await told.ReachedAsync(Keys / 4);
+        var writing = writers.RunAsync();
+        await writers.ReachedAsync(Keys / 2);
         var (killed, killedAt) = (cluster.NodeProcessId(busiest), Stopwatch.GetTimestamp());
         Signals.Send(killed, Signals.Kill);
         await writing;
@@ -30,6 +41,10 @@ public class ClusterTests(ITestOutputHelper output)
         output.WriteLine($"killed {busiest}; longest time without an acknowledgement: {gap.TotalMilliseconds:0} ms");
         Assert.InRange(gap, TimeSpan.Zero, TimeSpan.FromSeconds(2));
         Assert.Equal(Keys, writers.Acknowledged);
+        await told.ReachedAsync(Keys);
+        Signals.Send(watch.Id, Signals.Interrupt);
+        await watch.WaitForExitAsync();
+        Assert.Equal((130, 0), (watch.ExitCode, told.Repeated));
 
         var witness = cluster.Addresses.First(address => address != cluster.AddressOf(busiest));
         await cluster.WaitForAsync(witness, $"{busiest} catches up", status => StatusClient.CaughtUp(status, busiest));

@@ -1,6 +1,5 @@
 using System.Globalization;
 using ShardedKv.Linearizability.Checking;
-using ShardedKv.Linearizability.Models;
 using Xunit.Abstractions;
 
 namespace ShardedKv.EndToEnd.Tests;
@@ -52,7 +51,7 @@ public class KillTests(ITestOutputHelper output)
         output.WriteLine($"{rounds} rounds; {history.Operations.Count} requests, {clients.Acknowledged} writes acknowledged, "
             + $"{history.Operations.Count(operation => operation.Output is null)} with an open outcome");
         EachAppend.IsThereOnce(history);
-        var result = Checker.Check(new KvModel(), history.Operations);
+        var result = EachAppend.Check(history);
         Assert.True(result.Verdict == Verdict.Ok, $"{result.Verdict}: {string.Join(", ", result.Failures.Select(part => part.Part))}");
         await nodes.StopAsync();
         foreach (var group in Groups)

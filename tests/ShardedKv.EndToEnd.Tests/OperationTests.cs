@@ -4,12 +4,12 @@ using Xunit.Abstractions;
 
 namespace ShardedKv.EndToEnd.Tests;
 
-/// <summary>A cluster grows and shrinks by its operator's hand, while clients write and scan.</summary>
+/// <summary>A cluster grows and shrinks by its operator's hand, while clients write, scan and move money between shards.</summary>
 public class OperationTests(ITestOutputHelper output)
 {
     /// <summary>The number of groups is a setting here: with auto the controller forms one for the new node by itself, at a moment of its own.</summary>
     [Fact]
-    public async Task A_node_joins_groups_come_and_go_and_the_leader_of_g0_dies_while_every_write_is_done_and_every_scan_whole()
+    public async Task A_node_joins_groups_come_and_go_and_the_leader_of_g0_dies_while_every_write_is_done_every_scan_whole_and_no_money_lost()
     {
         using var folder = new TestFolder();
         var ports = FreePorts.Blocks(4);
@@ -22,6 +22,7 @@ public class OperationTests(ITestOutputHelper output)
         await using var writers = new SteadyWriters(cluster.Addresses);
         await writers.MoreAsync(500);
         await using var scans = await SteadyScans.StartAsync(cluster.Addresses);
+        await using var transfers = await SteadyTransfers.StartAsync(cluster.Addresses);
         await cluster.WaitForAsync(added, "n4 is a node of the cluster", status => status.Nodes.Length == 4 && status.ConfigurationNumber == 1);
         output.WriteLine($"{began.Elapsed.TotalSeconds:f1} s: four nodes");
 
@@ -50,10 +51,12 @@ public class OperationTests(ITestOutputHelper output)
         Assert.Equal((0, "4\n"), (again.Code, again.Output));
         Assert.Equal([4, 4, 4, 4], Shares(await cluster.StatusAsync(added)));
 
-        await Task.WhenAll(writers.StopAsync(), scans.StopAsync());
-        output.WriteLine($"{began.Elapsed.TotalSeconds:f1} s: {scans.Whole} scans");
+        await Task.WhenAll(writers.StopAsync(), scans.StopAsync(), transfers.StopAsync());
+        output.WriteLine($"{began.Elapsed.TotalSeconds:f1} s: {scans.Whole} scans, {transfers.Done} transfers");
         Assert.Empty(scans.Faults);
         Assert.InRange(scans.Whole, 3, int.MaxValue);
+        Assert.Empty(transfers.Faults);
+        Assert.InRange(transfers.Done, 5, int.MaxValue);
         Assert.Empty(await writers.MissingAsync(added));
         output.WriteLine($"{began.Elapsed.TotalSeconds:f1} s: {writers.Acknowledged} writes, all there; {writers.Faults.Count} had to be repeated after the death");
 

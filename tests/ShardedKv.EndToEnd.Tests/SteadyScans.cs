@@ -5,7 +5,7 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.EndToEnd.Tests;
 
-/// <summary>Scans the same keys again and again, in small parts, until it is told to stop, and keeps what was not shown as it is.</summary>
+/// <summary>Scans the same keys again and again, in small parts, and gets them all at once, until it is told to stop; keeps what was not shown as it is.</summary>
 internal sealed class SteadyScans : IAsyncDisposable
 {
     private const int Keys = 3_000;
@@ -33,10 +33,7 @@ internal sealed class SteadyScans : IAsyncDisposable
     public static async Task<SteadyScans> StartAsync(IReadOnlyList<Uri> nodes)
     {
         var client = new KvClient(new KvClientOptions(nodes));
-        await Parallel.ForEachAsync(
-            Expected,
-            new ParallelOptions { MaxDegreeOfParallelism = 32 },
-            async (key, token) => Assert.IsType<Done>((await client.AskAsync(new Put(key, key.Memory), cancellation: token)).Reply));
+        Assert.All(Assert.IsType<ManyAnswered>((await client.AskAsync(new PutMany([.. Expected.Select(key => new Put(key, key.Memory))]))).Reply).Replies, reply => Assert.IsType<Done>(reply));
         return new SteadyScans(client);
     }
 
@@ -63,6 +60,15 @@ internal sealed class SteadyScans : IAsyncDisposable
                 await foreach (var row in _client.ScanAsync(Parts))
                 {
                     shown.Add(row.Key);
+                }
+
+                if ((await _client.AskAsync(new GetMany([.. Expected]))).Reply is not ManyAnswered many)
+                {
+                    _faults.Enqueue("many keys at once are not answered");
+                }
+                else if (many.Replies.FirstOrDefault(reply => reply is not Found) is { } other)
+                {
+                    _faults.Enqueue($"one of many keys is answered {other}");
                 }
 
                 if (shown.SequenceEqual(Expected))

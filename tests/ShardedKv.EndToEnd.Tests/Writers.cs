@@ -12,7 +12,7 @@ internal sealed class Writers(IReadOnlyList<Uri> addresses, int keys, int parall
     private readonly HttpClient _http = NodeHttp.Client(TimeSpan.FromSeconds(12));
     private readonly ConcurrentQueue<long> _acknowledgedAt = new();
     private readonly CancellationTokenSource _time = new(TimeMax);
-    private int _next = -1;
+    private int _begin;
     private int _acknowledged;
 
     public int Acknowledged => Volatile.Read(ref _acknowledged);
@@ -21,8 +21,16 @@ internal sealed class Writers(IReadOnlyList<Uri> addresses, int keys, int parall
 
     public static Uri Address(Uri node, int key) => new(node, $"/v1/kv/key-{key}");
 
-    /// <summary>Writes all keys; a key that a node does not take is written again through the next one.</summary>
-    public Task RunAsync() => Task.WhenAll(Enumerable.Range(0, parallel).Select(_ => Task.Run(WriteAsync)));
+    /// <summary>Writes all keys that are left; a key that a node does not take is written again through the next one.</summary>
+    public Task RunAsync() => RunAsync(keys);
+
+    /// <summary>Writes the next keys, up to number <paramref name="end"/>.</summary>
+    public async Task RunAsync(int end)
+    {
+        var options = new ParallelOptions { MaxDegreeOfParallelism = parallel, CancellationToken = _time.Token };
+        await Parallel.ForAsync(_begin, end, options, WriteAsync);
+        _begin = end;
+    }
 
     /// <summary>Completes once so many writes are acknowledged.</summary>
     public async Task ReachedAsync(int count)
@@ -65,19 +73,16 @@ internal sealed class Writers(IReadOnlyList<Uri> addresses, int keys, int parall
         _time.Dispose();
     }
 
-    private async Task WriteAsync()
+    private async ValueTask WriteAsync(int key, CancellationToken cancellation)
     {
-        while (Interlocked.Increment(ref _next) is var key && key < keys)
+        for (var attempt = 0; !await TryAsync(addresses[(key + attempt) % addresses.Count], key); attempt++)
         {
-            for (var attempt = 0; !await TryAsync(addresses[(key + attempt) % addresses.Count], key); attempt++)
-            {
-                // A node that is down refuses at once; the others find the new leader within their own deadline.
-                _time.Token.ThrowIfCancellationRequested();
-            }
-
-            _acknowledgedAt.Enqueue(Stopwatch.GetTimestamp());
-            Interlocked.Increment(ref _acknowledged);
+            // A node that is down refuses at once; the others find the new leader within their own deadline.
+            cancellation.ThrowIfCancellationRequested();
         }
+
+        _acknowledgedAt.Enqueue(Stopwatch.GetTimestamp());
+        Interlocked.Increment(ref _acknowledged);
     }
 
     private async Task<bool> TryAsync(Uri node, int key)

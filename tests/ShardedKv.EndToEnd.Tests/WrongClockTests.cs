@@ -11,13 +11,22 @@ public class WrongClockTests
     [SkippableFact]
     public async Task Clocks_that_are_hours_off_are_set_and_are_put_right_change_nothing_that_a_client_sees()
     {
+        Assert.True(FakedClock.Library is not null || Environment.GetEnvironmentVariable("CI") != "true", "libfaketime is missing, and CI=true needs it");
+        Skip.If(FakedClock.Library is null, "libfaketime is missing");
         using var folder = new TestFolder();
         var clocks = new Dictionary<string, FakedClock>();
         await using var cluster = await TestNodes.StartAsync(
             folder.Sub("nodes"),
             3,
             "sharded-kv { groups = 3, shards = 8 }",
-            prepare: node => clocks[node.Name] = new FakedClock(node, folder.Sub("clocks"), node.Name switch { "n1" => "+3h", "n2" => "-3h", _ => "+0" }));
+            prepare: node =>
+            {
+                var clock = clocks[node.Name] = new FakedClock(Path.Combine(folder.Sub("clocks"), node.Name), node.Name switch { "n1" => "+3h", "n2" => "-3h", _ => "+0" });
+                foreach (var (name, value) in clock.Environment)
+                {
+                    node.Environment[name] = value;
+                }
+            });
         using var http = NodeHttp.Client(TimeSpan.FromSeconds(15));
 
         var first = await WriteAsync(http, cluster, "first");

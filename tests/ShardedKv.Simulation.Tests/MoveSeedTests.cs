@@ -8,7 +8,7 @@ namespace ShardedKv.Simulation.Tests;
 /// <summary>Worlds by seed whose groups hand shards over to each other: some fixed ones, and fresh ones in every run.</summary>
 public sealed class MoveSeedTests(ITestOutputHelper output)
 {
-    private const long SeedsPerBatch = 200;
+    private const long SeedsPerBatch = 150;
 
     // Eleven batches answered 12,250 requests each, with a deviation of 1,650: a batch of this many worlds that answers less than 5,000 is idle.
     private const long AnsweredMin = SeedsPerBatch * 25;

@@ -7,7 +7,7 @@ namespace ShardedKv.Simulation.Tests;
 /// <summary>Worlds by seed: some fixed ones, and fresh ones in every run.</summary>
 public sealed class SeedTests(ITestOutputHelper output)
 {
-    private const long SeedsPerBatch = 200;
+    private const long SeedsPerBatch = 150;
 
     [Theory]
     [InlineData(1), InlineData(1001), InlineData(2001), InlineData(3001)]

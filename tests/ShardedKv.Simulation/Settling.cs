@@ -16,6 +16,9 @@ internal sealed class Settling(World world)
     /// <summary>The same where shards move: those of one shard come one after the other, and each may take dozens of messages and answers.</summary>
     private static readonly TimeSpan MovesBound = TimeSpan.FromSeconds(600);
 
+    /// <summary>What is due later was given up, and is remembered for as long as a session lives.</summary>
+    private const long SoonMilliseconds = 60_000;
+
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(100);
 
     public void Run()
@@ -47,7 +50,8 @@ internal sealed class Settling(World world)
 
     /// <returns>Null: all is well.</returns>
     private string? Missing() =>
-        world.Clients.Any(client => !client.IsIdle) || world.History.Calls.Any(call => !call.HasEnded) ? "a request is still under way"
+        world.Watchers.Any(watcher => !watcher.HasAll) ? "a watcher has not been told everything"
+        : world.Clients.Any(client => !client.IsIdle) || world.History.Calls.Any(call => !call.HasEnded) ? "a request is still under way"
         : world.Operator.Keepers.Select(MissingOf).FirstOrDefault(text => text is not null) ?? world.Director?.Missing();
 
     private string? MissingOf(GroupKeeper keeper)
@@ -80,9 +84,15 @@ internal sealed class Settling(World world)
                 + $"has frozen {string.Join(", ", view.Frozen)}, owes {string.Join(", ", view.Duties)}";
         }
 
-        if (shells.FirstOrDefault(shell => shell.Machine.FirstExpiry is not null) is { } keeping)
+        // Locks of other shards are remembered for a day, and clients ask for nothing that lasts so long.
+        if (shells.FirstOrDefault(shell => shell.Machine.FirstExpiry <= shell.Machine.LogTime.After((long)TimeSpan.FromHours(1).TotalMilliseconds)) is { } keeping)
         {
             return $"{keeping.Disk} at {keeping.Machine.LogTime} keeps a key that expires at {keeping.Machine.FirstExpiry}";
+        }
+
+        if (shells.FirstOrDefault(shell => shell.Machine.FirstUnfinished <= shell.Machine.LogTime.After(SoonMilliseconds)) is { } waiting)
+        {
+            return $"{waiting.Disk} at {waiting.Machine.LogTime} has a transaction that is to be finished from {waiting.Machine.FirstUnfinished} on";
         }
 
         if (shells.FirstOrDefault(shell => !shell.HasCaughtUp) is { } behind)

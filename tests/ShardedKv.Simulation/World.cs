@@ -53,6 +53,7 @@ internal sealed class World
             .. Enumerable.Range(1, scenario.Load.Clients)
                 .Select(number => new SimulatedClient(this, Regions[number % Regions.Count], number, Source($"client {number}"))),
         ];
+        Watchers = [.. Enumerable.Range(0, 3).Select(number => new WatchingClient(this, number))];
     }
 
     public Scenario Scenario { get; }
@@ -75,6 +76,8 @@ internal sealed class World
     public IReadOnlyList<SimulatedRegion> Regions { get; }
 
     public IReadOnlyList<SimulatedClient> Clients { get; }
+
+    public IReadOnlyList<WatchingClient> Watchers { get; }
 
     public Placements Placements { get; }
 
@@ -162,6 +165,17 @@ internal sealed class World
             client.Begin();
         }
 
+        foreach (var watcher in Watchers)
+        {
+            watcher.Begin();
+        }
+
+        for (var number = 0; number < 2; number++)
+        {
+            new BankingClient(this, number).Begin();
+            new LockingClient(this, number).Begin();
+        }
+
         new RivalReader(this, Regions[0], RivalClients, Source("rivals")).Begin();
         new LeaderReader(this, Source("leader reads")).Begin();
         var nemesis = new Nemesis(this);
@@ -202,6 +216,11 @@ internal sealed class World
         Disk = Scenario.Disk.Calmed();
         _mover.End();
         new Settling(this).Run();
+        foreach (var watcher in Watchers)
+        {
+            watcher.End();
+        }
+
         if (Scenario.Raft.QuiesceAfterTicks > 0)
         {
             RestartOneByOne();

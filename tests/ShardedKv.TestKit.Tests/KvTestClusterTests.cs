@@ -35,6 +35,37 @@ public sealed class KvTestClusterTests(SharedCluster shared) : IClassFixture<Sha
     }
 
     [Fact]
+    public async Task A_watch_tells_every_change_once_though_its_leader_is_killed()
+    {
+        var leader = await Cluster.LeaderOfAsync(_cart);
+        var watcher = Cluster[(leader.Index + 1) % 3].Store;
+        using var ended = new CancellationTokenSource(TimeSpan.FromSeconds(20));
+        var changes = new List<string>();
+        var written = 0;
+        await foreach (var news in watcher.WatchAsync(new Watch(KeyRange.Prefix("cart/")), Soon, ended.Token))
+        {
+            changes.AddRange(news.Changes.Where(change => change.Key == _cart).Select(change => $"{change.Kind} {Encoding.UTF8.GetString(change.Value.GetValueOrDefault().Span)}"));
+            if (written == 6 && changes.Count == 6)
+            {
+                break;
+            }
+
+            if (changes.Count == written && written < 6)
+            {
+                if (written == 3)
+                {
+                    await leader.KillAsync();
+                }
+
+                Assert.IsType<Done>(await watcher.AskAsync(++written % 3 == 0 ? new Delete(_cart) : Put($"{written}")));
+            }
+        }
+
+        await leader.RestartAsync();
+        Assert.Equal(["Put 1", "Put 2", "Deleted ", "Put 4", "Put 5", "Deleted "], changes);
+    }
+
+    [Fact]
     public async Task A_paused_node_answers_once_it_goes_on_and_others_lead_meanwhile()
     {
         var paused = await Cluster.LeaderOfAsync(_cart);

@@ -46,6 +46,40 @@ public sealed class KvTestRegionTests
     }
 
     [Fact]
+    public async Task Many_keys_are_answered_one_by_one()
+    {
+        var other = Key.FromText("cart/18");
+        var puts = new PutMany([Put("book"), new Put(other, default), Put("pen")]) { Id = RequestId.FromText("order-17") };
+
+        var first = Assert.IsType<ManyAnswered>(await _store.AskAsync(puts));
+        await _store.AskAsync(Put("late"));
+
+        Assert.Equal(first.Replies.AsEnumerable(), Assert.IsType<ManyAnswered>(await _store.AskAsync(puts)).Replies);
+        var found = Assert.IsType<ManyAnswered>(await _store.AskAsync(new GetMany([Cart, Key.FromText("cart/19"), other]))).Replies;
+        Assert.Equal("late"u8.ToArray(), Assert.IsType<Found>(found[0]).Value.ToArray());
+        Assert.Equal((typeof(NotFound), typeof(Found)), (found[1].GetType(), found[2].GetType()));
+    }
+
+    [Fact]
+    public async Task A_transaction_over_several_shards_is_done_whole_or_not_at_all()
+    {
+        Key[] keys = [.. Enumerable.Range(0, 9).Select(at => Key.FromText($"stock/{at}"))];
+        var take = new Transaction([new Compare(Cart, new IfAbsent())], [Put("book"), .. keys.Select(key => new Increment(key, -1))], [new Get(Cart)]) { Id = RequestId.FromText("order-17") };
+
+        var first = Assert.IsType<TransactionDone>(await _store.AskAsync(take));
+        Assert.Null(first.Conflict);
+        Assert.All(first.Replies.Skip(1), reply => Assert.Equal(-1, Assert.IsType<Counted>(reply).Value));
+        Assert.Equal(first, await _store.AskAsync(take));
+
+        var second = Assert.IsType<TransactionDone>(await _store.AskAsync(take with { Id = null }));
+        Assert.Equal((Cart, "book"), (second.Conflict, Encoding.UTF8.GetString(Assert.IsType<Found>(Assert.Single(second.Replies)).Value.Span)));
+
+        var refused = Assert.IsType<TransactionRefused>(await _store.AskAsync(new Transaction([], [.. keys.Select(key => new Delete(key)), new Increment(Cart)], [])));
+        Assert.Equal((Cart, RejectReason.NotANumber), (refused.Key, refused.Why.Reason));
+        Assert.All(Assert.IsType<ManyAnswered>(await _store.AskAsync(new GetMany([.. keys]))).Replies, reply => Assert.IsType<Found>(reply));
+    }
+
+    [Fact]
     public async Task A_key_expires_when_its_time_has_passed()
     {
         var time = new TimeByHand();
@@ -98,6 +132,61 @@ public sealed class KvTestRegionTests
         Assert.IsType<Done>(await region.Ask<KvReply>(Put("book")));
         Assert.IsType<Found>(await region.Ask<KvReply>(new RegionRequest(new Get(Cart), TimeSpan.FromSeconds(1))));
         Assert.Equal("book", await ReadAsync());
+    }
+
+    [Fact]
+    public async Task A_watch_waits_for_the_next_change_and_tells_what_was_missed_at_once()
+    {
+        var others = new KvTestRegion();
+        var begun = Assert.IsType<Watched>(await _store.AskAsync(new Watch(KeyRange.Prefix("cart/"))));
+        var waiting = _store.AskAsync(new Watch(KeyRange.Prefix("cart/")) { From = begun.Next });
+
+        await _store.AskAsync(new Put(Key.FromText("user/1"), default));
+        Assert.False(waiting.IsCompleted);
+        await _store.AskAsync(Put("book"));
+        var told = Assert.IsType<Watched>(await waiting);
+        await _store.AskAsync(new Delete(Cart));
+        var missed = _store.AskAsync(new Watch(KeyRange.All) { From = begun.Next });
+
+        Assert.Equal(["Put book"], told.Changes.Select(Text));
+        Assert.True(missed.IsCompleted);
+        Assert.Equal(["Deleted ", "Put ", "Put book"], Assert.IsType<Watched>(await missed).Changes.Select(Text).Order());
+        Assert.Equal(RejectReason.OtherCluster, Assert.IsType<Rejected>(await others.AskAsync(new Watch(KeyRange.All) { From = told.Next })).Reason);
+
+        static string Text(KeyChange change) => $"{change.Kind} {Encoding.UTF8.GetString(change.Value.GetValueOrDefault().Span)}";
+    }
+
+    [Fact]
+    public async Task A_watch_hears_of_expired_keys_and_ends_at_its_deadline()
+    {
+        var time = new TimeByHand();
+        var store = new KvTestRegion(time);
+        await store.AskAsync(Put("book") with { ExpiresAfter = TimeSpan.FromMinutes(10) });
+        var begun = Assert.IsType<Watched>(await store.AskAsync(new Watch(KeyRange.All)));
+        var first = store.AskAsync(new Watch(KeyRange.All) { From = begun.Next }, TimeSpan.FromMinutes(20));
+
+        time.Passed += TimeSpan.FromMinutes(10);
+        var told = Assert.IsType<Watched>(await first);
+        var second = store.AskAsync(new Watch(KeyRange.All) { From = told.Next }, TimeSpan.FromMinutes(20));
+        time.Passed += TimeSpan.FromMinutes(20);
+
+        Assert.Equal((ChangeKind.Expired, Cart), (Assert.Single(told.Changes).Kind, told.Changes[0].Key));
+        Assert.Equal(new Watched([], told.Next), await second);
+    }
+
+    [Fact]
+    public async Task A_watch_is_told_that_changes_are_missing_when_the_test_says_so()
+    {
+        _store.AnswerNext(new Compacted());
+
+        var ended = await Assert.ThrowsAsync<WatchException>(async () =>
+        {
+            await foreach (var _ in _store.WatchAsync(new Watch(KeyRange.All)))
+            {
+            }
+        });
+
+        Assert.Equal((new Compacted(), true), (ended.Reply, ended.From is not null));
     }
 
     private static Put Put(string value) => new(Cart, Encoding.UTF8.GetBytes(value));

@@ -4,12 +4,15 @@
 #
 #   tests/benchmarks/etcd.sh [rounds=3] [seconds=5] [clients="1 64 256"] [warm-up-max=90]
 #   tests/benchmarks/etcd.sh scan [rounds=3]       one client reads 100,000 keys instead
+#   tests/benchmarks/etcd.sh watch [rounds=3]      1,000 clients watch what one puts
+#   tests/benchmarks/etcd.sh transactions [rounds=3] [seconds=5] [clients="1 16 64"] [warm-up-max=90]
+#   tests/benchmarks/etcd.sh locks [rounds=3] [seconds=5] [clients="2 16"] [warm-up-max=90]
 #
 # Needs etcd (Debian: etcd-server). Data goes to a new folder below the current one and is removed at the end.
 set -euo pipefail
 measure=etcd
-[ "${1:-}" != scan ] || { measure=scan; shift; }
-rounds=${1:-3} seconds=${2:-5} clients=${3:-"1 64 256"} warmup=${4:-90}
+case "${1:-}" in scan | watch | transactions | locks) measure=$1; shift ;; esac
+rounds=${1:-3} seconds=${2:-5} clients=${3:-} warmup=${4:-90}
 root=$(cd "$(dirname "$0")/../.." && pwd)
 command -v etcd >/dev/null || { echo "etcd is not installed (Debian: apt-get install etcd-server)" >&2; exit 1; }
 
@@ -43,4 +46,4 @@ grep -q '^ready' "$work/up.log" || { cat "$work/up.log" >&2; exit 1; }
 skv_at="http://127.0.0.1:$((base + 21)),http://127.0.0.1:$((base + 22)),http://127.0.0.1:$((base + 23))"
 
 "$built/ShardedKv.EndToEnd.Benchmarks" "$measure" --ours "$skv_at" --etcd "$etcd_at" \
-  --clients "${clients// /,}" --rounds "$rounds" --seconds "$seconds" --warm-up-max "$warmup"
+  ${clients:+--clients "${clients// /,}"} --rounds "$rounds" --seconds "$seconds" --warm-up-max "$warmup"

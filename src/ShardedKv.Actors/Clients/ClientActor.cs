@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Gatherings;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Nodes;
@@ -10,7 +9,6 @@ using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Meta;

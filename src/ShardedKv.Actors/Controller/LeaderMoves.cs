@@ -6,8 +6,6 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Controller;
@@ -51,8 +49,3 @@ internal sealed class LeaderMoves(NodeName self, PeerTable peers, Func<GroupId, 
         return bytes;
     }
 }
-
-/// <summary>To the node actor: have the group led from another node, if it can be. There is no answer; placements tell what came of it.</summary>
-/// <param name="From">Leads it now.</param>
-/// <param name="To"><c>host:port</c> of the node's actor system.</param>
-internal sealed record MoveLeader(GroupId Group, NodeName From, string To);

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 

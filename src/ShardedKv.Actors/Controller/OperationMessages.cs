@@ -1,4 +1,3 @@
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Actors.Controller;

@@ -6,16 +6,6 @@ using ShardedKv.Core.Formats;
 
 namespace ShardedKv.Actors.Links;
 
-/// <summary>What a frame holds. A number is never reused.</summary>
-internal enum LinkFrameKind : byte
-{
-    /// <summary>Hello of peer.proto.</summary>
-    Hello = 1,
-
-    /// <summary>Batch of peer.proto.</summary>
-    Batch = 2,
-}
-
 /// <summary>
 /// The wire format of a link's connection. Each end begins with its opening: the letters SKVL, the oldest and the newest version that it speaks, two zero bytes. After it come frames in the newest
 /// version that both speak. A frame is the length of its body and the CRC-32C of kind and body, 4 bytes each, little-endian; the kind, one byte; and the body.

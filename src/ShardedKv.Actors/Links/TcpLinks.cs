@@ -15,9 +15,6 @@ internal sealed class TcpLinks : ILinkTransport
     /// <summary>What one read takes at most, and a piece of what is written.</summary>
     public const int BufferBytes = 64 * 1024;
 
-    /// <summary>What the system takes from a link before it has sent the rest. Linux only.</summary>
-    public const int UnsentBytesMax = 256 * 1024;
-
     /// <summary>Without a connection after so long nobody is there, or nobody who speaks TLS: a firewall may drop what it does not let through.</summary>
     public static readonly TimeSpan ConnectTime = TimeSpan.FromSeconds(5);
 
@@ -154,9 +151,7 @@ internal sealed class TcpLinks : ILinkTransport
 
     private Socket Open(Socket socket)
     {
-        socket.NoDelay = true;
-        KeepAlive(socket);
-        KeepUnsentLow(socket);
+        LinkSocket.Prepare(socket);
         _open[socket] = 0;
         if (Volatile.Read(ref _isOver) != 0)
         {
@@ -164,16 +159,6 @@ internal sealed class TcpLinks : ILinkTransport
         }
 
         return socket;
-    }
-
-    /// <summary>What the system has taken and not sent yet stands before the next heartbeat. On a slow network that is megabytes, unless it is told to take little ahead.</summary>
-    private static void KeepUnsentLow(Socket socket)
-    {
-        if (OperatingSystem.IsLinux())
-        {
-            const int tcp = 6, notSentLowAt = 25;
-            socket.SetRawSocketOption(tcp, notSentLowAt, BitConverter.GetBytes(UnsentBytesMax));
-        }
     }
 
     /// <summary>Only the socket is disposed at the end, which any thread may do while others read and write: their buffers stay whole.</summary>
@@ -211,15 +196,6 @@ internal sealed class TcpLinks : ILinkTransport
     {
         _open.TryRemove(socket, out _);
         socket.Dispose();
-    }
-
-    /// <summary>An end that vanished without a word is found within half a minute, also where nobody writes.</summary>
-    private static void KeepAlive(Socket socket)
-    {
-        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.KeepAlive, true);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveTime, 10);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveInterval, 4);
-        socket.SetSocketOption(SocketOptionLevel.Tcp, SocketOptionName.TcpKeepAliveRetryCount, 4);
     }
 
     private sealed record Duplex(PipeReader Input, PipeWriter Output) : IDuplexPipe;

@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 
@@ -48,6 +50,9 @@ internal sealed class GroupCounters
         set => Volatile.Write(ref _scrubbedAt, value);
     }
 
+    /// <summary>Shards that are being copied to the group; none where the replica does not lead.</summary>
+    public ImmutableArray<CopyProgress> Copies { get; set; } = [];
+
     /// <summary>Null before the replica's first write.</summary>
     public JournalPace? Journal
     {
@@ -83,7 +88,3 @@ internal enum LeaderSeen
     Other,
     Here,
 }
-
-/// <summary>What a write to the journal takes.</summary>
-/// <param name="At">When that was last learned, by the node's monotonic clock.</param>
-internal sealed record JournalPace(TimeSpan WriteTime, MonotonicTime At);

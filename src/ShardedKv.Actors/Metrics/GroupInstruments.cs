@@ -23,6 +23,8 @@ internal static class GroupInstruments
         Measure(
             "shardedkv.scrub.last.pass.timestamp", "s", "When the last complete pass ended, since 1970",
             t => t.ScrubbedAt is > 0 and var at ? at / 1000.0 : null);
+        Measure("shardedkv.shards.arriving", "{shard}", "Shards that are being copied to the group that the replica here leads", t => t.Copies.Length);
+        Measure("shardedkv.shards.arriving.copied", "By", "What has been copied of them", t => t.Copies.Sum(copy => copy.Bytes));
         Measure("shardedkv.store.size", "By", "The store's file", t => Of(t)?.FileBytes);
         Measure("shardedkv.store.wal.size", "By", "The write-ahead log of the store's file", t => Of(t)?.WalBytes);
         meter.CreateObservableCounter(

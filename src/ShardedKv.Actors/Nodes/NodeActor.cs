@@ -4,7 +4,6 @@ using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Peers;
-using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Meta;

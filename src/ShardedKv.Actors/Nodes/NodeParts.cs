@@ -216,6 +216,7 @@ internal sealed class NodeParts : IDisposable
         Heard = Peers.Heard,
         Fault = _spec.Fence.Now.Fault,
         Detour = Peers.Detour,
+        Load = _spec.Meter.Requests.Load(),
     };
 
     public StatusCollector.Picture Picture() => new(Self.Cluster, Meta, Self.Address, Self.HttpAddress);

@@ -1,7 +1,6 @@
 using System.Runtime.ExceptionServices;
 using Akka.Event;
 using ShardedKv.Actors.Controller;
-using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Bootstrap;

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using ShardedKv.Actors.HandOff;
-using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Actors.Snapshots;
+using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Raft;
@@ -59,7 +59,7 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
                 var messages = group.Select(r => MessageCodec.Read(r.Message.Memory)).Where(m => m.To == hosted.Replica).ToList();
                 if (messages.Count > 0)
                 {
-                    hosted.Actor.Tell(new RaftMessages(messages));
+                    hosted.Actor.Tell(new RaftMessages(messages) { Traced = TracedEntry.Of(group) });
                 }
             }
         }
@@ -82,7 +82,7 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
 
         foreach (var group in batch.Requests.GroupBy(r => r.Group))
         {
-            var requests = group.Select(r => new ReplicaRequest(new Correlation((long)r.Correlation), r.Read, r.Body.Memory)).ToList();
+            var requests = group.Select(r => new ReplicaRequest(new Correlation((long)r.Correlation), r.Read, r.Body.Memory) { Parent = r.Parent.Length > 0 ? r.Parent : null }).ToList();
             if (hostedReplicas.TryGetValue(new GroupId((int)group.Key), out var hosted) && !hosted.IsStarting)
             {
                 hosted.Actor.Tell(new Requests(link, requests));

@@ -19,9 +19,3 @@ internal interface IPeerWay
     /// <param name="bytes">About how many it has.</param>
     void Send(Batch batch, int bytes);
 }
-
-/// <summary>To a link: the way to the peer takes more.</summary>
-internal sealed class WayIsFree
-{
-    public static readonly WayIsFree Instance = new();
-}

@@ -34,11 +34,11 @@ internal sealed class Outbox(PeerSettings settings)
     private int _passedOver;
 
     /// <summary>False: the queue is full and the message is dropped.</summary>
-    public bool TryAdd(GroupId group, Message message)
+    public bool TryAdd(SendRaft raft)
     {
-        if (message is AppendEntries { Entries.IsEmpty: false })
+        if (raft.Message is AppendEntries { Entries.IsEmpty: false })
         {
-            return _waiting.TryAdd(new SendRaft(group, message), BytesOf(message));
+            return _waiting.TryAdd(raft, BytesOf(raft.Message));
         }
 
         if (_urgent.Count >= settings.QueueBytesMax / 1024)
@@ -46,7 +46,7 @@ internal sealed class Outbox(PeerSettings settings)
             return false;
         }
 
-        _urgent.Enqueue(new SendRaft(group, message));
+        _urgent.Enqueue(raft);
         return true;
     }
 
@@ -58,6 +58,7 @@ internal sealed class Outbox(PeerSettings settings)
             Correlation = (ulong)request.Correlation.Value,
             Read = request.IsRead,
             Body = UnsafeByteOperations.UnsafeWrap(request.Body),
+            Parent = request.Parent ?? "",
         },
         request.Body.Length);
 
@@ -152,14 +153,16 @@ internal sealed class Outbox(PeerSettings settings)
         return bytes;
     }
 
-    private void Put(Batch batch, object item)
+    private void Put(Batch batch, object waiting)
     {
-        switch (item)
+        switch (waiting)
         {
             case SendRaft raft:
                 _encoded.Reserve(BytesOf(raft.Message));
                 MessageCodec.Write(raft.Message, _encoded);
-                batch.Raft.Add(new RaftItem { Group = (uint)raft.Group.Value, Message = UnsafeByteOperations.UnsafeWrap(_encoded.Take()) });
+                var item = new RaftItem { Group = (uint)raft.Group.Value, Message = UnsafeByteOperations.UnsafeWrap(_encoded.Take()) };
+                item.Traced.AddRange(raft.Traced.Select(entry => new Wire.TracedEntry { Index = (ulong)entry.Index.Value, Parent = entry.Parent }));
+                batch.Raft.Add(item);
                 break;
             case RequestItem request:
                 batch.Requests.Add(request);
@@ -177,7 +180,7 @@ internal sealed class Outbox(PeerSettings settings)
                 batch.HandOffs.Add(handOff);
                 break;
             default:
-                throw new InvalidOperationException($"a batch has no place for {item.GetType().Name}");
+                throw new InvalidOperationException($"a batch has no place for {waiting.GetType().Name}");
         }
     }
 

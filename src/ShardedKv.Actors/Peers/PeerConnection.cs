@@ -1,19 +1,9 @@
-using System.Buffers;
 using Akka.Actor;
-using Akka.Event;
 using Google.Protobuf;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Peers.Wire;
-using ShardedKv.Actors.Threads;
 
 namespace ShardedKv.Actors.Peers;
-
-/// <summary>To who greets connections (a link, or the node actor for those that others made): somebody speaks, and is heard further once a link has let it in.</summary>
-internal sealed record ConnectionSpeaks(PeerConnection Connection, PeerWire.Hello Hello) : IDeadLetterSuppression;
-
-/// <summary>To who greeted or let it in: the connection has ended.</summary>
-/// <param name="Reason">Null: the other end closed it, or this one.</param>
-internal sealed record ConnectionOver(PeerConnection Connection, string? Reason) : IDeadLetterSuppression;
 
 /// <summary>
 /// A connection between the ends of a link. Its link's actor writes; what comes is read on the thread pool and goes from there to replicas, region and node (<see cref="Delivery"/>), past the
@@ -25,8 +15,6 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
 {
     // A hello has names and addresses.
     private const int HelloBytesMax = 16 * 1024;
-
-    private const int HandledHereBytesMax = 64 * 1024;
 
     // From its making until a link lets it in.
     private static readonly TimeSpan GreetingMax = TimeSpan.FromSeconds(5);
@@ -194,34 +182,6 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         }
     }
 
-    /// <summary>The receiver goes on with it on this thread, unless that takes long: what comes behind a large value is for others.</summary>
-    private static void HandOn(Delivery delivery, ReadOnlySequence<byte> batch)
-    {
-        using var stretch = batch.Length <= HandledHereBytesMax ? RequestThreads.Begin() : default;
-        delivery.HandOn(Parse(batch));
-    }
-
-    /// <summary>In one piece: of a value that lies in several the parser would make two copies, and both in new memory.</summary>
-    private static Batch Parse(ReadOnlySequence<byte> batch)
-    {
-        if (batch.IsSingleSegment)
-        {
-            return Batch.Parser.ParseFrom(batch);
-        }
-
-        var length = (int)batch.Length;
-        var whole = ArrayPool<byte>.Shared.Rent(length);
-        try
-        {
-            batch.CopyTo(whole);
-            return Batch.Parser.ParseFrom(whole, 0, length);
-        }
-        finally
-        {
-            ArrayPool<byte>.Shared.Return(whole);
-        }
-    }
-
     private async Task ReadAllAsync()
     {
         var input = pipe.Input;
@@ -249,7 +209,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
                 }
                 else if (kind == LinkFrameKind.Batch && delivery is not null)
                 {
-                    HandOn(delivery, body);
+                    ReceivedBatch.HandOn(delivery, body);
                 }
                 else
                 {

@@ -1,5 +1,4 @@
 using System.Buffers;
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
@@ -7,8 +6,6 @@ using Google.Protobuf;
 using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Routing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;
@@ -21,6 +18,7 @@ namespace ShardedKv.Actors.Peers;
 internal sealed class PeerLink : UntypedActor, IWithTimers
 {
     private readonly PeerLinkOptions _options;
+    private readonly SelfAtLink _self;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ActorSelection _peerNode;
     private readonly ActorSelection _peerPath;
@@ -32,16 +30,13 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     private readonly PeerPost _post;
     private readonly PeerSearch _search;
     private readonly RemotingQuarantine _quarantine;
-    private PeerIdentity _self;
-    private DiskReport _disk = DiskReport.Fine;
-    private ImmutableArray<GroupLeader> _leads = [];
     private ulong _peerLink;
     private long _heardAt;
 
     public PeerLink(PeerLinkOptions options)
     {
         _options = options;
-        _self = options.Self;
+        _self = new SelfAtLink(options.Self, options.Link);
         _who = new PeerAtLink(options.Settings.HelloInterval, _log);
         _oneWay = new OneWayConnection(2 * options.Settings.SilenceMax);
         _delivery = new Delivery(options, Self, Context.Parent);
@@ -115,31 +110,24 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
             case HostedReplicas hosted:
                 _delivery.Hosted = hosted;
                 break;
-            case IdentityIs identity:
-                _self = identity.Identity;
-                Hello();
-                break;
-            case DiskIs disk when disk.Disk != _disk:
-                _disk = disk.Disk;
-                Hello();
-                break;
-            case DiskIs:
-                break;
-            case LeadsAre leads when !leads.Leads.SequenceEqual(_leads):
-                _leads = leads.Leads;
-                Hello();
-                break;
-            case LeadsAre:
+            case IdentityIs or DiskIs or LeadsAre:
+                if (_self.Take(message))
+                {
+                    Hello();
+                }
+
                 break;
             case ExpectPeer expect:
                 _ways.Learn(expect.LinkAddress);
-                _who.Expect(_self, expect.Known);
+                _who.Expect(_self.Identity, expect.Known);
                 _delivery.Trust = _who.Trust;
                 break;
-            case DisassociatedEvent gone when _remoting.Address is { } at && gone.RemoteAddress.Host == at.Host && gone.RemoteAddress.Port == at.Port:
-                Lose();
-                break;
-            case DisassociatedEvent:
+            case DisassociatedEvent gone:
+                if (_remoting.LeadsTo(gone.RemoteAddress))
+                {
+                    Lose();
+                }
+
                 break;
             case QuarantinedEvent quarantined:
                 if (_quarantine.Take(quarantined))
@@ -154,7 +142,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         }
     }
 
-    private PeerWire.Hello OwnHello() => new(_self, _options.Link, _peerLink) { Disk = _disk, Leads = _leads, QuarantinedUid = _quarantine.Uid };
+    private PeerWire.Hello OwnHello() => _self.Hello(_peerLink, _quarantine.Uid);
 
     /// <summary>Through Akka.Remote the peer says where its links are. One that has no link to this node yet makes it when its node actor hears who this is.</summary>
     private void Hello()
@@ -166,7 +154,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         else if (!_options.IsClient && _search.IsDue(_ways.MayDial, _options.Clock()))
         {
             _peerPath.Tell(OwnHello(), Self);
-            _peerNode.Tell(new PeerWire.Hello(_self, 0, 0), Context.Parent);
+            _peerNode.Tell(new PeerWire.Hello(_self.Identity, 0, 0), Context.Parent);
         }
     }
 
@@ -176,7 +164,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         var verdict = Judge(hello);
         if (verdict == ClaimVerdict.IsSecond)
         {
-            Sender.Tell(OfTheFirst(), Self);
+            Sender.Tell(_self.HelloOfTheFirst(_who.Holder), Self);
         }
 
         if (verdict != ClaimVerdict.IsNode)
@@ -226,7 +214,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
                 break;
             case ClaimVerdict.IsSecond:
                 // It ends by itself, as nobody lets it in: ended here at once, it might not hear this.
-                connection.Say(OfTheFirst());
+                connection.Say(_self.HelloOfTheFirst(_who.Holder));
                 return;
             default:
                 connection.Dispose();
@@ -270,7 +258,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
             return null;
         }
 
-        var verdict = _who.Meet(_self, hello.Identity, new MonotonicTime(HeardAt), new MonotonicTime(_options.Clock()));
+        var verdict = _who.Meet(_self.Identity, hello.Identity, new MonotonicTime(HeardAt), new MonotonicTime(_options.Clock()));
         _delivery.Trust = _who.Trust;
         if (verdict == ClaimVerdict.IsNode)
         {
@@ -279,9 +267,6 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
 
         return verdict;
     }
-
-    /// <summary>To a second process under the peer's name: who the first is.</summary>
-    private PeerWire.Hello OfTheFirst() => new(_self, _options.Link, 0) { First = _who.Holder };
 
     /// <summary>What waits for a former start of the peer's end is answered by nobody.</summary>
     private void Meet(PeerWire.Hello hello)

@@ -3,7 +3,6 @@ using Akka.Event;
 using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 
 namespace ShardedKv.Actors.Peers;
 
@@ -25,7 +24,7 @@ internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef
         switch (message)
         {
             case SendRaft raft:
-                SendIf(isUp && _outbox.TryAdd(raft.Group, raft.Message));
+                SendIf(isUp && _outbox.TryAdd(raft));
                 return true;
             case SendRequest request:
                 Forward(request, isUp && trust == PeerTrust.All);

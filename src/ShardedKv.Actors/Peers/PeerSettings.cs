@@ -1,3 +1,5 @@
+using ShardedKv.Actors.Settings;
+
 namespace ShardedKv.Actors.Peers;
 
 /// <summary>Bounds of one link between two nodes; settings section <c>sharded-kv.peer</c>.</summary>
@@ -31,4 +33,18 @@ internal sealed record PeerSettings
 
     /// <summary>A peer that has been silent for this long counts as lost until its next hello.</summary>
     public TimeSpan SilenceMax { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <exception cref="SettingsException">A value is missing or out of range.</exception>
+    public static PeerSettings Read(SettingsReader read) => new()
+    {
+        FragmentBytesMax = (int)read.Bytes("peer.fragment-bytes-max", 1_024, 1 << 30),
+        BatchBytes = (int)read.Bytes("peer.batch-bytes", 1_024, 1 << 30),
+        BatchBytesMax = (int)read.Bytes("peer.batch-bytes-max", 4 << 20, 1 << 30),
+        WindowBytesMax = (int)read.Bytes("peer.window-bytes-max", 1_024, 1 << 30),
+        QueueBytesMax = (int)read.Bytes("peer.queue-bytes-max", 4 << 20, 1 << 30),
+        BulkWindowBytesMax = (int)read.Bytes("peer.bulk-window-bytes-max", 64 * 1_024, 1 << 30),
+        BulkQueueBytesMax = (int)read.Bytes("peer.bulk-queue-bytes-max", 2 << 20, 1 << 30),
+        HelloInterval = read.Duration("peer.hello-interval"),
+        SilenceMax = read.Duration("peer.silence-max"),
+    };
 }

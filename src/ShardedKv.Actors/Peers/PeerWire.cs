@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Event;
 using ShardedKv.Core.Bootstrap;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Routing;
 
@@ -39,22 +38,4 @@ internal abstract record PeerWire : IDeadLetterSuppression
 
     /// <summary>All batches of link <paramref name="Link"/> up to <paramref name="Number"/> have been taken: credit for more.</summary>
     internal sealed record Credit(ulong Link, ulong Number) : PeerWire;
-}
-
-/// <summary>What a node says of itself to its peers.</summary>
-/// <param name="Cluster">Null while the node belongs to no cluster.</param>
-internal sealed record PeerIdentity(
-    NodeName Node, IncarnationId Incarnation, ClusterId? Cluster, string Address, string HttpAddress)
-{
-    /// <summary>As in <see cref="NodeRecord.Zone"/>.</summary>
-    public string Zone { get; init; } = "";
-
-    /// <summary>As in <see cref="NodeRecord.LinkAddress"/>; empty: only Akka.Remote reaches it.</summary>
-    public string LinkAddress { get; init; } = "";
-
-    /// <summary>The sender is a client: it asks, and holds nothing.</summary>
-    public bool IsClient { get; init; }
-
-    /// <summary>The node's record as g0 keeps it.</summary>
-    public NodeRecord Record() => new(Node, Incarnation, Address, HttpAddress) { Zone = Zone, LinkAddress = LinkAddress };
 }

@@ -77,6 +77,3 @@ internal sealed class Reassembler(PeerSettings settings)
         _buffer = [];
     }
 }
-
-/// <summary>A peer has sent what no peer of this version sends.</summary>
-public sealed class PeerProtocolException(string message) : Exception(message);

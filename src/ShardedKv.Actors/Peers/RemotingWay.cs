@@ -31,6 +31,9 @@ internal sealed class RemotingWay(ulong link, PeerSettings settings, IActorRef s
 
     public long BulkRoom => _window.BulkRoom;
 
+    /// <param name="address">Of an actor system.</param>
+    public bool LeadsTo(Address address) => Address is { } at && address.Host == at.Host && address.Port == at.Port;
+
     /// <summary>The peer speaks by <paramref name="peer"/> from now on.</summary>
     /// <param name="peerLink">Names this start of its end.</param>
     public void Open(IActorRef peer, ulong peerLink)

@@ -1,6 +1,5 @@
 using System.Collections.Frozen;
 using System.Collections.Immutable;
-using Akka.Actor;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Raft;
@@ -42,15 +41,3 @@ public sealed class KvPlacement
     /// <returns>Null: there is no such shard, or nothing is known yet.</returns>
     public ShardPlace? Find(ShardId shard) => _places.GetValueOrDefault(shard);
 }
-
-/// <summary>Where a shard lives.</summary>
-/// <param name="Leader">Null while nobody is known to lead the group.</param>
-public sealed record ShardPlace(ShardId Shard, GroupId Group, KvLeader? Leader);
-
-/// <summary>The node that leads a group.</summary>
-/// <param name="Address">Of its actor system, as Akka.Cluster's members have it.</param>
-public sealed record KvLeader(NodeName Node, Address Address);
-
-/// <summary>On the actor system's event stream: keys live elsewhere than before. A shard has moved to another group, or another node leads a group and has done so for a second.</summary>
-/// <remarks><c>Context.System.EventStream.Subscribe(Self, typeof(KvPlacementChanged))</c>. Who subscribes first and then looks at the extension's Placement misses nothing.</remarks>
-public sealed record KvPlacementChanged(KvPlacement Placement);

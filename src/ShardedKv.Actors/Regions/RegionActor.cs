@@ -7,6 +7,7 @@ using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
@@ -79,6 +80,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 break;
             case Tick:
                 _router.Tick(_clock.Now);
+                _instruments.Waiting = _router.Waiting;
                 break;
             case LeaderIs leader:
                 _router.LeaderKnown(leader.Group, leader.Node, _clock.Now);
@@ -119,13 +121,14 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     private void Accept(KvRequest request, TimeSpan deadline, in RegionClient client)
     {
+        var traced = client.Traced(request, client.Ask?.Parent);
         if ((_fence.Now.Refusal ?? _closed) is { } refusal)
         {
-            Answer(request, client, new Unavailable(refusal));
+            Answer(request, traced, new Unavailable(refusal));
             return;
         }
 
-        _router.Accept(client, request, deadline, _clock.Now);
+        _router.Accept(traced, request, deadline, _clock.Now);
     }
 
     private void Fence(ApplicationFence fence)
@@ -162,7 +165,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         {
             if (effect.Reply is { } reply)
             {
-                Answer(effect.Request.Request, effect.Request.Client, reply);
+                Answer(effect.Request.Request, effect.Request.Client, reply, effect.Request);
             }
             else
             {
@@ -171,15 +174,17 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Answer(KvRequest request, in RegionClient client, KvReply reply)
+    /// <param name="way">Null: it was refused before it went anywhere.</param>
+    private void Answer(KvRequest request, in RegionClient client, KvReply reply, PendingRequest<RegionClient>? way = null)
     {
-        _instruments.Answered(request, client, reply);
+        _instruments.Answered(request, client, reply, way is { Attempts: > 0 } ? way.Shard : null);
+        RequestSpan.End(client, reply, way);
         client.Answer(reply);
     }
 
     private void Send(PendingRequest<RegionClient> pending, NodeName target)
     {
-        var request = new ReplicaRequest(pending.Correlation, !pending.IsWrite, pending.Bytes);
+        var request = new ReplicaRequest(pending.Correlation, !pending.IsWrite, pending.Bytes) { Parent = pending.Client.Span.Parent() };
         if (target == _self && _hosted.Groups.TryGetValue(pending.Group, out var hosted))
         {
             hosted.Actor.Tell(new Requests(Self, [request]));

@@ -1,5 +1,6 @@
 using Akka.Dispatch;
 using ShardedKv.Actors.Threads;
+using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Regions;
@@ -14,6 +15,9 @@ internal sealed class RegionAsk(KvRequest request, TimeSpan deadline, RequestDoo
 
     public KvRequest Request => request;
 
+    /// <summary>The caller's span; null: nobody follows it.</summary>
+    public string? Parent { get; } = Spans.Current;
+
     public TimeSpan Deadline => deadline;
 
     public RequestDoor Door => door;
@@ -27,7 +31,8 @@ internal sealed class RegionAsk(KvRequest request, TimeSpan deadline, RequestDoo
         RequestThreads.Run(this);
     }
 
-    public void Run() => _answered.SetResult(_reply!);
+    /// <summary>On the thread of whoever brought the answer: a second one must not be a failure of theirs.</summary>
+    public void Run() => _answered.TrySetResult(_reply!);
 
     public void Execute() => Run();
 }

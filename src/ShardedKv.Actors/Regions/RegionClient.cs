@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using ShardedKv.Core.Requests;
 
@@ -7,6 +8,9 @@ namespace ShardedKv.Actors.Regions;
 /// <param name="ArrivedAt">As <see cref="System.Diagnostics.Stopwatch"/> counts.</param>
 internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, long ArrivedAt)
 {
+    /// <summary>Set when somebody follows the request.</summary>
+    public Activity? Span { get; init; }
+
     /// <summary>Set when the client waits for a task, and not as an actor.</summary>
     public RegionAsk? Ask { get; init; }
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Akka.Event;
 using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Integrity;
 using ShardedKv.Actors.Peers;
@@ -22,13 +23,19 @@ namespace ShardedKv.Actors.Replicas;
 internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef replica, IActorRef node) : UntypedActor, IWithTimers
 {
     private readonly RecountReader _recounts = new(store);
+    private readonly HeldReads<Caller> _watches = new();
     private MetaState? _meta = store.Meta;
     private StateNotes _notes = null!;
+    private KeyReader _reads = null!;
     private bool _isOver;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => _notes = new StateNotes(spec.Group, spec.Replica, spec.Clock, node, Timers, store.Machine);
+    protected override void PreStart()
+    {
+        _notes = new StateNotes(spec.Group, spec.Replica, spec.Clock, node, Timers, store.Machine);
+        _reads = new KeyReader(spec, store, replica, Self, Context.GetLogger());
+    }
 
     protected override void OnReceive(object message)
     {
@@ -39,6 +46,14 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
                 break;
             case ApplyEntry<Caller> work:
                 Apply(work);
+                break;
+            case HoldWatches hold:
+                foreach (var read in hold.Reads)
+                {
+                    _watches.Hold(read.Origin, read.Request, spec.Clock.Now);
+                }
+
+                TellWatches();
                 break;
             case StateNotes.SilenceDue:
                 _notes.Due(store.Machine);
@@ -79,6 +94,7 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
             Answer(work, results);
         }
 
+        TellWatches();
         replica.Tell(new AppliedUpTo(work.Entry.Index));
     }
 
@@ -90,9 +106,18 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         {
             _notes.Swapped(store.Machine);
             TellMeta();
+            TellWatches();
         }
 
         replica.Tell(news);
+    }
+
+    private void TellWatches()
+    {
+        if (store.Shards is { } shards && _watches.Ready(shards, spec.Clock.Now) is { IsEmpty: false } ready)
+        {
+            _reads.Read(new ReadKeys<Caller>(ready, Lease: null));
+        }
     }
 
     private void TellMeta()

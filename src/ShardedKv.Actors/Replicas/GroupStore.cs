@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Core.Configurations;
@@ -85,10 +84,17 @@ internal sealed class GroupStore : IDisposable
     }
 
     /// <summary>As ShardGroupMachine.FindExpired.</summary>
-    public byte[]? FindExpired(LogTime now)
+    public byte[]? FindExpired(LogTime now, int keysMax)
     {
         using var held = Hold();
-        return held.Generation.Shards?.FindExpired(held.Snapshot, now);
+        return held.Generation.Shards?.FindExpired(held.Snapshot, now, keysMax);
+    }
+
+    /// <summary>As ShardGroupMachine.FindUnfinished.</summary>
+    public IReadOnlyList<UnfinishedTransaction> FindUnfinished(LogTime now)
+    {
+        using var held = Hold();
+        return held.Generation.Shards?.FindUnfinished(held.Snapshot, now) ?? [];
     }
 
     /// <summary>From any thread; the caller has made sure that the store is new enough.</summary>

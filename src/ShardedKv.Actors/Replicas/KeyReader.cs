@@ -10,12 +10,13 @@ namespace ShardedKv.Actors.Replicas;
 
 /// <summary>Reads keys beside their replica, so that a store that has to go to its file holds up neither Raft nor the applier. All that one round confirmed is one task.</summary>
 /// <param name="replica">Is told of values that were read under a lease.</param>
-internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef replica, ILoggingAdapter log)
+/// <param name="applier">Keeps what is to be answered with the next change.</param>
+internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef replica, IActorRef applier, ILoggingAdapter log)
 {
     public void Read(ReadKeys<Caller> reads)
     {
         // A scan takes as long as thousands of keys: those that are read beside it do not wait for it.
-        var scans = reads.Reads.RemoveAll(static read => read.Request is Get);
+        var scans = reads.Reads.RemoveAll(static read => !IsLong(read));
         foreach (var scan in scans)
         {
             spec.OnScan(() => Answer(reads with { Reads = [scan] }));
@@ -23,9 +24,11 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
 
         if (scans.Length < reads.Reads.Length)
         {
-            spec.OnDisk(() => Answer(scans.IsEmpty ? reads : reads with { Reads = reads.Reads.RemoveAll(static read => read.Request is not Get) }));
+            spec.OnDisk(() => Answer(scans.IsEmpty ? reads : reads with { Reads = reads.Reads.RemoveAll(IsLong) }));
         }
     }
+
+    private static bool IsLong(KeyRead<Caller> read) => read.Request is Scan or GetMany { IsLong: true };
 
     private void Answer(ReadKeys<Caller> reads)
     {
@@ -37,7 +40,16 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         }
 
         using var stretch = RequestThreads.Begin();
-        Answer(reads, replies);
+        var held = reads.Reads.Where((read, i) => HeldReads<Caller>.IsNothing(read.Request, replies[i])).ToImmutableArray();
+        if (held.IsEmpty)
+        {
+            Answer(reads, replies);
+            return;
+        }
+
+        applier.Tell(new HoldWatches(held));
+        var told = Enumerable.Range(0, replies.Count).Where(i => !held.Contains(reads.Reads[i])).ToArray();
+        Answer(reads with { Reads = [.. told.Select(i => reads.Reads[i])] }, [.. told.Select(i => replies[i])]);
     }
 
     /// <summary>The replica hears of it; of nothing when the store cannot be read, and asks again.</summary>
@@ -46,7 +58,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         byte[]? removal = null;
         try
         {
-            removal = store.FindExpired(look.Now);
+            removal = store.FindExpired(look.Now, look.KeysMax);
         }
         catch (Exception failed) when (failed is not OutOfMemoryException)
         {
@@ -54,6 +66,22 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         }
 
         replica.Tell(new ExpiredKeys(removal));
+    });
+
+    /// <summary>The node's region goes on with what is found.</summary>
+    public void Find(FindUnfinished look) => spec.OnDisk(() =>
+    {
+        try
+        {
+            foreach (var transaction in store.FindUnfinished(look.Now))
+            {
+                spec.Region.Tell(transaction, ActorRefs.Nobody);
+            }
+        }
+        catch (Exception failed) when (failed is not OutOfMemoryException)
+        {
+            log.Error(failed, "Group {0}: looking for unfinished transactions failed", spec.Group);
+        }
     });
 
     /// <param name="replies">At the places of the reads.</param>

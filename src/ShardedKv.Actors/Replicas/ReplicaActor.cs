@@ -4,7 +4,6 @@ using Akka.Persistence;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Journals;
-using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Threads;
@@ -82,6 +81,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 Handle(requests);
                 break;
             case RaftMessages messages:
+                _work.Traces.Received(messages.Traced);
                 foreach (var item in messages.Items)
                 {
                     _replica.Receive(item);
@@ -92,11 +92,13 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 OnPersistFailure(failure, refused.Event, refused.Sequence.Value);
                 break;
             case EventWritten written:
+                _work.Traces.Written(written.Write);
                 _replica.JournalWritten(written.Write.Token);
                 break;
             case Tick:
                 _replica.LocatedAt(_spec.ReplicaLocations.Nodes);
                 _replica.Tick(_opened.Store.Machine.LogTime, _opened.Store.Shards?.FirstExpiry);
+                _replica.FinishTransactions(_opened.Store.Shards?.FirstUnfinished);
                 _work.Observe(_replica);
                 break;
             case MetaIs meta:
@@ -217,9 +219,10 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     private void Handle(Requests requests)
     {
+        _work.Traces.Asked(requests.Items);
         foreach (var request in requests.Items)
         {
-            var caller = new Caller(requests.Origin, request.Correlation);
+            var caller = new Caller(requests.Origin, request.Correlation, request.IsRead ? null : request.Parent);
             if (request.IsRead)
             {
                 _replica!.Read(caller, request.Body);
@@ -264,6 +267,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     /// <summary>One event for each write: the life numbers them, and what follows one is decided when it is durable.</summary>
     private void Persist(WriteJournal write)
     {
+        _work.Traces.Writing(write, _replica!);
         if (_events is not null)
         {
             _events.Write(write);
@@ -272,6 +276,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
         PersistAsync(write.Event, _ =>
         {
+            _work.Traces.Written(write);
             _replica!.TimeIs(_spec.Clock.Now);
             Invariant.Holds(LastSequenceNr == write.Sequence.Value, "the journal numbers events as the life does");
             _replica.JournalWritten(write.Token);

@@ -4,6 +4,7 @@ using Akka.Event;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Routing;
 using ShardedKv.Raft;
 
@@ -11,10 +12,14 @@ namespace ShardedKv.Actors.Replicas;
 
 /// <summary>Whom a replica answers.</summary>
 /// <param name="Actor">Null for what the group proposes itself.</param>
-internal readonly record struct Caller(IActorRef? Actor, Correlation Correlation);
+/// <param name="Parent">As in <see cref="Peers.ReplicaRequest"/>.</param>
+internal readonly record struct Caller(IActorRef? Actor, Correlation Correlation, string? Parent = null);
 
 /// <summary>To the replica: its store holds everything up to here.</summary>
 internal sealed record AppliedUpTo(LogIndex Index) : IDeadLetterSuppression;
+
+/// <summary>To the applier: these questions are answered when something has changed.</summary>
+internal sealed record HoldWatches(ImmutableArray<KeyRead<Caller>> Reads) : IDeadLetterSuppression;
 
 /// <summary>To replicas: the newest state of the meta group. A leader brings its group to the newest configuration and placement.</summary>
 internal sealed record MetaIs(MetaState State) : IDeadLetterSuppression;

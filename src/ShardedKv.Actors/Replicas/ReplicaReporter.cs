@@ -37,6 +37,7 @@ internal sealed class ReplicaReporter(ReplicaSpec spec, GroupStore store, IActor
             spec.Region.Tell(new LeaderIs(spec.Group, leaderNode));
         }
 
+        spec.Counters.Copies = copies;
         if (status.Role == ReplicaRole.Leader)
         {
             _sizes.MeasureWhenDue();

@@ -4,6 +4,7 @@ using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Snapshots;
+using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Replicas;
@@ -13,13 +14,15 @@ namespace ShardedKv.Actors.Replicas;
 /// <summary>Does what a replica decides, but for what its journal does: sends, answers, and has others apply, read and fetch beside it; and hears of them when that is done. Nothing here waits.</summary>
 internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorContext context, ITimerScheduler timers, ILoggingAdapter log)
 {
-    private readonly KeyReader _reads = new(spec, opened.Store, context.Self, log);
+    private readonly KeyReader _reads = new(spec, opened.Store, context.Self, opened.Applier, log);
     private readonly MembershipLog _members = new(spec, log);
     private readonly ReplicaReporter _reporter = new(spec, opened.Store, context, timers);
 
     private readonly SnapshotTransfers _snapshots = new(spec, opened.Store, opened.Applier, context, log);
 
     private readonly HandOffPeers _handOffs = new(spec, opened.Store, context.Self, context.Parent, log);
+
+    public ReplicaTraces Traces { get; } = new(spec);
 
     /// <summary>The newest state of the meta group; null: none has come.</summary>
     public MetaState? Meta { get; set; }
@@ -82,18 +85,23 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
         switch (effect)
         {
             case Send send:
-                spec.ReplicaLocations.LinkTo(send.Message.To)?.Tell(new SendRaft(spec.Group, send.Message));
+                spec.ReplicaLocations.LinkTo(send.Message.To)?.Tell(new SendRaft(spec.Group, send.Message) { Traced = Traces.Sending(send.Message, replica) });
                 break;
-            case ApplyEntry<Caller>:
+            case ApplyEntry<Caller> apply:
+                Traces.Committed(apply);
                 opened.Applier.Tell(effect);
                 break;
             case AnswerRequests<Caller> answer:
+                Traces.Answered(answer.Origins);
                 Answer(answer);
                 break;
             case ReadKeys<Caller> reads:
                 _reads.Read(reads);
                 break;
             case FindExpired look:
+                _reads.Find(look);
+                break;
+            case FindUnfinished look:
                 _reads.Find(look);
                 break;
             case StateConfirmed confirmed:

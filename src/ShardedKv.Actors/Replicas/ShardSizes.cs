@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
@@ -63,7 +62,7 @@ internal sealed class ShardSizes(GroupStore store, Action<Action> onDisk, IActor
         var sizes = ImmutableSortedDictionary.CreateBuilder<ShardId, long>();
         foreach (var shard in shards.Status(held.Snapshot).Shards.Where(shard => shard.State == ShardState.Serving))
         {
-            var (first, end) = StoreKeys.DataOf(KeyspaceId.Default, shard.Shard, shard.Generation);
+            var (first, end) = StoreKeys.ValuesOf(KeyspaceId.Default, shard.Shard, shard.Generation);
             sizes[shard.Shard] = held.Generation.Store.ApproximateSize(first, end).Bytes;
         }
 

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 

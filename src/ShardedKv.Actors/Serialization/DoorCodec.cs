@@ -65,6 +65,9 @@ internal static class DoorCodec
         {
             Scanned scanned => (KvReply?)Beginning(scanned, bytes.Length - room) ?? new Rejected(RejectReason.ValueBounds, $"the next key was found, {why}"),
             Found => new Rejected(RejectReason.ValueBounds, $"the value was found, {why}"),
+            TransactionDone { Replies: var many } when many.All(one => one is Found or NotFound) => new Rejected(RejectReason.ValueBounds, $"the keys were read, {why}"),
+            ManyAnswered { Replies: var many } when many.Any(one => one is Found or NotFound) => new Rejected(RejectReason.ValueBounds, $"the keys were read, {why}"),
+            ManyAnswered => new OutcomeUnknown($"the puts were answered, {why}"),
             _ => new OutcomeUnknown($"the write was applied, {why}"),
         });
     }

@@ -8,4 +8,20 @@ internal sealed record RegionSettings(RouterOptions Router, TimeSpan Deadline, T
 {
     /// <summary>Null: where Akka.Cluster runs.</summary>
     public bool? RefuseWhenQuarantined { get; init; }
+
+    /// <exception cref="SettingsException">A value is missing or out of range.</exception>
+    public static RegionSettings Read(SettingsReader read) => new(
+        new RouterOptions
+        {
+            RequestsMax = read.Int("region.requests-max", 1, 10_000_000),
+            SessionSpanMax = read.Int("region.session-span-max", 1, 4_096),
+            AttemptTimeout = read.Duration("region.attempt-timeout"),
+            RetryPause = read.Duration("region.retry-pause"),
+            RetryPauseMax = read.Duration("region.retry-pause-max"),
+        },
+        read.Duration("request.deadline"),
+        read.Duration("region.tick"))
+    {
+        RefuseWhenQuarantined = read.Text("region.refuse-when-quarantined") == "auto" ? null : read.Switch("region.refuse-when-quarantined"),
+    };
 }

@@ -1,4 +1,6 @@
+using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Snapshots;
+using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Snapshots;
 
@@ -21,4 +23,14 @@ internal sealed record SnapshotSettings
     public int DamagedMax { get; init; } = 8;
 
     public FetchOptions Fetch => new() { WindowChunks = WindowChunks, Retry = Retry, TriesMax = TriesMax, DamagedMax = DamagedMax };
+
+    /// <exception cref="SettingsException">A value is missing or out of range.</exception>
+    public static SnapshotSettings Read(SettingsReader read) => new()
+    {
+        ChunkBytes = (int)read.Bytes("replica.snapshot.chunk-bytes", SnapshotManifest.ChunkBytesMin, SnapshotManifest.ChunkBytesMax),
+        WindowChunks = read.Int("replica.snapshot.window-chunks", 1, FetchOptions.WindowChunksMax),
+        Retry = read.Duration("replica.snapshot.retry"),
+        TriesMax = read.Int("replica.snapshot.tries-max", 1, 100_000),
+        DamagedMax = read.Int("replica.snapshot.damaged-max", 0, 100_000),
+    };
 }

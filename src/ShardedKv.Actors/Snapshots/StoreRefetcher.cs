@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Threads;

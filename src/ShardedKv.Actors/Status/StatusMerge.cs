@@ -31,6 +31,7 @@ internal static class StatusMerge
                 IsDrained = meta is not null && !meta.Nodes.ContainsKey(n.Node) && meta.Drained.Any(drained => drained.Name == n.Node),
                 Fault = report?.Fault,
                 Detour = report?.Detour,
+                Load = report?.Load is { } load ? LoadReport.RowOf([load]) : null,
             })
             .ToImmutableArray();
         if (meta is null)
@@ -46,8 +47,11 @@ internal static class StatusMerge
         {
             PlannedNumber = meta.Planned?.Number.Value,
             PendingOperations = meta.Operations.Count(operation => operation.IsPending),
+            Load = LoadReport.RowOf([.. Loads(reports)]),
         };
     }
+
+    private static IEnumerable<LoadReport> Loads(IReadOnlyDictionary<NodeName, NodeReport> reports) => reports.Values.Select(report => report.Load).OfType<LoadReport>();
 
     private static string? Shown(string? text) => string.IsNullOrEmpty(text) ? null : text;
 
@@ -97,6 +101,7 @@ internal static class StatusMerge
         var rows = meta.Placements.Values.ToDictionary(p => p.Group, p => p.Replicas.Select(r => Find(reports, r, p.Group)).ToList());
         var leaders = groups.ToDictionary(group => new GroupId(group.Group), group => group.LeaderNode);
         var copies = rows.SelectMany(group => Copies(group.Key, group.Value)).ToLookup(copy => copy.Shard, copy => copy.Copy);
+        var loads = LoadReport.ShardsOf(Loads(reports));
         return [.. meta.Configurations[^1].Shards.Select(s => new ShardRow(
             s.Shard.Value,
             s.Range.First.ToString("x8"),
@@ -106,6 +111,7 @@ internal static class StatusMerge
         {
             Bytes = SizeOf(s.Shard.Value, rows.GetValueOrDefault(s.Group) ?? []),
             Copy = copies[s.Shard.Value].MaxBy(copy => copy.Number),
+            Load = loads.GetValueOrDefault(s.Shard.Value),
         })];
     }
 

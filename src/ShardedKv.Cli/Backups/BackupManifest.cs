@@ -1,10 +1,8 @@
 using System.Collections.Immutable;
-using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ShardedKv.Core.Backups;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Backups;
@@ -58,16 +56,6 @@ internal sealed record BackupManifest(
     }
 
     private static string SealOf(ReadOnlySpan<byte> body) => SealBefore + Convert.ToHexStringLower(SHA256.HashData(body)) + SealAfter;
-}
-
-/// <param name="Revision">The shard's.</param>
-/// <param name="Hash">The rows' sum as the file's trailer has it, 16 hexadecimal digits.</param>
-/// <param name="Sha256">Of the file's bytes, 64 hexadecimal digits.</param>
-internal sealed record BackupFile(int Shard, string File, long Bytes, long Rows, long Revision, string Hash, string Sha256)
-{
-    public static string NameOf(int shard) => string.Create(CultureInfo.InvariantCulture, $"shard-{shard:d5}.skvb");
-
-    public static string HashOf(BackupSum sum) => sum.Hash.ToString("x16", CultureInfo.InvariantCulture);
 }
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, WriteIndented = true, NewLine = "\n")]

@@ -3,7 +3,6 @@ using ShardedKv.Cli.Progress;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Cli.Backups;
@@ -125,12 +124,4 @@ internal static class BackupVerification
             }
         }
     }
-}
-
-/// <param name="KeyBytes">The longest key.</param>
-/// <param name="ValueBytes">The longest value.</param>
-internal sealed record VerifiedBackup(BackupDirectory Directory, BackupManifest Manifest, int KeyBytes, int ValueBytes)
-{
-    /// <summary>By the shards of the backup's cluster.</summary>
-    public required IReadOnlyDictionary<int, OtherPlaces> Places { get; init; }
 }

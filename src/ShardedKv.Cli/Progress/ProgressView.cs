@@ -10,12 +10,3 @@ internal abstract class ProgressView
     /// <param name="unit">In the plural.</param>
     public abstract Task RunAsync(string what, long total, string unit, Func<IMeter, Task> work);
 }
-
-/// <summary>Any thread may call.</summary>
-internal interface IMeter
-{
-    void Add(long done);
-
-    /// <summary>Sets it, for work that is found while it is done.</summary>
-    void Total(long total);
-}

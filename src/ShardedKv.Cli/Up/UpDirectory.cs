@@ -115,6 +115,3 @@ internal sealed class UpDirectory : IDisposable
         }
     }
 }
-
-/// <summary>The directory cannot be used; the message names it and the remedy.</summary>
-internal sealed class UpDirectoryException(string message) : Exception(message);

@@ -4,7 +4,7 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Verbs;
 
-/// <summary><c>skv get</c>: the value's bytes to standard output, nothing added.</summary>
+/// <summary><c>skv get</c>: the value's bytes to standard output, nothing added; of several keys, or as JSON, a line each.</summary>
 internal static class GetVerb
 {
     public static Command Create()
@@ -18,15 +18,21 @@ internal static class GetVerb
         {
             Description = "Print how long the key stays on a line of its own before the value, such as 599980ms, or 'never'; after the revision, with that.",
         };
-        var command = new Command("get", "Print a key's value, byte for byte. Exit code 1 when the key is absent.");
+        var more = new Argument<string[]>("more") { Description = "Further keys. All are printed as 'scan' does then: a key, a tab and its value on each line.", Arity = ArgumentArity.ZeroOrMore };
+        var output = new Option<string?>("--output", "-o") { Description = "Write the value to this file, once it is there as a whole.", HelpName = "path" };
+        var json = new Option<bool>("--json") { Description = "Print each key as a line of JSON, as 'scan --json' does." };
+        var command = new Command("get", "Print a key's value, byte for byte. Exit code 1 when the key is absent. Of several keys, those that are there are printed, and the code is that of the first other one.");
         verb.AddTo(command);
         read.AddTo(command);
         command.Options.Add(revision);
         command.Options.Add(expiry);
-        command.SetAction((arguments, cancellation) => verb.RunAsync(
+        command.Options.Add(json);
+        command.Options.Add(output);
+        command.Arguments.Add(more);
+        command.SetAction((arguments, cancellation) => arguments.GetValue(more) is { Length: > 0 } || arguments.GetValue(json) ? ManyAsync(arguments, cancellation) : verb.AskAsync(
             arguments,
-            (key, _) => Task.FromResult<KvRequest>(new Get(key) { Tier = read.Tier(arguments) }),
-            async reply =>
+            (client, with, holding) => client.AskAsync(new Get(verb.KeyOf(arguments)) { Tier = read.Tier(arguments), Holding = holding }, with, cancellation),
+            async (client, reply) =>
             {
                 var found = (Found)reply;
                 if (arguments.GetValue(revision))
@@ -39,9 +45,31 @@ internal static class GetVerb
                     await Output.LineAsync(found.ExpiresIn is { } left ? string.Create(CultureInfo.InvariantCulture, $"{(long)left.TotalMilliseconds}ms") : "never").ConfigureAwait(false);
                 }
 
-                await Output.BytesAsync(found.Value).ConfigureAwait(false);
+                await LargeValue.GetAsync(client, verb.KeyOf(arguments), found, arguments.GetValue(output), cancellation).ConfigureAwait(false);
             },
             cancellation));
         return command;
+
+        async Task<int> ManyAsync(ParseResult arguments, CancellationToken cancellation)
+        {
+            if (arguments.GetValue(output) is not null)
+            {
+                throw new UsageException("--output is for one key's value.");
+            }
+
+            if (arguments.GetValue(revision) || arguments.GetValue(expiry))
+            {
+                throw new UsageException("--with-revision and --with-expiry are for one key's value; --json has the revisions of several.");
+            }
+
+            var keys = verb.KeysOf(arguments, arguments.GetValue(more) ?? []);
+            var shown = ExitCode.Ok;
+            var code = await verb.RunAsync(
+                arguments,
+                _ => Task.FromResult<KvRequest>(new GetMany([.. keys]) { Tier = read.Tier(arguments) }),
+                async reply => shown = await ManyKeys.PrintAsync(keys, (ManyAnswered)reply, arguments.GetValue(json)).ConfigureAwait(false),
+                cancellation).ConfigureAwait(false);
+            return code == 0 ? (int)shown : code;
+        }
     }
 }

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Operations;
 using ShardedKv.Client;

@@ -55,6 +55,3 @@ internal static class Output
         public short Seen;
     }
 }
-
-/// <summary>Standard output takes nothing: a full disk, as a rule.</summary>
-internal sealed class OutputException(string message) : Exception(message);

@@ -2,7 +2,6 @@ using System.CommandLine;
 using System.Globalization;
 using ShardedKv.Cli.Backups;
 using ShardedKv.Cli.Progress;
-using ShardedKv.Client;
 
 namespace ShardedKv.Cli.Verbs;
 

@@ -102,7 +102,8 @@ internal sealed class ScanVerb
         (_, var isRaw) => (part, content) => Lines(part, content, isRaw),
     };
 
-    private static ReadOnlyMemory<byte> Lines(Scanned part, ScanContent content, bool isRaw)
+    /// <summary>A key, a tab and its value on each line.</summary>
+    public static ReadOnlyMemory<byte> Lines(Scanned part, ScanContent content, bool isRaw)
     {
         if (content == ScanContent.Count)
         {

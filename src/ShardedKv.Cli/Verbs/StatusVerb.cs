@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Text.Json;
 using ShardedKv.Actors.Status;
 using ShardedKv.Node.Http;

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using ShardedKv.Client;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Verbs;
@@ -17,6 +18,12 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
             ? "How long to ask one node after the other for an answer."
             : "How long to try. A write that a node took without an answer is sent again meanwhile, to other nodes too; it is done once.");
 
+    private readonly Option<string?> _holding = new("--holding")
+    {
+        Description = "Do it only if this lock is still held: the token that 'skv lock' gives its command as SKV_LOCK_TOKEN.",
+        HelpName = "token",
+    };
+
     private readonly ConnectionOptions _connection = new();
     private readonly SessionOptions _session = new();
 
@@ -31,11 +38,12 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
         _connection.AddTo(command);
         command.Options.Add(_timeout);
         _session.AddTo(command);
+        command.Options.Add(_holding);
         write?.AddTo(command);
     }
 
     /// <summary>It was done as it was asked for.</summary>
-    public static bool IsDone(KvReply reply) => reply is Done or Found or Replaced or Counted or BatchDone;
+    public static bool IsDone(KvReply reply) => reply is Done or Found or Replaced or Counted or BatchDone or ManyAnswered or TransactionDone;
 
     /// <param name="request">Called once all options are read.</param>
     /// <param name="succeed">Called with a reply that is a success.</param>
@@ -46,17 +54,41 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
         return await RunAsync(arguments, token => request(key, token), succeed, cancellation).ConfigureAwait(false);
     }
 
+    /// <param name="more">Keys as they were given, beside the first.</param>
+    public Key[] KeysOf(ParseResult arguments, IEnumerable<string> more) =>
+        [.. more.Prepend(arguments.GetValue(_key)!).Select(key => SharedOptions.KeyOf(key, arguments.GetValue(_key64)))];
+
     /// <inheritdoc cref="RunAsync(ParseResult, Func{Key, CancellationToken, Task{KvRequest}}, Func{KvReply, Task}, CancellationToken)"/>
-    public async Task<int> RunAsync(
-        ParseResult arguments, Func<CancellationToken, Task<KvRequest>> request, Func<KvReply, Task> succeed, CancellationToken cancellation)
+    public Task<int> RunAsync(
+        ParseResult arguments, Func<CancellationToken, Task<KvRequest>> request, Func<KvReply, Task> succeed, CancellationToken cancellation) => AskAsync(
+            arguments,
+            async (client, with, holding) => await client.AskAsync(await request(cancellation).ConfigureAwait(false) with { Holding = holding }, with, cancellation).ConfigureAwait(false),
+            (_, reply) => succeed(reply),
+            cancellation);
+
+    /// <summary>The key that was given.</summary>
+    public Key KeyOf(ParseResult arguments) => SharedOptions.KeyOf(arguments.GetValue(_key)!, arguments.GetValue(_key64));
+
+    /// <param name="ask">Called once all options are read; with the lock's token, if there is one.</param>
+    /// <param name="succeed">Called with a reply that is a success, while the client is open.</param>
+    public async Task<int> AskAsync(
+        ParseResult arguments, Func<KvClient, AskOptions, LockToken?, Task<KvAnswer>> ask, Func<KvClient, KvReply, Task> succeed, CancellationToken cancellation)
     {
         var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
         var with = new AskOptions { IdempotencyKey = write?.Key(arguments), SessionToken = _session.Read(arguments) };
+        LockToken? holding = arguments.GetValue(_holding) is not { } text ? null
+            : LockToken.TryParse(text, out var token) ? token
+            : throw new UsageException($"--holding takes a lock's token, such as 17@backup, and not '{text}'.");
         using var client = new KvClient(_connection.Read(arguments) with { Timeout = patience });
         KvAnswer answer;
         try
         {
-            answer = await client.AskAsync(await request(cancellation).ConfigureAwait(false), with, cancellation).ConfigureAwait(false);
+            answer = await ask(client, with, holding).ConfigureAwait(false);
+        }
+        catch (ObjectException broken)
+        {
+            await Console.Error.WriteLineAsync("skv: " + broken.Message).ConfigureAwait(false);
+            return (int)(broken.Reply is { MaySendAgain: true } ? ExitCode.Unavailable : ExitCode.Refused);
         }
         catch (WriteCanceledException canceled)
         {
@@ -67,7 +99,7 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
         await _session.ShowAsync(arguments, answer).ConfigureAwait(false);
         if (IsDone(answer.Reply))
         {
-            await succeed(answer.Reply).ConfigureAwait(false);
+            await succeed(client, answer.Reply).ConfigureAwait(false);
             return (int)ExitCode.Ok;
         }
 
@@ -83,8 +115,10 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
         OutcomeUnknown when answer.IdempotencyKey is { } key =>
             FormattableString.Invariant($"The write may or may not be done: no node could say within {patience.TotalSeconds} s. {AskAgain(key)} 'skv health' shows what is wrong."),
         OutcomeUnknown unknown => $"The write may or may not be done: {unknown.Reason}",
+        TransactionRefused refused when answer.Problem is { } problem => $"{refused.Key}: {problem}",
         _ when answer.Problem is { } problem => problem.ToString(),
         Unavailable unavailable => unavailable.Reason,
+        Rejected rejected => rejected.Detail,
         _ => throw new InvalidOperationException("a refusal without a reason"),
     };
 
@@ -93,7 +127,7 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
         NotFound => ExitCode.Failed,
         ConditionFailed => ExitCode.ConditionFailed,
         OutcomeUnknown => ExitCode.OutcomeUnknown,
-        Rejected => ExitCode.Refused,
+        Rejected or TransactionRefused => ExitCode.Refused,
         _ => ExitCode.Unavailable,
     };
 }

@@ -8,10 +8,28 @@ internal static class UsageErrors
     /// <summary>What other stores call it.</summary>
     private static readonly Dictionary<string, string> Synonyms = new(StringComparer.OrdinalIgnoreCase)
     {
-        ["set"] = "put", ["write"] = "put", ["read"] = "get", ["del"] = "delete", ["rm"] = "delete", ["remove"] = "delete", ["unset"] = "delete",
-        ["incr"] = "increment", ["incrby"] = "increment", ["add"] = "increment",
-        ["list"] = "keys", ["ls"] = "keys", ["count"] = "scan",
-        ["members"] = "nodes", ["member"] = "nodes", ["start"] = "up", ["server"] = "node", ["snapshot"] = "backup", ["decommission"] = "drain",
+        ["set"] = "put",
+        ["write"] = "put",
+        ["read"] = "get",
+        ["del"] = "delete",
+        ["rm"] = "delete",
+        ["remove"] = "delete",
+        ["unset"] = "delete",
+        ["incr"] = "increment",
+        ["incrby"] = "increment",
+        ["add"] = "increment",
+        ["list"] = "keys",
+        ["ls"] = "keys",
+        ["count"] = "scan",
+        ["subscribe"] = "watch",
+        ["follow"] = "watch",
+        ["tail"] = "watch",
+        ["members"] = "nodes",
+        ["member"] = "nodes",
+        ["start"] = "up",
+        ["server"] = "node",
+        ["snapshot"] = "backup",
+        ["decommission"] = "drain",
     };
 
     public static async Task WriteAsync(ParseResult parsed)

@@ -21,13 +21,23 @@ internal sealed class ValueInput
         command.Options.Add(_file);
     }
 
-    /// <exception cref="UsageException">Both are given, the file cannot be read, or the value is longer than any cluster takes.</exception>
+    /// <exception cref="UsageException">Both are given, the file cannot be read, or the value is longer than one request takes.</exception>
     public async Task<byte[]> ReadAsync(ParseResult arguments, CancellationToken cancellation)
+    {
+        await using var begun = await BeginAsync(arguments, cancellation).ConfigureAwait(false);
+
+        // Scripts know it as the node's refusal.
+        return begun.Rest is null ? begun.Bytes : throw new UsageException($"The value is too large: a value has at most {StoreLimits.ValueBytesCeiling} bytes.", ExitCode.Refused);
+    }
+
+    /// <summary>The whole value, or the beginning of one that is longer than <see cref="StoreLimits.ValueBytesCeiling"/>.</summary>
+    /// <exception cref="UsageException">Both are given, or the file cannot be read.</exception>
+    public async Task<BegunValue> BeginAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var (text, file) = (arguments.GetValue(_value), arguments.GetValue(_file));
         if (text is not null)
         {
-            return file is null ? Encoding.UTF8.GetBytes(text) : throw new UsageException("Give the value on the command line or with --file, not both.");
+            return file is null ? new BegunValue(Encoding.UTF8.GetBytes(text), null, null) : throw new UsageException("Give the value on the command line or with --file, not both.");
         }
 
         try
@@ -37,8 +47,15 @@ internal sealed class ValueInput
                 await Console.Error.WriteLineAsync("skv: reading the value from the terminal; it ends with Ctrl-D.").ConfigureAwait(false);
             }
 
-            await using var input = file is null ? Console.OpenStandardInput() : File.OpenRead(file);
-            return await ReadAsync(input, cancellation).ConfigureAwait(false);
+            var input = file is null ? Console.OpenStandardInput() : File.OpenRead(file);
+            var bytes = await ReadAsync(input, cancellation).ConfigureAwait(false);
+            if (bytes.Length > StoreLimits.ValueBytesCeiling)
+            {
+                return new BegunValue(bytes, input, file is null ? null : new FileInfo(file));
+            }
+
+            await input.DisposeAsync().ConfigureAwait(false);
+            return new BegunValue(bytes, null, null);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -57,11 +74,18 @@ internal sealed class ValueInput
             bytes.Write(buffer, 0, read);
             if (bytes.Length > StoreLimits.ValueBytesCeiling)
             {
-                // Scripts know it as the node's refusal.
-                throw new UsageException($"The value is too large: a value has at most {StoreLimits.ValueBytesCeiling} bytes.", ExitCode.Refused);
+                break;
             }
         }
 
         return bytes.ToArray();
     }
+}
+
+/// <summary>A value as it is read.</summary>
+/// <param name="Rest">What comes behind the bytes; null: nothing.</param>
+/// <param name="File">Where it comes from; null: no file.</param>
+internal sealed record BegunValue(byte[] Bytes, Stream? Rest, FileInfo? File) : IAsyncDisposable
+{
+    public ValueTask DisposeAsync() => Rest?.DisposeAsync() ?? default;
 }

@@ -1,4 +1,3 @@
-using System.CommandLine;
 using System.Globalization;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -8,15 +7,6 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary>The verbs that write a value, or delete one, and print the new revision.</summary>
 internal static class WriteVerb
 {
-    public static Command Put()
-    {
-        var expiry = new ExpiryOption();
-        var command = Create(
-            "put", "Set a key's value; prints its new revision.", (arguments, key, value) => new Put(key, value) { ExpiresAfter = expiry.Read(arguments) });
-        expiry.AddTo(command);
-        return command;
-    }
-
     public static Command Append() => Create(
         "append", "Add to the end of a key's value; prints its new revision. An absent key counts as an empty value.", (key, value) => new Append(key, value));
 
@@ -44,10 +34,7 @@ internal static class WriteVerb
         _ => throw new InvalidOperationException("a success that no write has"),
     };
 
-    private static Command Create(string name, string description, Func<Key, ReadOnlyMemory<byte>, KvRequest> request) =>
-        Create(name, description, (_, key, value) => request(key, value));
-
-    private static Command Create(string name, string description, Func<ParseResult, Key, ReadOnlyMemory<byte>, KvRequest> request)
+    private static Command Create(string name, string description, Func<Key, ReadOnlyMemory<byte>, KvRequest> request)
     {
         var (verb, value) = (new StoreVerb(new WriteOptions()), new ValueInput());
         var command = new Command(name, description);
@@ -55,7 +42,7 @@ internal static class WriteVerb
         value.AddTo(command);
         command.SetAction((arguments, cancellation) => verb.RunAsync(
             arguments,
-            async (key, token) => request(arguments, key, await value.ReadAsync(arguments, token).ConfigureAwait(false)),
+            async (key, token) => request(key, await value.ReadAsync(arguments, token).ConfigureAwait(false)),
             PrintAsync,
             cancellation));
         return command;

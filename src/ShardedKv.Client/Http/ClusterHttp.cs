@@ -69,6 +69,7 @@ internal sealed class ClusterHttp : IDisposable
     {
         var isOpen = false;
         NodeAnswer? refusal = null;
+        NodeAnswer? partial = null;
         var reasons = new List<string>();
         var verdict = await AskAsync<NodeAnswer>(
             patience,
@@ -80,7 +81,7 @@ internal sealed class ClusterHttp : IDisposable
                 {
                     case NodeAnswer.Lost when !request.IsRead:
                     case NodeAnswer.Answered { Status: >= 500 and not (501 or 503 or 507) } when !request.IsRead:
-                        isOpen = true;
+                        (isOpen, partial) = (true, null);
                         return request.IsRepeatable ? new Verdict<NodeAnswer>.Elsewhere(answer.Words) : new Verdict<NodeAnswer>.Settled(answer);
                     case NodeAnswer.Answered { Status: 503 }:
                         refusal = answer;
@@ -89,6 +90,11 @@ internal sealed class ClusterHttp : IDisposable
                     // Nothing was done this time. What of the time before?
                     case NodeAnswer.Answered { Status: 507 } when isOpen:
                         break;
+                    case NodeAnswer.Answered { Body: var parts } when request is { HasParts: true, IsRepeatable: true } && HasFailed(parts, "50"u8):
+                        // That nothing was done this time says nothing of a time before.
+                        partial = isOpen ? null : answer;
+                        isOpen |= HasFailed(parts, "504"u8);
+                        return isOver && !isOpen ? new Verdict<NodeAnswer>.Settled(answer) : new Verdict<NodeAnswer>.Elsewhere("some of the keys could not be answered");
                     case NodeAnswer.Answered:
                         return new Verdict<NodeAnswer>.Settled(answer);
                     default:
@@ -98,13 +104,16 @@ internal sealed class ClusterHttp : IDisposable
                 }
 
                 // A node that answered, if only that it cannot, says more than one that does not.
-                return isOver ? new Verdict<NodeAnswer>.Settled(refusal ?? answer) : new Verdict<NodeAnswer>.Elsewhere(answer.Words);
+                return isOver ? new Verdict<NodeAnswer>.Settled(partial ?? refusal ?? answer) : new Verdict<NodeAnswer>.Elsewhere(answer.Words);
             },
             cancellation).ConfigureAwait(false);
         return verdict is Verdict<NodeAnswer>.Settled settled ? settled.Value
-            : isOpen ? new NodeAnswer.Lost(verdict.Said)
-            : refusal ?? new NodeAnswer.Unreachable(verdict.Said);
+            : partial ?? (isOpen ? new NodeAnswer.Lost(verdict.Said)
+            : refusal ?? new NodeAnswer.Unreachable(verdict.Said));
     }
+
+    /// <summary>Some part's problem document has a status that begins so. No text in JSON has quotes that nothing stands before: only a member's name is found.</summary>
+    private static bool HasFailed(ReadOnlyMemory<byte> parts, ReadOnlySpan<byte> status) => parts.Span.IndexOf([.. "\"status\":"u8, .. status]) >= 0;
 
     /// <inheritdoc />
     public void Dispose() => Http.Dispose();

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
@@ -15,8 +16,14 @@ internal sealed class NodeHttp : IDisposable
 
     private static readonly TimeSpan ConnectTimeMax = TimeSpan.FromSeconds(3);
 
-    /// <summary>The longest answer that is held in memory: a part of a scan, five MiB with its last row, of signs that JSON writes as six each.</summary>
-    private const int AnswerBytesMax = 32 * 1024 * 1024;
+    /// <summary>After so long without an answer, and so long again, a node is asked whether it lives.</summary>
+    private static readonly TimeSpan AliveInterval = TimeSpan.FromSeconds(2);
+
+    /// <summary>A node that lives says so at once, whatever else it is at.</summary>
+    private static readonly TimeSpan AliveTimeMax = TimeSpan.FromSeconds(1);
+
+    /// <summary>The longest answer that is held in memory: eight MiB of values of many keys, of signs that JSON writes as six each.</summary>
+    private const int AnswerBytesMax = 64 * 1024 * 1024;
 
     private readonly HttpClient _http;
 
@@ -41,22 +48,24 @@ internal sealed class NodeHttp : IDisposable
         using var time = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         time.CancelAfter(answerTime > TimeSpan.Zero ? answerTime : TimeSpan.Zero);
         using var content = new WatchedContent(request.Body);
-        using var message = new HttpRequestMessage(request.Method, new Uri(node, request.TargetWithin(left))) { Content = request.IsRead ? null : content };
+        using var message = new HttpRequestMessage(request.Method, new Uri(node, request.TargetWithin(left))) { Content = request.Method == HttpMethod.Get ? null : content };
         foreach (var (name, value) in request.Headers)
         {
             message.Headers.TryAddWithoutValidation(name, value);
         }
 
+        var began = Stopwatch.GetTimestamp();
         try
         {
-            using var response = await _http.SendAsync(message, time.Token).ConfigureAwait(false);
+            var sending = _http.SendAsync(message, time.Token);
+            using var response = await (request.IsRead || request.IsRepeatable ? WhileAliveAsync(node, sending, time) : sending).ConfigureAwait(false);
             return await ReadAsync(response, time.Token).ConfigureAwait(false);
         }
         catch (Exception failure) when (IsOfNode(failure, cancellation))
         {
             var isConnecting = failure is SocketException or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError }
                 || failure.InnerException is TimeoutException;
-            var reason = Words(node, failure, isConnecting ? ConnectTimeMax : answerTime);
+            var reason = Words(node, failure, isConnecting ? ConnectTimeMax : Stopwatch.GetElapsedTime(began));
             return (request.IsRead ? isConnecting : !content.WasSent) ? new NodeAnswer.Unreachable(reason) : new NodeAnswer.Lost(reason);
         }
     }
@@ -92,6 +101,40 @@ internal sealed class NodeHttp : IDisposable
 
     /// <inheritdoc />
     public void Dispose() => _http.Dispose();
+
+    /// <summary>A process that stands still, or is cut off, keeps its connections and says nothing: others can answer meanwhile.</summary>
+    private async Task<HttpResponseMessage> WhileAliveAsync(Uri node, Task<HttpResponseMessage> sending, CancellationTokenSource time)
+    {
+        while (true)
+        {
+            try
+            {
+                return await sending.WaitAsync(AliveInterval).ConfigureAwait(false);
+            }
+            catch (TimeoutException) when (!sending.IsCompleted)
+            {
+                if (!await IsAliveAsync(node, time.Token).ConfigureAwait(false))
+                {
+                    await time.CancelAsync().ConfigureAwait(false);
+                }
+            }
+        }
+    }
+
+    private async Task<bool> IsAliveAsync(Uri node, CancellationToken cancellation)
+    {
+        using var time = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        time.CancelAfter(AliveTimeMax);
+        try
+        {
+            using var answer = await _http.GetAsync(new Uri(node, "/healthz/live"), time.Token).ConfigureAwait(false);
+            return true;
+        }
+        catch (Exception failure) when (failure is OperationCanceledException or HttpRequestException)
+        {
+            return false;
+        }
+    }
 
     private static async Task<NodeAnswer.Answered> ReadAsync(HttpResponseMessage response, CancellationToken cancellation) => new(
         (int)response.StatusCode,

@@ -18,7 +18,11 @@ internal sealed record NodeRequest(HttpMethod Method, string Target, ReadOnlyMem
     /// <summary>Done once, however often it is sent: a read, or a write with a key.</summary>
     public bool IsRepeatable { get; init; }
 
-    public bool IsRead => Method == HttpMethod.Get;
+    /// <summary>It changes nothing, and may be sent again whatever has become of it.</summary>
+    public bool IsRead { get; init; } = Method == HttpMethod.Get;
+
+    /// <summary>Its answer is a list, with a problem document for each part that has failed.</summary>
+    public bool HasParts { get; init; }
 
     public NodeRequest With(string header, string? value) => value is null ? this : this with { Headers = Headers.Add((header, value)) };
 

@@ -12,18 +12,3 @@ internal sealed record EntityNode(Address Address, bool MayHost, Standing Standi
 {
     public bool Hosts => MayHost && Standing == Standing.Staying && Shards is not null;
 }
-
-/// <summary>Of a member.</summary>
-internal enum Standing
-{
-    /// <summary>It joins.</summary>
-    Coming,
-
-    Staying,
-
-    /// <summary>It is unreachable: it comes back, or is downed.</summary>
-    Away,
-
-    /// <summary>It leaves, or was downed.</summary>
-    Going,
-}

@@ -22,6 +22,10 @@ public readonly record struct KeyRange(Key? From, Key? To)
         return new KeyRange(prefix, Key.Of(end));
     }
 
+    /// <summary>One key.</summary>
+    public static KeyRange Only(Key key) =>
+        key.Memory.Length < Key.BytesMax ? new KeyRange(key, Key.Of((byte[])[.. key.Span, 0])) : Prefix(key);
+
     /// <summary>All keys that begin with the text's UTF-8 bytes; with none, all keys.</summary>
     /// <exception cref="KeyBoundsException">Longer than a key.</exception>
     public static KeyRange Prefix(string prefix) => prefix.Length == 0 ? All : Prefix(Key.FromText(prefix));

@@ -13,7 +13,7 @@ public sealed record BatchDone(ImmutableArray<KvReply> Replies) : KvReply
     public override int GetHashCode() => Replies.Length;
 
     // Values are compared by their bytes, as those of a Replaced are: a Found alone leaves that to its reader.
-    private static IEqualityComparer<KvReply> Same { get; } = EqualityComparer<KvReply>.Create((left, right) => (left, right) switch
+    internal static IEqualityComparer<KvReply> Same { get; } = EqualityComparer<KvReply>.Create((left, right) => (left, right) switch
     {
         (Found one, Found other) => one.Revision == other.Revision && one.Value.Span.SequenceEqual(other.Value.Span),
         _ => Equals(left, right),

@@ -185,7 +185,8 @@ public enum RejectReason
     /// <summary>The sequence is at or below the session's low-water mark.</summary>
     SessionWindow = 5,
 
-    /// <summary>The session's opening lies more than a lifetime beyond the shard's time. No attempt under it was ever done.</summary>
+    /// <summary>The session's opening lies more than a lifetime beyond the shard's time, or is another than that of the client's session that the shard knows. No attempt under it
+    /// was ever done.</summary>
     SessionInFuture = 6,
 
     /// <summary>The cluster's feature level is below what the request needs. Answered at the door, never by a group.</summary>
@@ -212,6 +213,16 @@ public enum RejectReason
     /// <summary>A key was to expire after no time, or after more than <see cref="ExpiryBounds.Max"/>.</summary>
     ExpiryBounds = 14,
 
-    /// <summary>A <see cref="Batch"/> has too many operations or bytes; of one operation in it: its reply has no room beside those of the others.</summary>
+    /// <summary>A <see cref="Batch"/>, <see cref="GetMany"/> or <see cref="PutMany"/> has too many operations or bytes; of one key or operation in it: its reply has no room beside
+    /// those of the others.</summary>
     BatchBounds = 15,
+
+    /// <summary>Somebody else has got the lock of <see cref="KvRequest.Holding"/> since, or it was released.</summary>
+    LockLost = 16,
+
+    /// <summary><see cref="AcquireLock.WaitersMax"/> wait for the lock.</summary>
+    LockLine = 17,
+
+    /// <summary>An <see cref="Append"/> or <see cref="PutHash"/> of a key whose value is an <see cref="ObjectHead"/>.</summary>
+    IsObject = 18,
 }

@@ -11,11 +11,21 @@ public abstract record KvRequest
 
     public Key Key { get; init; }
 
+    /// <summary>
+    /// Set: the request is done only if nobody has got this lock since, as far as its keys' shards know: <see cref="RejectReason.LockLost"/>. A shard knows it from the next holder's first request
+    /// on, a read or a write. Of gets, writes of one key, <see cref="Batch"/> and <see cref="Transaction"/>.
+    /// </summary>
+    /// <remarks>A shard remembers a lock for a day after its last request. A read goes through the log, as a write does, and shows values of up to <see cref="Batch.ReadBytesMax"/>.</remarks>
+    public LockToken? Holding { get; init; }
+
     /// <summary>True: goes through the log, under a session.</summary>
     public abstract bool IsWrite { get; }
 
     /// <summary>How new what is shown must be; null: it is no read.</summary>
     internal virtual ReadTier? ReadAt => null;
+
+    /// <summary>A replica may keep it until there is something to tell.</summary>
+    internal virtual bool MayBeHeld => false;
 
     /// <summary>Decides the shard.</summary>
     internal virtual RoutingKey PlaceBy(KeyHashing hashing) => RoutingKey.Of(Key.Span, hashing);
@@ -43,6 +53,9 @@ public abstract record KvWrite : KvRequest
     /// <see cref="RejectReason.RequestIdReused"/>. After that time it is a new request. Without an id only the region itself asks again, until the
     /// deadline.</summary>
     public RequestId? Id { get; init; }
+
+    /// <summary>With an <see cref="Id"/>, of a client that numbers its writes; null: of any other.</summary>
+    internal WriteNumber? Number { get; init; }
 
     public sealed override bool IsWrite => true;
 }

@@ -7,6 +7,9 @@ public readonly record struct LogTime(long UnixMilliseconds) : IComparable<LogTi
 {
     public LogTime After(long milliseconds) => new(UnixMilliseconds + milliseconds);
 
+    /// <summary>How much later than another time; zero, if it is not.</summary>
+    internal TimeSpan Since(LogTime before) => TimeSpan.FromMilliseconds(Math.Max(0, UnixMilliseconds - before.UnixMilliseconds));
+
     public static LogTime Max(LogTime left, LogTime right) => left >= right ? left : right;
 
     public int CompareTo(LogTime other) => UnixMilliseconds.CompareTo(other.UnixMilliseconds);

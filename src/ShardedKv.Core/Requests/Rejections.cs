@@ -29,7 +29,7 @@ internal static class Rejections
         RejectReason.RequestIdReused, "another write of this key was asked for under the same id; a new one needs a new id");
 
     private static readonly Rejected Expiry = new(
-        RejectReason.ExpiryBounds, "a key expires after a positive time of at most 36525 days; without one it stays for ever");
+        RejectReason.ExpiryBounds, "a key expires after a positive time of at most 36525 days, and so does a lock; a key without one stays for ever");
 
     /// <summary>Of a value that stood in the way.</summary>
     /// <param name="value">Its beginning.</param>
@@ -47,6 +47,15 @@ internal static class Rejections
     private static readonly Rejected Room = new(
         RejectReason.BatchBounds, $"the values in a batch's replies have at most {Batch.ReadBytesMax} bytes together, and this one has no room left; nothing was done for it. Ask for it by itself");
 
+    private static readonly Rejected Late = new(
+        RejectReason.LockLost, "the lock whose token the request carries is not its holder's any more: its time was over, or it was released; nothing was done. Get the lock again, and use the new token");
+
+    private static readonly Rejected Object = new(
+        RejectReason.IsObject, "the key's value is so large that it is stored in parts, and nothing can be added to it; nothing was changed. Write the key anew");
+
+    private static readonly Rejected Line = new(
+        RejectReason.LockLine, $"{AcquireLock.WaitersMax} wait for the lock already, and no more can; try again later");
+
     public static Rejected Of(RejectReason reason) => reason switch
     {
         RejectReason.Malformed => Malformed,
@@ -62,6 +71,9 @@ internal static class Rejections
         RejectReason.ExpiryBounds => Expiry,
         RejectReason.SeveralShards => Shards,
         RejectReason.BatchBounds => Room,
+        RejectReason.LockLost => Late,
+        RejectReason.LockLine => Line,
+        RejectReason.IsObject => Object,
         _ => throw new Formats.CoreFormatException($"a rejection for the reason {reason}"),
     };
 

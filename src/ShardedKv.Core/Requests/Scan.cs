@@ -25,7 +25,7 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
     /// <summary>Keys and values of an answer, about: it ends with the row that reaches it, and so has one at least.</summary>
     public const int BytesMax = 4 * 1024 * 1024;
 
-    /// <summary>Rows that an answer has at most, from 1 to <see cref="LimitMax"/>. It may have fewer although there are more: <see cref="Scanned.Next"/> says so. Without a meaning for
+    /// <summary>Rows that an answer has at most, from 1 to <see cref="LimitMax"/>. It may have fewer, or none, although there are more: <see cref="Scanned.Next"/> says so. Without a meaning for
     /// <see cref="ScanContent.Count"/>.</summary>
     /// <exception cref="ArgumentOutOfRangeException">Another number.</exception>
     public int Limit

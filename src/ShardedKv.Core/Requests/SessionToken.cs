@@ -23,6 +23,9 @@ public sealed class SessionToken : IEquatable<SessionToken>
     // Ascending by shard, each once, revisions from 1.
     private readonly ImmutableArray<ShardMark> marks;
 
+    // Of one watch's answer, thousands may ask.
+    private string? text;
+
     private SessionToken(ClusterId? cluster, ImmutableArray<ShardMark> marks)
     {
         Cluster = cluster;
@@ -66,6 +69,18 @@ public sealed class SessionToken : IEquatable<SessionToken>
         return marks.Length == MarksMax ? this : new SessionToken(cluster, marks.Insert(~place, seen));
     }
 
+    /// <summary>The same for many marks at once, in any order.</summary>
+    internal SessionToken Reach(IEnumerable<ShardMark> seen, ClusterId cluster)
+    {
+        var newest = new SortedDictionary<int, long>();
+        foreach (var mark in marks.Concat(seen).Where(mark => mark.Revision.Value > 0))
+        {
+            newest[mark.Shard.Value] = Math.Max(newest.GetValueOrDefault(mark.Shard.Value), mark.Revision.Value);
+        }
+
+        return new SessionToken(cluster, [.. newest.Take(MarksMax).Select(mark => new ShardMark(new ShardId(mark.Key), new Revision(mark.Value)))]);
+    }
+
     /// <summary>Joins two tokens: the maximum for each shard. The order does not matter.</summary>
     /// <exception cref="ArgumentException">They are of two clusters.</exception>
     public SessionToken Merge(SessionToken other) => Cluster is { } own && other.Cluster is { } its && own != its
@@ -73,7 +88,7 @@ public sealed class SessionToken : IEquatable<SessionToken>
         : other.marks.Aggregate(this, (token, mark) => token.With(mark with { Cluster = other.Cluster }));
 
     /// <summary>For a header: letters, digits, '-' and '_'.</summary>
-    public string ToText() => Base64Url.EncodeToString(Encode());
+    public string ToText() => text ??= Base64Url.EncodeToString(Encode());
 
     /// <returns>False for a text that is no token of this format.</returns>
     public static bool TryParse(string text, out SessionToken token)

@@ -23,4 +23,7 @@ public sealed record ClusterStatus(
 
     /// <summary>Changes of groups and shards that were asked for and are not done.</summary>
     public int PendingOperations { get; init; }
+
+    /// <summary>What clients ask all nodes together. Absent: nothing, or it is not known.</summary>
+    public LoadRow? Load { get; init; }
 }

@@ -21,4 +21,7 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// <summary>Which nodes it speaks with through Akka.Remote, because their links cannot be reached, with the reason and the remedy. It serves, more slowly. Absent: none, as far as it can be
     /// asked.</summary>
     public string? Detour { get; init; }
+
+    /// <summary>What clients ask this node. Absent: nothing, or it is not known.</summary>
+    public LoadRow? Load { get; init; }
 }

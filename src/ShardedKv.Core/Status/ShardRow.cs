@@ -10,6 +10,9 @@ public sealed record ShardRow(int Shard, string First, string End, int Group, st
     /// <summary>What it holds, about, as its group's leader last looked (every 30 s); absent when that is not known.</summary>
     public long? Bytes { get; init; }
 
+    /// <summary>What clients ask for its keys alone. Absent: nothing, or it is not known.</summary>
+    public LoadRow? Load { get; init; }
+
     /// <summary>Absent when it is on its way to no group.</summary>
     public ShardCopyRow? Copy { get; init; }
 }

@@ -4,14 +4,6 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Backups;
 
-/// <summary>The numbers are in the format.</summary>
-public enum BackupBlockKind
-{
-    Header = 1,
-    Rows = 2,
-    Trailer = 3,
-}
-
 /// <summary>The frame of an exported shard's parts: CRC-32C of all that follows (4 bytes), kind (1), length of the payload (4), payload.
 /// Numbers are little-endian.</summary>
 /// <param name="Payload">A message of backup.proto.</param>

@@ -5,10 +5,6 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Bootstrap;
 
-/// <summary>What a node says of itself when it meets another, again and again.</summary>
-/// <param name="Cluster">Null while the node is fresh.</param>
-public sealed record NodeHello(NodeRecord Node, ClusterId? Cluster);
-
 /// <summary>Brings a node into the cluster that its settings name. Only the first named node makes a cluster, and only
 /// when all named nodes are reachable and fresh; the others take the record it sends. One caller; drain the effects after each
 /// input.</summary>

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Bootstrap;
@@ -24,24 +23,16 @@ internal sealed class Gathering
 
     private static readonly TimeSpan Retry = TimeSpan.FromSeconds(1);
 
-    private const string FirstLook = "a first look at where nodes are";
-
-    // More are not remembered: whoever answers is enough.
-    private const int HeardMax = 1_024;
-
     private readonly FirstNode _self;
     private readonly int _total;
+    private readonly GatheringSight _sight;
     private readonly bool _isMember;
     private readonly Queue<GatheringEffect> _effects = [];
-    private readonly SortedDictionary<NodeName, Heard> _heard = [];
     private readonly MonotonicTime _began;
-    private ImmutableArray<string> _contacts = [];
     private GatheringRecord _record;
-    private MonotonicTime _changed;
     private long _round;
     private bool _isFound;
     private GatheringAttempt? _attempt;
-    private Heard? _namesake;
 
     /// <param name="total">Nodes that there are at the first start, at most.</param>
     /// <param name="kept">As the last <see cref="GatheringEffect.Keep"/> had it.</param>
@@ -49,29 +40,22 @@ internal sealed class Gathering
     public Gathering(FirstNode self, int total, GatheringRecord kept, bool isMember, MonotonicTime now)
     {
         Invariant.Holds(total > 0 && !(isMember && kept.Decided.IsEmpty), "a gathering has a total, and a member knows the cluster's nodes");
-        (_self, _total, _record, _isMember, _began, _changed) = (self, total, kept, isMember, now, now);
+        (_self, _total, _record, _isMember, _began) = (self, total, kept, isMember, now);
+        _sight = new GatheringSight(self, total, now);
     }
 
     /// <summary>What is missing, in words for an operator; null: nothing.</summary>
-    public string? WaitingFor { get; private set; } = FirstLook;
-
-    /// <summary>Where more are seen than were stated, more have to agree.</summary>
-    private int Majority(int seen) => (Math.Max(_total, seen) / 2) + 1;
+    public string? WaitingFor { get; private set; } = GatheringSight.FirstLook;
 
     /// <summary>Time has passed. Several times a second.</summary>
     /// <param name="contacts">Where nodes may be, <c>host:port</c>, as far as this node can see.</param>
     public void Look(IEnumerable<string> contacts, MonotonicTime now)
     {
-        foreach (var silent in _heard.Values.Where(heard => IsSilent(heard, now)).Select(heard => heard.Node.Name).ToList())
-        {
-            _heard.Remove(silent);
-            _changed = now;
-        }
-
+        _sight.Forget(now);
         if (!_isFound)
         {
-            _contacts = [.. contacts];
-            foreach (var address in _contacts.Concat(_heard.Values.Select(heard => heard.Node.Address)).Concat(_record.Decided.Select(node => node.Address))
+            _sight.Contacts = [.. contacts];
+            foreach (var address in _sight.Contacts.Concat(_sight.Others.Select(node => node.Address)).Concat(_record.Decided.Select(node => node.Address))
                 .Where(address => address != _self.Address).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
             {
                 _effects.Enqueue(new GatheringEffect.Send(address, Greeting(isAnswer: false)));
@@ -91,7 +75,7 @@ internal sealed class Gathering
 
         if (from.Name == _self.Name && from != _self)
         {
-            _namesake = new Heard(from, now, 0);
+            _sight.HearNamesake(from, now);
             return;
         }
 
@@ -116,16 +100,13 @@ internal sealed class Gathering
 
     public bool TryNextEffect([NotNullWhen(true)] out GatheringEffect? effect) => _effects.TryDequeue(out effect);
 
-    private static bool IsSilent(Heard heard, MonotonicTime now) => now.Milliseconds - heard.At.Milliseconds > SilenceMax.TotalMilliseconds;
-
     private GatheringLetter.Greeting Greeting(bool isAnswer) => new(_total, _record.Decided, isAnswer);
 
     private void Read(FirstNode from, GatheringLetter.Greeting greeting, MonotonicTime now)
     {
-        if (from != _self && !_isFound && (_heard.ContainsKey(from.Name) || _heard.Count < HeardMax))
+        if (from != _self && !_isFound)
         {
-            _changed = _heard.TryGetValue(from.Name, out var known) && known.Node == from ? _changed : now;
-            _heard[from.Name] = new Heard(from, now, greeting.Total);
+            _sight.Hear(from, greeting.Total, now);
         }
 
         if (_record.Decided.IsEmpty && !greeting.Cluster.IsEmpty)
@@ -150,53 +131,23 @@ internal sealed class Gathering
             return;
         }
 
-        var fresh = _heard.Values.Select(heard => heard.Node).Append(_self).OrderBy(node => node.Name).ToImmutableArray();
-        WaitingFor = Mistake(now) ?? Missing(fresh, now);
+        var fresh = _sight.Nodes;
+        WaitingFor = _sight.Missing(now);
         if (WaitingFor is null && fresh[0] == _self && (_attempt is null || now.Milliseconds - _attempt.Since.Milliseconds >= Retry.TotalMilliseconds))
         {
             _round = Math.Max(_round, _record.Promised.Round) + 1;
-            _attempt = new GatheringAttempt(new Ballot(_round, _self.Name), fresh, Majority(fresh.Length), now);
+            _attempt = new GatheringAttempt(new Ballot(_round, _self.Name), fresh, _sight.Majority, now);
             TellAll(fresh, new GatheringLetter.Prepare(_attempt.Ballot), now);
         }
 
         WaitingFor ??= $"{fresh[0].Name} to propose the first nodes";
     }
 
-    private string? Mistake(MonotonicTime now) =>
-        _namesake is { } other && !IsSilent(other, now)
-            ? $"an operator: another node is called {_self.Name}, too, at {other.Node.Address}; give each a name and a data directory of its own"
-        : _heard.Values.FirstOrDefault(heard => heard.Total != _total) is { } odd
-            ? $"an operator: the settings of {odd.Node.Name} state {odd.Total} nodes, and those here {_total}; state the same on all"
-        : null;
-
-    private string? Missing(ImmutableArray<FirstNode> fresh, MonotonicTime now)
-    {
-        if (_contacts.IsEmpty)
-        {
-            return FirstLook;
-        }
-
-        var found = $"found {string.Join(", ", fresh.Select(node => node.Name))}";
-        return fresh.Length < Majority(fresh.Length) ? $"more nodes: {found}, and a cluster of {_total} begins with {Majority(fresh.Length)} at least"
-            : IsQuiet(now) ? null
-            : Silent() is { } silent ? $"an answer from {silent} for up to {Margin.TotalSeconds:0} s: {found}"
-            : fresh.Length < _total ? $"the last of {_total} nodes for up to {Margin.TotalSeconds:0} s: {found}"
-            : null;
-    }
-
-    private bool IsQuiet(MonotonicTime now) => now.Milliseconds - _changed.Milliseconds >= Margin.TotalMilliseconds;
-
-    /// <returns>Where a node may be that has not answered: it could know of a cluster. Null: all have.</returns>
-    private string? Silent() => _contacts.FirstOrDefault(address => address != _self.Address && _heard.Values.All(heard => heard.Node.Address != address));
-
-    /// <summary>This node has asked around, so that its vote says that nobody whom it sees knows of a cluster.</summary>
-    private bool MayVote(MonotonicTime now) => Mistake(now) is null && !_contacts.IsEmpty && (Silent() is null || IsQuiet(now));
-
     private void Vote(FirstNode from, GatheringLetter letter, MonotonicTime now)
     {
         switch (letter)
         {
-            case GatheringLetter.Prepare or GatheringLetter.Accept when !MayVote(now):
+            case GatheringLetter.Prepare or GatheringLetter.Accept when !_sight.MayVote(now):
                 break;
             case GatheringLetter.Prepare prepare when prepare.Ballot > _record.Promised:
                 Keep(_record with { Promised = prepare.Ballot });
@@ -220,9 +171,9 @@ internal sealed class Gathering
                 if (_attempt?.Accepted(from, accepted) is { } chosen)
                 {
                     Decide(chosen.Nodes);
-                    foreach (var other in _heard.Values)
+                    foreach (var other in _sight.Others)
                     {
-                        Tell(other.Node, Greeting(isAnswer: true), now);
+                        Tell(other, Greeting(isAnswer: true), now);
                     }
                 }
 
@@ -242,7 +193,7 @@ internal sealed class Gathering
     /// <summary>The cluster was founded, and the nodes may have moved since.</summary>
     private void Return(MonotonicTime now)
     {
-        var there = _record.Decided.Count(node => node.Name == _self.Name || _heard.ContainsKey(node.Name));
+        var there = _record.Decided.Count(node => node.Name == _self.Name || _sight.Find(node.Name) is not null);
         if (there <= _record.Decided.Length / 2 && now.Milliseconds - _began.Milliseconds < ReturnMax.TotalMilliseconds)
         {
             WaitingFor = $"the nodes of its cluster, {string.Join(", ", _record.Decided.Select(node => node.Name))}, to be found";
@@ -250,8 +201,8 @@ internal sealed class Gathering
         }
 
         // Others than the first take part in it by now, perhaps in their place.
-        var others = _isMember ? _heard.Values.Select(heard => heard.Node).Where(node => _record.Decided.All(first => first.Name != node.Name)) : [];
-        End([.. _record.Decided.Select(node => _heard.TryGetValue(node.Name, out var heard) ? heard.Node : node.Name == _self.Name ? _self : node), .. others]);
+        var others = _isMember ? _sight.Others.Where(node => _record.Decided.All(first => first.Name != node.Name)) : [];
+        End([.. _record.Decided.Select(node => _sight.Find(node.Name) ?? (node.Name == _self.Name ? _self : node)), .. others]);
     }
 
     private void End(ImmutableArray<FirstNode> nodes)
@@ -286,7 +237,4 @@ internal sealed class Gathering
             Vote(_self, letter, now);
         }
     }
-
-    /// <param name="Total">As the node states it.</param>
-    private sealed record Heard(FirstNode Node, MonotonicTime At, int Total);
 }

@@ -1,23 +1,6 @@
-using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Bootstrap;
-
-/// <summary>A process that calls itself a node: with which data directory, and where it listens. A copied directory has the same incarnation.</summary>
-public sealed record NameClaim(IncarnationId Incarnation, string Address);
-
-/// <summary>What becomes of a process that says hello under a node's name.</summary>
-public enum ClaimVerdict
-{
-    /// <summary>Another process has the name and may have ended: the next hello is judged again.</summary>
-    Waits = 0,
-
-    /// <summary>The process is the node.</summary>
-    IsNode = 1,
-
-    /// <summary>Another process has the name, and both run. It stays so until the first is silent.</summary>
-    IsSecond = 2,
-}
 
 /// <summary>Which process is heard at a peer as the node of a name, when two call themselves so. The one that is there stays. One caller.</summary>
 /// <remarks>A node that was started again, here or at another address, is told from a second one by time: its first process is silent. Nothing in the data

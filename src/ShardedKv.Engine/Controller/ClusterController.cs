@@ -7,21 +7,6 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>What the cluster needs next. Closed.</summary>
-internal abstract record ControllerStep
-{
-    private ControllerStep()
-    {
-    }
-
-    /// <summary>To be proposed to g0.</summary>
-    public sealed record Propose(MetaCommand Command) : ControllerStep;
-
-    /// <summary>A leadership is to be handed over. The message may get lost: where leaders are says what came of it.</summary>
-    /// <param name="From">Where the group is led.</param>
-    public sealed record HandOver(LeaderMove Move, NodeName From) : ControllerStep;
-}
-
 /// <summary>
 /// Directs the cluster while g0 is led on its node: keeps what nodes say of themselves and for how long each is away, and turns it into what <see cref="ControllerDirector"/> and
 /// <see cref="LeaderSpread"/> decide by. Whatever has to outlast it stands in g0, so the next controller goes on where this one ends.

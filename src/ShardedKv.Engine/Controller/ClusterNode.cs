@@ -1,8 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
-using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 

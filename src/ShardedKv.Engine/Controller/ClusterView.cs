@@ -1,6 +1,5 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
@@ -13,9 +12,3 @@ namespace ShardedKv.Core.Controller;
 /// <param name="Bootstrap">The record that this node keeps; null: it belongs to no cluster yet.</param>
 internal sealed record ClusterView(
     MonotonicTime Now, IReadOnlyList<NodeName> There, IReadOnlyCollection<NodeName> Known, IReadOnlyList<NodeName> Clients, MetaReplica? Local, BootstrapRecord? Bootstrap);
-
-/// <summary>A node's replica of g0.</summary>
-/// <param name="Leads">The term in which it leads; null: it does not.</param>
-/// <param name="Leader">Where g0 is led, as far as the replica knows; null: it knows no leader.</param>
-/// <param name="MayConfirm">It runs, and its store is sound.</param>
-internal sealed record MetaReplica(Term? Leads, NodeName? Leader, bool MayConfirm);

@@ -6,14 +6,6 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>A shard that is copied ahead to the group that a plan of this number gives it to.</summary>
-public readonly record struct PreCopy(ShardId Shard, ConfigNumber Number, GroupId To);
-
-/// <summary>What a group's leader tells of its members. Old news delay a step and break nothing.</summary>
-/// <param name="Members">Committed, and not joint.</param>
-/// <param name="PlacementVersion">Of the placement that the leader follows.</param>
-public sealed record GroupMembersFact(ReplicaId Leader, Membership Members, long PlacementVersion);
-
 /// <summary>What g0 does not know and groups and clocks tell. What is missing delays a step and breaks nothing.</summary>
 public sealed record ControllerFacts
 {

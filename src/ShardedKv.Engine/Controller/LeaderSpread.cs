@@ -4,10 +4,6 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>A leadership to be handed over, by transfer.</summary>
-/// <param name="To">A voter of the group.</param>
-public sealed record LeaderMove(GroupId Group, ReplicaId To);
-
 /// <summary>Spreads the leaders of the data groups over the nodes, one move at a time. A node that is drained is to lead none.</summary>
 public static class LeaderSpread
 {

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;

@@ -1,7 +1,5 @@
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
-using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
 

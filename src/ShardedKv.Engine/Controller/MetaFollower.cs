@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Core.Controller;

@@ -1,5 +1,4 @@
 using ShardedKv.Actors.Controller;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 

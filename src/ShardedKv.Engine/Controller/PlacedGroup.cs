@@ -1,5 +1,4 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
 

@@ -13,11 +13,13 @@ internal static class BatchCodec
         var size = 0;
         foreach (var operation in batch.Operations)
         {
-            size += WireWriter.SizeOfMessage(RequestCodec.SizeOf(Bare(operation)));
+            size += SizeOfOne(operation);
         }
 
         return size;
     }
+
+    public static int SizeOfOne(KvRequest operation) => WireWriter.SizeOfMessage(RequestCodec.SizeOf(Bare(operation)));
 
     public static void Write(ref WireWriter writer, Batch batch)
     {
@@ -46,7 +48,7 @@ internal static class BatchCodec
             return false;
         }
 
-        return operations.Count > 0 && !operations.Exists(operation => operation.Kind == RequestKind.Batch);
+        return operations.Count > 0 && operations.TrueForAll(RequestView.IsOperation);
     }
 
     public static byte[] Encode(ImmutableArray<KvReply> replies)

@@ -16,6 +16,8 @@ internal static class ExpiryField
         Put put => put.ExpiresAfter,
         CompareAndSet set => set.ExpiresAfter,
         Expire expire => expire.After,
+        AcquireLock acquire => acquire.For,
+        RenewLock renew => renew.For,
         _ => null,
     };
 

@@ -59,6 +59,27 @@ public static class FeatureLevels
     /// <summary>Batch.</summary>
     public const int Batches = 17;
 
+    /// <summary>Shards keep what they tell watchers.</summary>
+    public const int Watches = 18;
+
+    /// <summary>Clients that number their writes, and so say which answers they need no more.</summary>
+    public const int WriteNumbers = 19;
+
+    /// <summary>Replicas answer a <see cref="GetMany"/>. No entry needs it.</summary>
+    public const int ManyReads = 20;
+
+    /// <summary>Transactions.</summary>
+    public const int Transactions = 21;
+
+    /// <summary>Locks, and requests that carry their tokens.</summary>
+    public const int Locks = 22;
+
+    /// <summary>Values that are stored in parts, below keys that listings and watches pass over.</summary>
+    public const int Objects = 23;
+
+    /// <summary>Who asks how a transaction was decided says which part waits for it: of two transactions under one id, the second gets no answer that was meant for the first.</summary>
+    public const int TransactionParts = 24;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = Batches;
+    public const int Known = TransactionParts;
 }

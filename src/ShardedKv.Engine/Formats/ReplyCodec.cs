@@ -27,6 +27,16 @@ internal enum ReplyKind
     Counted = 15,
     BatchDone = 16,
     Scanned = 17,
+    Watched = 19,
+    Compacted = 20,
+    ManyAnswered = 21,
+    StepDone = 22,
+    TransactionDone = 23,
+    TransactionRefused = 24,
+    LockHeld = 25,
+    LockTaken = 26,
+    LockLost = 27,
+    LockReleased = 28,
 }
 
 /// <summary>A reply as it goes between nodes: ReplyMessage in reply.proto. Busy's hint is rounded up to milliseconds.</summary>
@@ -43,8 +53,21 @@ public static class ReplyCodec
         var time = reply.ShardTime is { } told ? told.UnixMilliseconds + 1 : 0;
         var expiry = (long)Math.Ceiling((reply as Found)?.ExpiresIn?.TotalMilliseconds ?? 0);
         var utf8 = text is null ? default : Encoding.UTF8.GetBytes(text);
-        var next = reply is Scanned { Next: { } key } ? key.Memory : default;
-        var seen = reply is Scanned { Seen: { IsEmpty: false } token } ? token.Encode() : [];
+        var next = reply switch
+        {
+            Scanned { Next: { } key } => key.Memory,
+            TransactionDone { Conflict: { } key } => key.Memory,
+            TransactionRefused refused => refused.Key.Memory,
+            _ => default,
+        };
+        var seen = reply switch
+        {
+            Scanned { Seen: { IsEmpty: false } token } => token.Encode(),
+            ManyAnswered { Seen: { IsEmpty: false } token } => token.Encode(),
+            TransactionDone { Seen: { IsEmpty: false } token } => token.Encode(),
+            Watched { Next: { IsEmpty: false } token } => token.Encode(),
+            _ => [],
+        };
 
         var bytes = new byte[WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber((long)kind)
             + WireWriter.SizeOfNumber(number) + WireWriter.SizeOfBytes(value.Length) + WireWriter.SizeOfBytes(utf8?.Length ?? 0)
@@ -146,9 +169,18 @@ public static class ReplyCodec
             ReplyKind.Counted => ReadCounted(number, value),
             ReplyKind.BatchDone => new BatchDone(BatchCodec.Decode(value)),
             ReplyKind.Restored => new Restored(number),
-            ReplyKind.Rejected when number is (>= 1 and <= (long)RejectReason.ShardWritten) or (>= (long)RejectReason.RequestIdReused and <= (long)RejectReason.BatchBounds) => new Rejected((RejectReason)number, Text(text)),
+            ReplyKind.Rejected when number is (>= 1 and <= (long)RejectReason.ShardWritten) or (>= (long)RejectReason.RequestIdReused and <= (long)RejectReason.IsObject) => new Rejected((RejectReason)number, Text(text)),
             ReplyKind.ReadOnly => new ReadOnly(Text(text)),
-            ReplyKind.Scanned => new Scanned(ScanCodec.DecodeRows(value), number, ScanCodec.KeyOf(next)) { Seen = seen.IsEmpty ? SessionToken.Empty : SessionToken.Decode(seen) },
+            ReplyKind.Scanned => new Scanned(ScanCodec.DecodeRows(value), number, ScanCodec.KeyOf(next)) { Seen = SeenOf(seen) },
+            ReplyKind.ManyAnswered => new ManyAnswered(BatchCodec.Decode(value)) { Seen = SeenOf(seen) },
+            ReplyKind.Watched => new Watched(ChangesCodec.Decode(value), SeenOf(seen)),
+            ReplyKind.Compacted => new Compacted(),
+            ReplyKind.StepDone => new StepDone(number, value),
+            ReplyKind.TransactionDone => new TransactionDone(ScanCodec.KeyOf(next), BatchCodec.Decode(value)) { Seen = SeenOf(seen) },
+            ReplyKind.TransactionRefused when Decode(value) is Rejected why && ScanCodec.KeyOf(next) is { } refused => new TransactionRefused(refused, why),
+            ReplyKind.LockHeld or ReplyKind.LockTaken => LockCodec.ReadReply(kind == (long)ReplyKind.LockHeld, number, value),
+            ReplyKind.LockLost => new LockLost(),
+            ReplyKind.LockReleased => new LockReleased(),
             _ => throw new CoreFormatException($"a reply of kind {kind} with {number}"),
         };
         return reply.At(new ShardId((int)shard), new Revision(revision), time == 0 ? null : new LogTime(time - 1));
@@ -169,8 +201,15 @@ public static class ReplyCodec
         Replaced replaced => replaced.Previous,
         Counted counted => CounterText.Of(counted.Value),
         BatchDone batch => BatchCodec.Encode(batch.Replies),
+        ManyAnswered many => BatchCodec.Encode(many.Replies),
         ConditionFailed { Current.Value: { } value } => value,
         Scanned scanned => ScanCodec.Encode(scanned.Rows),
+        Watched watched => ChangesCodec.Encode(watched.Changes),
+        StepDone step => step.Value,
+        TransactionDone done => BatchCodec.Encode(done.Replies),
+        TransactionRefused refused => Encode(refused.Why),
+        LockHeld held => LockCodec.Encode(held.Token, held.ExpiresIn, 0),
+        LockTaken taken => LockCodec.Encode(taken.By, taken.ExpiresIn, taken.Ahead),
         _ => default,
     };
 
@@ -189,12 +228,24 @@ public static class ReplyCodec
         Replaced replaced => (ReplyKind.Replaced, replaced.Revision.Value, null),
         Counted counted => (ReplyKind.Counted, counted.Revision.Value, null),
         BatchDone => (ReplyKind.BatchDone, 0, null),
+        ManyAnswered => (ReplyKind.ManyAnswered, 0, null),
         Restored restored => (ReplyKind.Restored, restored.Rows, null),
         ReadOnly readOnly => (ReplyKind.ReadOnly, 0, readOnly.Reason),
         Scanned scanned => (ReplyKind.Scanned, scanned.Count, null),
+        Watched => (ReplyKind.Watched, 0, null),
+        Compacted => (ReplyKind.Compacted, 0, null),
+        StepDone step => (ReplyKind.StepDone, step.Number, null),
+        TransactionDone => (ReplyKind.TransactionDone, 0, null),
+        TransactionRefused => (ReplyKind.TransactionRefused, 0, null),
+        LockHeld held => (ReplyKind.LockHeld, held.Token.Number, null),
+        LockTaken taken => (ReplyKind.LockTaken, taken.By.Number, null),
+        LockLost => (ReplyKind.LockLost, 0, null),
+        LockReleased => (ReplyKind.LockReleased, 0, null),
         Rejected rejected => (ReplyKind.Rejected, (long)rejected.Reason, rejected.Detail),
         _ => throw new ArgumentOutOfRangeException(nameof(reply), reply, "not a reply of the family"),
     };
+
+    private static SessionToken SeenOf(ReadOnlyMemory<byte> seen) => seen.IsEmpty ? SessionToken.Empty : SessionToken.Decode(seen);
 
     private static string Text(ReadOnlyMemory<byte> utf8) => Encoding.UTF8.GetString(utf8.Span);
 }

@@ -8,6 +8,11 @@ public static class RequestCodec
 {
     public static byte[] Encode(KvRequest request)
     {
+        if (ManyCodec.Encode(request) is { } many)
+        {
+            return many;
+        }
+
         var bytes = new byte[SizeOf(request)];
         var writer = new WireWriter(bytes);
         Write(ref writer, request);
@@ -18,9 +23,14 @@ public static class RequestCodec
     /// <exception cref="CoreFormatException">Not a request, or a kind that this program does not know.</exception>
     public static KvRequest Decode(ReadOnlyMemory<byte> bytes)
     {
-        if (ScanCodec.Decode(bytes) is { } scan)
+        if ((ScanCodec.Decode(bytes) ?? ManyCodec.Decode(bytes) ?? LockCodec.Decode(bytes)) is { } other)
         {
-            return scan;
+            return other;
+        }
+
+        if (WatchCodec.Decode(bytes) is { } watch)
+        {
+            return watch;
         }
 
         var request = RequestView.Of(bytes).ToRequest();
@@ -36,7 +46,9 @@ public static class RequestCodec
         + ConditionView.Of(request).Size
         + ReadTierView.Of(request).Size
         + WireWriter.SizeOfNumber(ExpiryField.Of(request))
-        + (request is Scan scan ? ScanCodec.SizeOf(scan) : 0);
+        + LockCodec.SizeOf(request.Holding)
+        + (request is Scan scan ? ScanCodec.SizeOf(scan) : 0)
+        + (request is Watch watch ? WatchCodec.SizeOf(watch) : 0);
 
     internal static void Write(ref WireWriter writer, KvRequest request)
     {
@@ -55,9 +67,14 @@ public static class RequestCodec
         ConditionView.Of(request).Write(ref writer);
         ReadTierView.Of(request).Write(ref writer);
         writer.Number(ExpiryField.Number, ExpiryField.Of(request));
+        LockCodec.Write(ref writer, request.Holding);
         if (request is Scan scan)
         {
             ScanCodec.Write(ref writer, scan);
+        }
+        else if (request is Watch watch)
+        {
+            WatchCodec.Write(ref writer, watch);
         }
     }
 
@@ -71,9 +88,15 @@ public static class RequestCodec
         PutHash => RequestKind.PutHash,
         CompareAndDelete => RequestKind.CompareAndDelete,
         Scan => RequestKind.Scan,
+        Watch => RequestKind.Watch,
         Increment => RequestKind.Increment,
         Expire => RequestKind.Expire,
         Batch => RequestKind.Batch,
+        Transaction or TransactionStep => RequestKind.Transaction,
+        AcquireLock acquire => acquire.Waits ? RequestKind.AcquireLock : RequestKind.TryLock,
+        RenewLock => RequestKind.RenewLock,
+        ReleaseLock => RequestKind.ReleaseLock,
+        GetLock => RequestKind.GetLock,
         _ => throw new ArgumentOutOfRangeException(nameof(request), request, "not a request of the family"),
     };
 
@@ -84,6 +107,12 @@ public static class RequestCodec
         CompareAndSet set => set.Value,
         PutHash put => put.Value,
         Increment increment => CounterText.Of(increment.By),
+        Transaction transaction => TransactionCodec.Encode(TransactionCodec.StepOf(transaction)),
+        TransactionStep step => TransactionCodec.Encode(step),
+        AcquireLock acquire => LockCodec.HolderOf(acquire.Holder),
+        RenewLock renew => LockCodec.HolderOf(renew.Holder),
+        ReleaseLock release => LockCodec.HolderOf(release.Holder),
+        GetLock { Turn: { } holder } => LockCodec.HolderOf(holder),
         _ => default,
     };
 }

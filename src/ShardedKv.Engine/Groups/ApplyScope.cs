@@ -1,28 +1,66 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
 
 namespace ShardedKv.Core.Groups;
 
 /// <summary>One entry's application: the batch that grows, over the store as the entry found it.</summary>
-internal sealed class ApplyScope(IOrderedStore store, StoreBatch batch) : IDisposable
+internal sealed class ApplyScope : IDisposable
 {
-    private IStoreSnapshot? before;
+    private readonly IOrderedStore? store;
+    private readonly ApplyScope? parent;
+    private ReadRows? before;
 
-    public StoreBatch Batch => batch;
+    public ApplyScope(IOrderedStore store, StoreBatch batch) => (this.store, Batch) = (store, batch);
+
+    /// <summary>For writes that go to the entry's only with <see cref="Keep"/>.</summary>
+    public ApplyScope(ApplyScope parent) => (this.parent, Batch) = (parent, new StoreBatch(parent.Batch.Applied));
+
+    public StoreBatch Batch { get; }
+
+    /// <summary>Locks that came to somebody who has waited for them.</summary>
+    public List<(Key Lock, LockHolder Holder)> Passed { get; } = [];
 
     /// <summary>The store without the batch.</summary>
-    public IStoreSnapshot Before => before ??= store.Snapshot();
+    public ReadRows Before => parent?.Before ?? (before ??= new ReadRows(store!.Snapshot()));
 
     /// <summary>As the commands before this one in the entry have left it.</summary>
     public bool TryGet(byte[] key, out ReadOnlyMemory<byte> value)
     {
-        if (batch.TryGet(key, out var written))
+        if (Batch.TryGet(key, out var written))
         {
             value = written.GetValueOrDefault();
             return written is not null;
         }
 
-        return Before.TryGet(key, out value);
+        return parent?.TryGet(key, out value) ?? Before.TryRead(key, out value);
+    }
+
+    /// <summary>The store has this row, unless the entry has changed it: whoever asks need not look.</summary>
+    public void Know(byte[] key, ReadOnlyMemory<byte> value)
+    {
+        if (!IsWritten(key))
+        {
+            Before.Know(key, value);
+        }
+    }
+
+    public void Keep()
+    {
+        foreach (var write in Batch)
+        {
+            if (write.Value is { } value)
+            {
+                parent!.Batch.Put(write.Key, value);
+            }
+            else
+            {
+                parent!.Batch.Delete(write.Key);
+            }
+        }
     }
 
     public void Dispose() => before?.Dispose();
+
+    private bool IsWritten(byte[] key) => Batch.TryGet(key, out _) || parent?.IsWritten(key) == true;
 }

@@ -33,6 +33,28 @@ internal static class BatchWrites
         return StoredReply.BatchDone(replies);
     }
 
+    /// <summary>One after the other, up to the first that is refused.</summary>
+    /// <param name="replies">Of those that were done.</param>
+    /// <returns>The one that was refused; null: none was.</returns>
+    public static (Key Key, StoredReply Why)? Do(
+        List<RequestView> operations, List<StoredReply> replies, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+    {
+        var room = Batch.ReadBytesMax;
+        foreach (var operation in operations)
+        {
+            var reply = Apply(operation, room, shard, time, limits, scope);
+            if (reply.Kind == ReplyKind.Rejected)
+            {
+                return (Key.Of(operation.Key.ToArray()), reply);
+            }
+
+            room = Math.Max(0, room - reply.Value.Length);
+            replies.Add(reply);
+        }
+
+        return null;
+    }
+
     /// <param name="room">For values in replies.</param>
     private static StoredReply Apply(in RequestView operation, int room, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {

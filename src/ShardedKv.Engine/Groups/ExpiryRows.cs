@@ -1,29 +1,54 @@
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>The values of one tenure, and beside them a row for each that expires, in the order of their times: so that those that are over are found without a search.
-/// Every value's row is written through here.</summary>
+/// <summary>The values of one tenure, or its locks, and beside them a row for each that expires, in the order of their times: so that those that are over are found without a search.
+/// Every such row is written through here.</summary>
 /// <remarks>The rows by time follow from the values alone. A copy of a shard leaves them out, makes them anew at its target, and has the same hash. Rejected: rows that are
 /// judged only when their time comes. They would cost a write no look at what it replaces, and a key that is renewed each second for an hour would have 3,600 of them.
 /// A shard without a key that expires is spared that look.</remarks>
-internal sealed class ExpiryRows(byte[] prefix)
+/// <param name="start">No row lies before it; null: there is none.</param>
+internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
 {
     private static readonly byte[] Row = [1];
 
+    // Where the first row is. Within an entry it may be too early.
+    private volatile byte[]? start = start;
     private bool isFirstGone;
 
-    /// <summary>When the first key expires, in the shard's time; null: none does. Within an entry it may be too early.</summary>
-    public LogTime? First { get; private set; }
+    /// <summary>When the first of them expires, in the shard's time; null: none does. Within an entry it may be too early.</summary>
+    public LogTime? First => start is { } row ? StoreKeys.ExpiryTimeOf(row) : null;
+
+    /// <summary>To look through all of a snapshot, of which no more is known.</summary>
+    public static ExpiryRows Whole(byte[] prefix) => new(prefix, prefix);
+
+    /// <summary>For writes that may have to be undone.</summary>
+    public (byte[]? Start, bool IsFirstGone) Saved
+    {
+        get => (start, isFirstGone);
+        set => (start, isFirstGone) = value;
+    }
 
     public void Load(IStoreSnapshot snapshot)
     {
         foreach (var (key, _) in snapshot.Scan(prefix, StoreKeys.EndOf(prefix)))
         {
-            First = StoreKeys.ExpiryTimeOf(key.Span);
+            start = key.ToArray();
             return;
         }
+    }
+
+    /// <summary>Keys whose time has come, in the order of their times. From any thread: it may miss one that is written meanwhile.</summary>
+    /// <param name="time">The shard's.</param>
+    public IEnumerable<Key> Over(LogTime time, IStoreSnapshot snapshot)
+    {
+        // Before the first there are thousands of deleted rows while keys are removed, and each look would pass them one by one.
+        var end = StoreKeys.Expiry(prefix, time.After(1), default);
+        return start is { } first && first.AsSpan().SequenceCompareTo(end) < 0
+            ? snapshot.Scan(first, end).Select(row => Key.Of(StoreKeys.ExpiringKeyOf(row.Key).ToArray()))
+            : [];
     }
 
     /// <param name="stored">A value's key as it is stored.</param>
@@ -33,8 +58,9 @@ internal sealed class ExpiryRows(byte[] prefix)
         Forget(stored, scope);
         if (ValueRow.ExpiryOf(row) is { } time)
         {
-            First = First is { } first && first < time ? first : time;
-            scope.Batch.Put(StoreKeys.Expiry(prefix, time, StoreKeys.KeyOf(stored)), Row);
+            var added = StoreKeys.Expiry(prefix, time, StoreKeys.KeyOf(stored).Span);
+            start = start is { } first && first.AsSpan().SequenceCompareTo(added) < 0 ? first : added;
+            scope.Batch.Put(added, Row);
         }
 
         scope.Batch.Put(stored, row);
@@ -47,7 +73,7 @@ internal sealed class ExpiryRows(byte[] prefix)
     }
 
     /// <summary>All rows of the tenure are dropped.</summary>
-    public void Clear() => (First, isFirstGone) = (null, false);
+    public void Clear() => (start, isFirstGone) = (null, false);
 
     /// <summary>Ends an entry.</summary>
     public void Flush(ApplyScope scope)
@@ -55,38 +81,39 @@ internal sealed class ExpiryRows(byte[] prefix)
         if (isFirstGone)
         {
             isFirstGone = false;
-            First = FirstLeft(scope);
+            start = FirstLeft(start!, scope);
         }
     }
 
     private void Forget(byte[] stored, ApplyScope scope)
     {
-        if (First is { } first && scope.TryGet(stored, out var old) && ValueRow.ExpiryOf(old) is { } time)
+        if (start is { } first && scope.TryGet(stored, out var old) && ValueRow.ExpiryOf(old) is { } time)
         {
-            isFirstGone |= time <= first;
-            scope.Batch.Delete(StoreKeys.Expiry(prefix, time, StoreKeys.KeyOf(stored)));
+            var gone = StoreKeys.Expiry(prefix, time, StoreKeys.KeyOf(stored).Span);
+            isFirstGone |= gone.AsSpan().SequenceCompareTo(first) <= 0;
+            scope.Know(gone, Row);
+            scope.Batch.Delete(gone);
         }
     }
 
-    private LogTime? FirstLeft(ApplyScope scope)
+    /// <param name="from">Nothing is left before it.</param>
+    private byte[]? FirstLeft(byte[] from, ApplyScope scope)
     {
-        // Nothing is left before the one that is gone, but for deleted rows that would be passed one by one.
-        var from = First is { } gone ? StoreKeys.Expiry(prefix, gone, default) : prefix;
-        LogTime? first = null;
+        byte[]? first = null;
         foreach (var (key, _) in scope.Before.Scan(from, StoreKeys.EndOf(prefix)))
         {
             if (!scope.Batch.TryGet(key.Span, out _))
             {
-                first = StoreKeys.ExpiryTimeOf(key.Span);
+                first = key.ToArray();
                 break;
             }
         }
 
         foreach (var write in scope.Batch)
         {
-            if (write.Value is not null && write.Key.AsSpan().StartsWith(prefix) && StoreKeys.ExpiryTimeOf(write.Key) is var time && (first is null || time < first))
+            if (write.Value is not null && write.Key.AsSpan().StartsWith(prefix) && (first is null || write.Key.AsSpan().SequenceCompareTo(first) < 0))
             {
-                first = time;
+                first = write.Key;
             }
         }
 

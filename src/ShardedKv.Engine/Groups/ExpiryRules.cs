@@ -54,52 +54,66 @@ internal static class ExpiryRules
             return false;
         }
 
-        shard.Values.Delete(stored, scope);
-        shard.TakeRevision();
+        shard.Delete(stored, ChangeKind.Expired, scope);
         return true;
     }
 
     public static ExpiredRemoved Apply(RemoveExpired command, GroupState state, ApplyScope scope)
     {
         var removed = ImmutableArray.CreateBuilder<Key>();
+        var passed = ImmutableArray.CreateBuilder<ShardId>();
         foreach (var key in command.Keys)
         {
-            var place = state.Ownership.Find(RoutingKey.Of(key.Span, state.Limits.Hashing));
-            if (place < 0)
+            if (state.Ownership.Find(RoutingKey.Of(key.Span, state.Limits.Hashing)) is var place and >= 0 && RemoveValue(key, state.Serving[place], state, scope))
             {
-                continue;
+                removed.Add(key);
             }
 
-            var shard = state.Serving[place];
-            if (Remove(StoreKeys.Value(shard.ValuePrefix, key.Span), shard, shard.TimeAt(state.LogTime), scope))
+            // A lock that was only heard of lies in whichever shard has heard of it.
+            foreach (var shard in state.Serving)
             {
-                state.ShardGenerations.Touch(shard);
-                removed.Add(key);
+                var before = shard.Revision;
+                if (LockRules.Settle(key.Memory, shard, shard.TimeAt(state.LogTime), scope))
+                {
+                    state.ShardGenerations.Touch(shard);
+                    passed.AddRange(Enumerable.Repeat(shard.Shard, (int)(shard.Revision.Value - before.Value)));
+                }
             }
         }
 
-        return new ExpiredRemoved(removed.ToImmutable());
+        return new ExpiredRemoved(removed.ToImmutable()) { PassedLocks = passed.ToImmutable() };
     }
 
-    /// <summary>Keys of these shards that are over, the oldest of each shard first; as many as one command takes.</summary>
+    private static bool RemoveValue(Key key, ShardGeneration shard, GroupState state, ApplyScope scope)
+    {
+        // A transaction that has found it there may count on it.
+        if (shard.Transactions.IsLocked(key.Span) || !Remove(StoreKeys.Value(shard.ValuePrefix, key.Span), shard, shard.TimeAt(state.LogTime), scope))
+        {
+            return false;
+        }
+
+        state.ShardGenerations.Touch(shard);
+        return true;
+    }
+
+    /// <summary>Keys and locks of these shards that are over, the oldest of each shard first; as many as one command takes.</summary>
     /// <param name="now">The group's log time.</param>
-    public static ImmutableArray<Key> Find(ImmutableArray<OwnedShard> shards, LogTime now, IStoreSnapshot snapshot)
+    public static ImmutableArray<Key> Find(ImmutableArray<OwnedShard> shards, LogTime now, int keysMax, IStoreSnapshot snapshot)
     {
         var keys = ImmutableArray.CreateBuilder<Key>();
         var bytes = 0;
         foreach (var shard in shards)
         {
-            var end = StoreKeys.Expiry(shard.ExpiryPrefix, now.After(shard.TimeOffset + 1), default);
-            foreach (var (stored, _) in snapshot.Scan(shard.ExpiryPrefix, end))
+            var time = now.After(shard.TimeOffset);
+            foreach (var key in shard.Expiring.Over(time, snapshot).Concat(shard.ExpiringLocks.Over(time, snapshot)))
             {
-                var key = StoreKeys.ExpiringKeyOf(stored).ToArray();
-                bytes += key.Length;
-                if (keys.Count > 0 && (keys.Count == RemoveExpired.KeysMax || bytes > RemoveExpired.KeyBytesMax))
+                bytes += key.Memory.Length;
+                if (keys.Count > 0 && (keys.Count >= keysMax || keys.Count == RemoveExpired.KeysMax || bytes > RemoveExpired.KeyBytesMax))
                 {
                     return keys.ToImmutable();
                 }
 
-                keys.Add(Key.Of(key));
+                keys.Add(key);
             }
         }
 

@@ -12,6 +12,7 @@ internal enum GroupCommandKind
     Restore,
     HandOff,
     RemoveExpired,
+    KeepChanges,
 }
 
 /// <summary>One command of a data group's log as it is read; a write without an object.</summary>
@@ -37,6 +38,8 @@ internal readonly struct GroupCommand
     public HandOffCommand? HandOff => other as HandOffCommand;
 
     public RemoveExpired? Expired => other as RemoveExpired;
+
+    public KeepChanges? Keep => other as KeepChanges;
 
     /// <param name="level">Of the command's entry. A kind above it is no command: a replica that is too old for the kind takes it for none.</param>
     /// <returns>False: the bytes are no command.</returns>
@@ -75,6 +78,10 @@ internal readonly struct GroupCommand
                     case RemoveExpired.Field when level >= FeatureLevels.Expiry:
                         other = RemoveExpired.Decode(reader.ReadBytes(type));
                         kind = GroupCommandKind.RemoveExpired;
+                        break;
+                    case KeepChanges.Field when level >= FeatureLevels.Watches:
+                        other = KeepChanges.Decode(reader.ReadBytes(type));
+                        kind = GroupCommandKind.KeepChanges;
                         break;
                     default:
                         reader.Skip(type);

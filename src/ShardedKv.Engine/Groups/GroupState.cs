@@ -18,6 +18,7 @@ internal sealed class GroupState
     private bool handOffsChanged;
     private long logTime;
     private long firstExpiry = long.MaxValue;
+    private long firstUnfinished = long.MaxValue;
 
     /// <summary>Loads what is small; session tables follow at their shards' first commands.</summary>
     /// <exception cref="Formats.CoreFormatException">The store is another group's, or of another format.</exception>
@@ -32,7 +33,7 @@ internal sealed class GroupState
         Serving = ShardGenerations.Serving();
         ownership = ViewOfOwnership(snapshot.Applied.Index);
         handOffs = ViewOfHandOffs();
-        FindFirstExpiry();
+        FindFirstTimes();
     }
 
     public GroupId Group { get; }
@@ -50,8 +51,11 @@ internal sealed class GroupState
         private set => Volatile.Write(ref logTime, value.UnixMilliseconds);
     }
 
-    /// <summary>The log time at which the first key of the served shards expires; null: none does. From any thread.</summary>
+    /// <summary>The log time at which the first key or lock of the served shards expires; null: none does. From any thread.</summary>
     public LogTime? FirstExpiry => Volatile.Read(ref firstExpiry) is var time && time == long.MaxValue ? null : new LogTime(time);
+
+    /// <summary>The log time at which somebody has to see after a transaction of the served shards; null: there is none. From any thread.</summary>
+    public LogTime? FirstUnfinished => Volatile.Read(ref firstUnfinished) is var time && time == long.MaxValue ? null : new LogTime(time);
 
     public StateHashes Hashes { get; }
 
@@ -97,7 +101,7 @@ internal sealed class GroupState
             tenure.Flush(LogTime, Limits, scope);
         }
 
-        FindFirstExpiry();
+        FindFirstTimes();
     }
 
     /// <summary>After the entry's batch is written.</summary>
@@ -110,13 +114,17 @@ internal sealed class GroupState
         }
     }
 
-    private void FindFirstExpiry()
+    private void FindFirstTimes()
     {
-        var first = long.MaxValue;
+        var (first, unfinished) = (long.MaxValue, long.MaxValue);
         foreach (var tenure in Serving)
         {
             first = tenure.Values.First is { } time ? Math.Min(first, time.UnixMilliseconds - tenure.TimeOffset) : first;
+            first = tenure.Locks.First is { } passes ? Math.Min(first, passes.UnixMilliseconds - tenure.TimeOffset) : first;
+            unfinished = tenure.Transactions.FirstDue(Limits) is { } due ? Math.Min(unfinished, due.UnixMilliseconds - tenure.TimeOffset) : unfinished;
         }
+
+        Volatile.Write(ref firstUnfinished, unfinished);
 
         Volatile.Write(ref firstExpiry, first);
     }
@@ -125,7 +133,7 @@ internal sealed class GroupState
         since,
         Configuration.Number,
         Limits,
-        [.. Serving.Select(tenure => OwnedShard.Of(tenure.Shard, tenure.Range, tenure.Generation, tenure.TimeOffset, tenure.Newest))]);
+        [.. Serving.Select(tenure => OwnedShard.Of(tenure.Shard, tenure.Range, tenure.Generation, tenure.TimeOffset, tenure.Newest, tenure.Values, tenure.Locks))]);
 
     private HandOffView ViewOfHandOffs() => new(
         Group,

@@ -3,7 +3,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>A shard's revision as the applying thread knows it, for readers on any thread: without it each read would look up the shard's record
+/// <summary>A shard's revision as the applying thread knows it, and whether some of its keys are locked, for readers on any thread: without it each read would look up the shard's record
 /// beside its row.</summary>
 /// <remarks>As <see cref="Ownership"/>: it is published before the batch that makes it true is written. Who holds a snapshot and then looks here finds
 /// the revision of his position, or a later one, and then asks the snapshot. Looked up beside the row, it makes a get of a cached page take 1.6 times as
@@ -12,16 +12,19 @@ internal sealed class NewestRevision
 {
     private volatile Known? known;
 
-    public void Publish(Revision revision, LogIndex since)
+    /// <summary>Of the newest entry that is applied, or about to be.</summary>
+    public Revision Now => known?.Revision ?? default;
+
+    public void Publish(Revision revision, bool hasLocks, LogIndex since)
     {
-        if (known is not { } before || before.Revision != revision)
+        if (known is not { } before || before.Revision != revision || before.HasLocks != hasLocks)
         {
-            known = new Known(revision, since);
+            known = new Known(revision, hasLocks, since);
         }
     }
 
     /// <returns>Null: the snapshot is asked.</returns>
-    public Revision? At(LogIndex index) => known is { } newest && newest.Since <= index ? newest.Revision : null;
+    public Known? At(LogIndex index) => known is { } newest && newest.Since <= index ? newest : null;
 
-    private sealed record Known(Revision Revision, LogIndex Since);
+    public sealed record Known(Revision Revision, bool HasLocks, LogIndex Since);
 }

@@ -8,18 +8,26 @@ namespace ShardedKv.Core.Groups;
 /// <summary>A shard that the group serves.</summary>
 /// <param name="RecordKey">Of its record, in this generation.</param>
 /// <param name="ValuePrefix">Of its values' stored keys, in this generation.</param>
-/// <param name="ExpiryPrefix">Of the rows that name its keys by the time at which they expire.</param>
+/// <param name="Expiring">Its keys by the times at which they expire.</param>
+/// <param name="ExpiringLocks">Its locks, the same way.</param>
+/// <param name="ChangesPrefix">Of the rows that tell what has changed.</param>
+/// <param name="LockPrefix">Of the rows that name the keys which transactions have locked.</param>
+/// <param name="NamedLockPrefix">Of the locks that clients ask for by name.</param>
 /// <param name="TimeOffset">As <see cref="ShardRecord.TimeOffset"/>.</param>
 /// <param name="Newest">Says nothing in a view that a snapshot was asked for.</param>
 internal sealed record OwnedShard(
-    ShardId Shard, RoutingRange Range, byte[] RecordKey, byte[] ValuePrefix, byte[] ExpiryPrefix, long TimeOffset, NewestRevision Newest)
+    ShardId Shard, RoutingRange Range, byte[] RecordKey, byte[] ValuePrefix, ExpiryRows Expiring, ExpiryRows ExpiringLocks, byte[] ChangesPrefix, byte[] LockPrefix, byte[] NamedLockPrefix, long TimeOffset, NewestRevision Newest)
 {
-    public static OwnedShard Of(ShardId shard, RoutingRange range, ConfigNumber generation, long timeOffset, NewestRevision newest) => new(
+    public static OwnedShard Of(ShardId shard, RoutingRange range, ConfigNumber generation, long timeOffset, NewestRevision newest, ExpiryRows? expiring = null, ExpiryRows? expiringLocks = null) => new(
         shard,
         range,
         StoreKeys.Shard(KeyspaceId.Default, shard, generation),
         StoreKeys.ValuePrefix(KeyspaceId.Default, shard, generation),
-        StoreKeys.ExpiryPrefix(KeyspaceId.Default, shard, generation),
+        expiring ?? ExpiryRows.Whole(StoreKeys.ExpiryPrefix(KeyspaceId.Default, shard, generation)),
+        expiringLocks ?? ExpiryRows.Whole(StoreKeys.NamedLockTimePrefix(KeyspaceId.Default, shard, generation)),
+        StoreKeys.ChangesPrefix(KeyspaceId.Default, shard, generation),
+        StoreKeys.TransactionPrefix(StoreKeys.LockKind, KeyspaceId.Default, shard, generation),
+        StoreKeys.NamedLockPrefix(KeyspaceId.Default, shard, generation),
         timeOffset,
         newest);
 }

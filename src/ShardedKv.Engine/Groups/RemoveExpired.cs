@@ -5,7 +5,7 @@ using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>A group's own command: these keys are to go if their time has passed. It names them, so that the log itself says what an entry changed.</summary>
+/// <summary>A group's own command: these keys are to go if their time has passed, and locks of these names to pass on. It names them, so that the log itself says what an entry changed.</summary>
 /// <param name="Keys">Of any of the group's shards, each once.</param>
 internal sealed record RemoveExpired(ImmutableArray<Key> Keys)
 {
@@ -63,7 +63,10 @@ internal sealed record RemoveExpired(ImmutableArray<Key> Keys)
 /// <param name="Keys">Those that went, in their order; each took a revision of its shard.</param>
 internal sealed record ExpiredRemoved(ImmutableArray<Key> Keys) : GroupReply
 {
-    public bool Equals(ExpiredRemoved? other) => other is not null && Keys.SequenceEqual(other.Keys);
+    /// <summary>The shard of each lock that has passed on, which took a revision of it, after those of the keys.</summary>
+    public ImmutableArray<ShardId> PassedLocks { get; init; } = [];
+
+    public bool Equals(ExpiredRemoved? other) => other is not null && Keys.SequenceEqual(other.Keys) && PassedLocks.SequenceEqual(other.PassedLocks);
 
     public override int GetHashCode() => Keys.Length;
 }

@@ -23,8 +23,21 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 
     public byte[] ValuePrefix { get; } = StoreKeys.ValuePrefix(KeyspaceId.Default, shard, record.Generation);
 
-    /// <summary>Writes the values' rows.</summary>
+    /// <summary>Writes the values' rows. Clients' writes go through <see cref="Put"/> and <see cref="Delete"/>.</summary>
     public ExpiryRows Values { get; } = new(StoreKeys.ExpiryPrefix(KeyspaceId.Default, shard, record.Generation));
+
+    public byte[] LocksPrefix { get; } = StoreKeys.NamedLockPrefix(KeyspaceId.Default, shard, record.Generation);
+
+    /// <summary>As <see cref="LockRow"/>; each has a time at which somebody has to see after it.</summary>
+    public ExpiryRows Locks { get; } = new(StoreKeys.NamedLockTimePrefix(KeyspaceId.Default, shard, record.Generation));
+
+    /// <summary>What watchers are told.</summary>
+    public ChangeRows Changes { get; } = new(StoreKeys.ChangesPrefix(KeyspaceId.Default, shard, record.Generation), record.Changes);
+
+    public TransactionRows Transactions { get; } = new(
+        StoreKeys.TransactionPrefix(StoreKeys.PreparedKind, KeyspaceId.Default, shard, record.Generation),
+        StoreKeys.TransactionPrefix(StoreKeys.LockKind, KeyspaceId.Default, shard, record.Generation),
+        StoreKeys.TransactionPrefix(StoreKeys.DecidedKind, KeyspaceId.Default, shard, record.Generation));
 
     public ShardState State { get; private set; } = record.State;
 
@@ -69,6 +82,44 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 
     public Revision TakeRevision() => Revision = Revision.Next();
 
+    /// <summary>For a new holder.</summary>
+    public long TakeLockToken(ReadOnlyMemory<byte> name)
+    {
+        var revision = TakeRevision();
+        Changes.Add(revision, new ShardChange(ChangesCodec.LockGiven, name, null));
+        return revision.Value;
+    }
+
+    /// <summary>Before writes that may have to be undone. The writes themselves go to an <see cref="ApplyScope"/> of their own.</summary>
+    public SavedShard Save() => new(Revision, Values.Saved, Changes.Added);
+
+    public void Undo(in SavedShard saved)
+    {
+        Revision = saved.Revision;
+        Values.Saved = saved.Values;
+        Changes.Added = saved.Changes;
+    }
+
+    /// <param name="stored">The key of the value's row.</param>
+    /// <param name="expiry">In the shard's time; null: the key stays.</param>
+    public Revision Put(byte[] stored, ReadOnlySpan<byte> head, ReadOnlySpan<byte> tail, LogTime? expiry, ApplyScope scope)
+    {
+        var revision = TakeRevision();
+        var row = ValueRow.Write(revision, head, tail, expiry);
+        Values.Put(stored, row, scope);
+        Changes.Add(revision, new ShardChange(ChangeKind.Put, StoreKeys.KeyOf(stored), ValueRow.ValueOf(row)));
+        return revision;
+    }
+
+    /// <summary>Of a key that is there.</summary>
+    public Revision Delete(byte[] stored, ChangeKind why, ApplyScope scope)
+    {
+        var revision = TakeRevision();
+        Values.Delete(stored, scope);
+        Changes.Add(revision, new ShardChange(why, StoreKeys.KeyOf(stored), null));
+        return revision;
+    }
+
     /// <summary>A restore has begun or gone on: the shard's revision is never below its base.</summary>
     public void Take(RestoreMark mark)
     {
@@ -101,6 +152,11 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         TimeOffset = manifest.IsShardTime ? manifest.Time.UnixMilliseconds - logTime.UnixMilliseconds : 0;
         Revision = manifest.Revision;
         Restored = manifest.Restored;
+        if (manifest.ChangesUntil is { } until)
+        {
+            Changes.Keep(manifest.Revision, until);
+        }
+
         Copy = null;
         State = ShardState.Serving;
         if (LostAt is not null)
@@ -115,6 +171,8 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     {
         var batch = scope.Batch;
         Values.Flush(scope);
+        Locks.Flush(scope);
+        Changes.Flush(TimeAt(logTime), batch);
         IsTouched = false;
         IsStagedTo = false;
 
@@ -131,7 +189,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
             sessions = null;
         }
 
-        Newest.Publish(Revision, batch.Applied.Index);
+        Newest.Publish(Revision, Transactions.HasLocks, batch.Applied.Index);
         batch.Put(StoreKeys.Shard(KeyspaceId.Default, shard, Generation), ToRecord().Encode());
     }
 
@@ -143,6 +201,10 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         Copy = Copy,
         FrozenAt = FrozenAt,
         TimeOffset = TimeOffset,
+        Changes = Changes.Kept,
+
+        // Of a copy nothing is known until it is installed, but to a replica that was started meanwhile.
+        HasLocks = State != ShardState.Staging && Transactions.HasLocks,
     };
 
     private void Freeze(LogIndex at)
@@ -151,3 +213,6 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         FrozenAt = at;
     }
 }
+
+/// <summary>What a tenure keeps in memory of its writes' effects.</summary>
+internal readonly record struct SavedShard(Revision Revision, (byte[]? Start, bool IsFirstGone) Values, int Changes);

@@ -18,8 +18,10 @@ internal sealed class ShardGenerations
         foreach (var (shard, record) in Records(snapshot))
         {
             var tenure = new ShardGeneration(shard, record);
-            tenure.Newest.Publish(record.Revision, snapshot.Applied.Index);
+            tenure.Newest.Publish(record.Revision, record.HasLocks, snapshot.Applied.Index);
             tenure.Values.Load(snapshot);
+            tenure.Locks.Load(snapshot);
+            tenure.Transactions.Load(snapshot);
             loaded.tenures.Add((shard, record.Generation), tenure);
         }
 
@@ -69,6 +71,9 @@ internal sealed class ShardGenerations
     public static void DeleteRows(ShardGeneration tenure, StoreBatch batch)
     {
         tenure.Values.Clear();
+        tenure.Locks.Clear();
+        tenure.Changes.Clear();
+        tenure.Transactions.Clear();
         var (first, end) = StoreKeys.DataOf(KeyspaceId.Default, tenure.Shard, tenure.Generation);
         batch.DeleteRange(first, end);
     }

@@ -17,8 +17,15 @@ namespace ShardedKv.Core.Groups;
 /// it. Everything that decides an outcome is in the log or the store, so that replicas fed the same entries hold equal bytes.</summary>
 public sealed class ShardGroupMachine : IGroupMachine
 {
+    /// <summary>A transaction has locked a key, for some milliseconds.</summary>
+    private static readonly TimeSpan UntilResolved = TimeSpan.FromMilliseconds(5);
+
+    /// <summary>Of earlier entries. Who misses one asks again some seconds later.</summary>
+    private const int PassedLocksMax = 1_000;
+
     private readonly IOrderedStore store;
     private readonly GroupState state;
+    private IReadOnlyList<(Key Lock, LockHolder Holder)> passedLocks = [];
 
     /// <summary>Loads what is small; session tables follow at their shards' first commands.</summary>
     /// <exception cref="CoreFormatException">The store is another group's, or of another format.</exception>
@@ -41,6 +48,9 @@ public sealed class ShardGroupMachine : IGroupMachine
     /// <summary>The log time at which the first key expires that is stored and served; null: none does. May be read from any thread.</summary>
     internal LogTime? FirstExpiry => state.FirstExpiry;
 
+    /// <summary>The log time from which on <see cref="FindUnfinished"/> finds something; null: there is nothing. May be read from any thread.</summary>
+    internal LogTime? FirstUnfinished => state.FirstUnfinished;
+
     public ImmutableArray<ApplyResult> Apply(Entry entry)
     {
         var at = store.Applied.Index;
@@ -57,6 +67,12 @@ public sealed class ShardGroupMachine : IGroupMachine
         state.Hashes.Fold(batch, scope.Before);
         store.Write(batch);
         state.Publish();
+        if (scope.Passed.Count > 0)
+        {
+            // Where nobody asks, nobody waits here.
+            passedLocks = [.. passedLocks.TakeLast(PassedLocksMax), .. scope.Passed];
+        }
+
         return results;
     }
 
@@ -74,6 +90,9 @@ public sealed class ShardGroupMachine : IGroupMachine
     {
         Get get => Read(get, snapshot, now),
         Scan scan => Read(scan, snapshot),
+        Watch watch => Read(watch, snapshot),
+        GetMany many => ManyReads.Read(many, get => Read(get, snapshot, now)),
+        GetLock turn => Read(turn, snapshot, now),
         _ => Rejections.NoRead,
     };
 
@@ -98,10 +117,15 @@ public sealed class ShardGroupMachine : IGroupMachine
         }
 
         var owned = view.Shards[place];
-        var revision = RevisionOf(owned, snapshot);
+        var (revision, hasLocks) = StateOf(owned, snapshot);
         if (IsTooStale(request.Tier, owned.Shard, revision))
         {
             return new TooStale(null);
+        }
+
+        if (hasLocks && IsCurrent(request.Tier) && snapshot.TryGet(StoreKeys.Value(owned.LockPrefix, request.Key.Span), out _))
+        {
+            return new Busy(UntilResolved);
         }
 
         var prefix = owned.ValuePrefix;
@@ -137,21 +161,67 @@ public sealed class ShardGroupMachine : IGroupMachine
             return new WrongShard(view.Number);
         }
 
-        var revision = RevisionOf(served, snapshot);
+        var (revision, hasLocks) = StateOf(served, snapshot);
         if (IsTooStale(request.Tier, served.Shard, revision))
         {
             return new TooStale(null);
+        }
+
+        if (hasLocks && IsCurrent(request.Tier) && ShardScan.HasLocks(request, served.LockPrefix, snapshot))
+        {
+            return new Busy(UntilResolved);
         }
 
         var (shown, hides) = ShardScan.Read(request, served.ValuePrefix, GroupRecord.LoadLogTime(snapshot).After(served.TimeOffset), snapshot);
         return shown with { Mark = KvReply.MarkOf(served.Shard, hides ? revision.Next() : revision) };
     }
 
+    private KvReply Read(GetLock request, IStoreSnapshot snapshot, LogTime now)
+    {
+        var view = OwnershipAt(snapshot);
+        var place = view.Find(RoutingKey.Of(request.Key.Span, view.Limits.Hashing));
+        if (place < 0)
+        {
+            return new WrongShard(view.Number);
+        }
+
+        var owned = view.Shards[place];
+        var row = snapshot.TryGet(StoreKeys.Value(owned.NamedLockPrefix, request.Key.Span), out var there) ? there : (ReadOnlyMemory<byte>?)null;
+        return LockRules.Read(request, row, GroupRecord.LoadLogTime(snapshot).After(owned.TimeOffset), now.After(owned.TimeOffset));
+    }
+
+    /// <summary>What was changed in one shard (<see cref="ShardWatch"/>).</summary>
+    internal KvReply Read(Watch request, IStoreSnapshot snapshot)
+    {
+        var view = OwnershipAt(snapshot);
+        return view.Shards.FirstOrDefault(owned => owned.Range == request.Shard) is { } served ? ShardWatch.Read(request, served, StateOf(served, snapshot).Revision, request.From is null && RecordOf(served, snapshot).Changes is not null, snapshot)
+            : request.Shard is null ? Rejections.NoRead
+            : new WrongShard(view.Number);
+    }
+
+    /// <summary>Whether the shard has something for a watcher: changes behind the one that it has, or the word that it is served here no more. As of the newest applied entry; from any thread.</summary>
+    public bool HasNews(Watch request) =>
+        state.Ownership.Shards.FirstOrDefault(owned => owned.Range == request.Shard) is not { } served || served.Newest.Now > (request.From ?? SessionToken.Empty).Of(served.Shard);
+
+    /// <summary>Locks that came to somebody who waits for them, since it was last asked. The applying thread's.</summary>
+    internal IReadOnlyList<(Key Lock, LockHolder Holder)> TakePassedLocks()
+    {
+        var taken = passedLocks;
+        passedLocks = [];
+        return taken;
+    }
+
     /// <summary>The encoded command that removes keys which have expired and are still stored, as many as one takes. From any thread.</summary>
     /// <param name="now">As in Read.</param>
+    /// <param name="keysMax">At least one.</param>
     /// <returns>Null: there are none.</returns>
-    public byte[]? FindExpired(IStoreSnapshot snapshot, LogTime now) =>
-        ExpiryRules.Find(OwnershipAt(snapshot).Shards, now, snapshot) is { IsEmpty: false } keys ? new RemoveExpired(keys).Encode() : null;
+    public byte[]? FindExpired(IStoreSnapshot snapshot, LogTime now, int keysMax = RemoveExpired.KeysMax) =>
+        ExpiryRules.Find(OwnershipAt(snapshot).Shards, now, keysMax, snapshot) is { IsEmpty: false } keys ? new RemoveExpired(keys).Encode() : null;
+
+    /// <summary>Transactions that nobody seems to go on with, for a region to finish. From any thread.</summary>
+    /// <param name="now">As in Read.</param>
+    internal IReadOnlyList<UnfinishedTransaction> FindUnfinished(IStoreSnapshot snapshot, LogTime now) =>
+        OwnershipAt(snapshot) is var view ? TransactionWrites.Find(view.Shards, view.Limits, now, snapshot) : [];
 
     /// <summary>From any thread.</summary>
     public GroupStatus Status(IStoreSnapshot snapshot) => new(
@@ -173,7 +243,8 @@ public sealed class ShardGroupMachine : IGroupMachine
 
         var record = RecordOf(served, snapshot);
         var header = new BackupHeader(
-            cluster, KeyspaceId.Default, shard, served.Range, view.Number, record.Revision, snapshot.Applied, record.Restored) { Hashing = view.Limits.Hashing };
+            cluster, KeyspaceId.Default, shard, served.Range, view.Number, record.Revision, snapshot.Applied, record.Restored)
+        { Hashing = view.Limits.Hashing };
         return new ShardExport(header, served.ValuePrefix, GroupRecord.LoadLogTime(snapshot).After(record.TimeOffset), snapshot);
     }
 
@@ -190,7 +261,13 @@ public sealed class ShardGroupMachine : IGroupMachine
             _ => throw new ArgumentException("rows and changes are pulled, nothing else", nameof(pull)),
         };
 
-    private static Revision RevisionOf(OwnedShard owned, IStoreSnapshot snapshot) => owned.Newest.At(snapshot.Applied.Index) ?? RecordOf(owned, snapshot).Revision;
+    private static (Revision Revision, bool HasLocks) StateOf(OwnedShard owned, IStoreSnapshot snapshot) =>
+        owned.Newest.At(snapshot.Applied.Index) is { } newest ? (newest.Revision, newest.HasLocks)
+        : RecordOf(owned, snapshot) is var record ? (record.Revision, record.HasLocks)
+        : default;
+
+    /// <summary>Shows what others have been told already. Such a read must not show a key as it was before a transaction that shows at another one.</summary>
+    private static bool IsCurrent(ReadTier tier) => tier is not (ReadTier.EventualTier or ReadTier.SessionTier);
 
     private static bool IsTooStale(ReadTier tier, ShardId shard, Revision revision) => tier is ReadTier.SessionTier { Token: var token } && revision < token.Of(shard);
 
@@ -236,6 +313,7 @@ public sealed class ShardGroupMachine : IGroupMachine
             GroupCommandKind.Configuration => ConfigurationStep.Apply(command.Configuration!, level, state, index, scope),
             GroupCommandKind.HandOff => HandOffRules.Apply(command.HandOff!, state, index, scope),
             GroupCommandKind.RemoveExpired => ExpiryRules.Apply(command.Expired!, state, scope),
+            GroupCommandKind.KeepChanges => ShardWatch.Keep(command.Keep!, state),
             _ => throw new InvariantException("the family of group commands is closed"),
         };
     }
@@ -250,12 +328,17 @@ public sealed class ShardGroupMachine : IGroupMachine
         }
 
         var shard = state.Serving[place];
+        if (TransactionWrites.IsHeldUp(command.Request, shard))
+        {
+            return new Busy(UntilResolved);
+        }
+
         state.ShardGenerations.Touch(shard);
         var sessions = shard.Sessions(scope);
         var time = shard.TimeAt(state.LogTime);
         if (sessions.Judge(command, time, state.Limits) is { } judged)
         {
-            return judged.At(shard.Shard, shard.Revision, time);
+            return judged.At(shard.Shard, shard.Revision, judged.ShardTime ?? time);
         }
 
         var reply = ShardWrites.Apply(command.Request, shard, time, state.Limits, scope);

@@ -14,7 +14,9 @@ internal sealed record ShardRecord(
     private const int Format = 1;
     private const int RestoredField = 7;
     private const int CopyField = 11;
+    private const int ChangesField = 14;
     private const int Fields = 14;
+    private const int LocksField = 15;
 
     /// <summary>The configuration that took the shard away; null while none has.</summary>
     public ConfigNumber? LostAt { get; init; }
@@ -34,10 +36,16 @@ internal sealed record ShardRecord(
     /// <summary>Frozen: the entry that made it so. No later one touches the shard's rows.</summary>
     public LogIndex FrozenAt { get; init; }
 
+    /// <summary>How much is kept for watchers; null: nothing is.</summary>
+    public KeptChanges? Changes { get; init; }
+
+    /// <summary>A transaction has locked some of its keys.</summary>
+    public bool HasLocks { get; init; }
+
     public byte[] Encode()
     {
         var bytes = new byte[SizeOfNumbers() + (Restored is null ? 0 : WireWriter.SizeOfMessage(Restored.Size))
-            + (Copy is null ? 0 : WireWriter.SizeOfMessage(Copy.Size))];
+            + (Copy is null ? 0 : WireWriter.SizeOfMessage(Copy.Size)) + (Changes is null ? 0 : WireWriter.SizeOfMessage(Changes.Size))];
         var writer = new WireWriter(bytes);
         writer.Number(1, Format);
         writer.Number(2, (long)State);
@@ -62,6 +70,13 @@ internal sealed record ShardRecord(
 
         writer.Number(12, FrozenAt.Value);
         writer.Number(13, TimeOffset);
+        if (Changes is not null)
+        {
+            writer.Message(ChangesField, Changes.Size);
+            Changes.Write(ref writer);
+        }
+
+        writer.Number(LocksField, HasLocks ? 1 : 0);
         return bytes;
     }
 
@@ -70,6 +85,8 @@ internal sealed record ShardRecord(
         Span<long> numbers = stackalloc long[Fields];
         RestoreMark? restored = null;
         CopyCursor? copy = null;
+        KeptChanges? changes = null;
+        var hasLocks = false;
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
         {
@@ -83,6 +100,12 @@ internal sealed record ShardRecord(
                     break;
                 case CopyField:
                     copy = CopyCursor.Read(reader.ReadBytes(type).ToArray());
+                    break;
+                case LocksField:
+                    hasLocks = reader.ReadNumber(type) != 0;
+                    break;
+                case ChangesField:
+                    changes = KeptChanges.Read(reader.ReadBytes(type));
                     break;
                 case >= 2 and < Fields:
                     numbers[field] = reader.ReadNumber(type);
@@ -111,6 +134,8 @@ internal sealed record ShardRecord(
             Copy = copy,
             FrozenAt = new LogIndex(numbers[12]),
             TimeOffset = numbers[13],
+            Changes = changes,
+            HasLocks = hasLocks,
         };
     }
 
@@ -121,5 +146,6 @@ internal sealed record ShardRecord(
         WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber((long)State) + WireWriter.SizeOfNumber(Generation.Value)
         + WireWriter.SizeOfNumber(Range.First) + WireWriter.SizeOfNumber(Range.End) + WireWriter.SizeOfNumber(Revision.Value)
         + WireWriter.SizeOfNumber(LostAt?.Value ?? 0) + WireWriter.SizeOfNumber(To?.Value ?? 0) + WireWriter.SizeOfNumber(From?.Value ?? 0)
-        + WireWriter.SizeOfNumber(FrozenAt.Value) + WireWriter.SizeOfNumber(TimeOffset);
+        + WireWriter.SizeOfNumber(FrozenAt.Value) + WireWriter.SizeOfNumber(TimeOffset)
+        + WireWriter.SizeOfNumber(HasLocks ? 1 : 0);
 }

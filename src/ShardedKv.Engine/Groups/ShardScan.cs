@@ -12,6 +12,9 @@ internal static class ShardScan
     /// <summary>Keys that are counted at once: some tens of milliseconds. A shard that has more is counted in several parts, and not as of one moment.</summary>
     public const int CountMax = 20_000;
 
+    /// <summary>Hidden keys that are passed over at once. After thousands have expired together a part can end with them, and show none.</summary>
+    public const int HiddenMax = 4_096;
+
     /// <param name="valuePrefix">Of the shard's rows.</param>
     /// <param name="time">The shard's in the snapshot. A key that has expired by it is hidden; one that only a clock calls expired is shown yet (<see cref="ExpiryRules"/>).</param>
     /// <returns>Its <see cref="Scanned.Next"/> is there whenever a bound has ended it. And whether keys are hidden.</returns>
@@ -23,18 +26,46 @@ internal static class ShardScan
             return (new Scanned([], 0, null), false);
         }
 
-        var hides = false;
-        var rows = snapshot.Scan(first, end, scan.Descending, scan.Content == ScanContent.Values ? int.MaxValue : ValueRow.HeaderBytesMax)
-            .Where(row => !IsOver(row.Value));
-        var shown = scan.Content == ScanContent.Count ? Count(rows, valuePrefix.Length) : Rows(rows, scan, valuePrefix.Length);
-        return (shown, hides);
+        var hidden = 0;
+        Key? last = null;
+        var shown = scan.Content == ScanContent.Count ? Count(Visible(), valuePrefix.Length) : Rows(Visible(), scan, valuePrefix.Length);
+        return (last is null ? shown : shown with { Next = last }, hidden > 0);
 
-        bool IsOver(ReadOnlyMemory<byte> row)
+        IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Visible()
         {
-            var isOver = ValueRow.ExpiryOf(row) <= time;
-            hides |= isOver;
-            return isOver;
+            foreach (var row in Shown(scan, valuePrefix, first, end).SelectMany(range => snapshot.Scan(range.First, range.End, scan.Descending, scan.Content == ScanContent.Values ? int.MaxValue : ValueRow.HeaderBytesMax)))
+            {
+                if (!(ValueRow.ExpiryOf(row.Value) <= time))
+                {
+                    yield return row;
+                }
+                else if (++hidden == HiddenMax)
+                {
+                    last = Key.Of(row.Key[valuePrefix.Length..].ToArray());
+                    yield break;
+                }
+            }
         }
+    }
+
+    /// <summary>Whether a transaction has locked a key of the range.</summary>
+    public static bool HasLocks(Scan scan, byte[] lockPrefix, IStoreSnapshot snapshot)
+    {
+        var (first, end) = Bounds(scan, lockPrefix);
+        return first.AsSpan().SequenceCompareTo(end) < 0 && snapshot.Scan(first, end).Any();
+    }
+
+    /// <summary>The range without the store's own keys, which only those see who ask for them.</summary>
+    private static IEnumerable<(byte[] First, byte[] End)> Shown(Scan scan, byte[] prefix, byte[] first, byte[] end)
+    {
+        if (scan.Range.From is { } from && ReservedKeys.Contains(from.Span))
+        {
+            return [(first, end)];
+        }
+
+        var (reserved, behind) = (StoreKeys.Value(prefix, ReservedKeys.Prefix), StoreKeys.Value(prefix, ReservedKeys.Range.To!.Value.Span));
+        var ranges = new[] { (First: first, End: Least(end, reserved)), (First: Greatest(first, behind), End: end) }.Where(range => range.First.AsSpan().SequenceCompareTo(range.End) < 0);
+        return scan.Descending ? ranges.Reverse() : ranges;
     }
 
     private static Scanned Count(IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> rows, int prefix)

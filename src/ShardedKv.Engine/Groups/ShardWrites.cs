@@ -16,6 +16,16 @@ internal static class ShardWrites
             return StoredReply.Rejected(RejectReason.KeyBounds);
         }
 
+        if (request.Holding is { } holding && LockRules.IsLate(holding, shard, time, limits.Hashing, scope))
+        {
+            return StoredReply.Rejected(RejectReason.LockLost);
+        }
+
+        if (RequestView.IsOfLock(request.Kind))
+        {
+            return LockRules.Apply(request, shard, time, scope);
+        }
+
         var stored = StoreKeys.Value(shard.ValuePrefix, request.Key.Span);
         ExpiryRules.Remove(stored, shard, time, scope);
         LogTime? expiry = request.ExpiresAfter == 0 ? null : time.After(request.ExpiresAfter);
@@ -29,6 +39,7 @@ internal static class ShardWrites
             RequestKind.PutHash => PutHash(stored, request.Value.Span, shard, limits, scope),
             RequestKind.Batch => BatchWrites.Apply(request.Value, shard, time, limits, scope),
             RequestKind.Get => scope.TryGet(stored, out var row) ? StoredReply.Found(ValueRow.RevisionOf(row), ValueRow.ValueOf(row)) : StoredReply.NotFound(),
+            RequestKind.Transaction => TransactionWrites.Apply(request, shard, time, limits, scope),
             RequestKind.Increment => Increment(stored, request.Value.Span, shard, limits, scope),
             RequestKind.Expire => Expire(stored, expiry, shard, scope),
             _ => throw new ArgumentOutOfRangeException(nameof(request), request.Kind, "not a write"),
@@ -44,15 +55,13 @@ internal static class ShardWrites
             return StoredReply.Rejected(RejectReason.ValueBounds);
         }
 
-        var revision = shard.TakeRevision();
-        shard.Values.Put(stored, ValueRow.Write(revision, head, tail, expiry), scope);
-        return StoredReply.Done(revision);
+        return StoredReply.Done(shard.Put(stored, head, tail, expiry, scope));
     }
 
     private static StoredReply Append(byte[] stored, ReadOnlySpan<byte> value, ShardGeneration shard, StoreLimits limits, ApplyScope scope)
     {
         var (previous, expiry) = Previous(stored, scope);
-        return Write(stored, previous.Span, value, expiry, shard, limits, scope);
+        return ObjectHead.IsHead(previous.Span) ? StoredReply.Rejected(RejectReason.IsObject) : Write(stored, previous.Span, value, expiry, shard, limits, scope);
     }
 
     private static StoredReply Expire(byte[] stored, LogTime? expiry, ShardGeneration shard, ApplyScope scope)
@@ -62,9 +71,7 @@ internal static class ShardWrites
             return StoredReply.NotFound();
         }
 
-        var revision = shard.TakeRevision();
-        shard.Values.Put(stored, ValueRow.Write(revision, ValueRow.ValueOf(row).Span, default, expiry), scope);
-        return StoredReply.Done(revision);
+        return StoredReply.Done(shard.Put(stored, ValueRow.ValueOf(row).Span, default, expiry, scope));
     }
 
     /// <param name="condition">Of kind None for a delete without one.</param>
@@ -80,8 +87,7 @@ internal static class ShardWrites
             return StoredReply.FoundOther(ValueRow.RevisionOf(row), ValueRow.ValueOf(row));
         }
 
-        shard.Values.Delete(stored, scope);
-        return StoredReply.Done(shard.TakeRevision());
+        return StoredReply.Done(shard.Delete(stored, ChangeKind.Deleted, scope));
     }
 
     private static StoredReply CompareAndSet(
@@ -101,7 +107,8 @@ internal static class ShardWrites
         return present ? StoredReply.FoundOther(ValueRow.RevisionOf(row), ValueRow.ValueOf(row)) : StoredReply.FoundAbsent();
     }
 
-    private static bool Holds(in ConditionView condition, bool present, ReadOnlyMemory<byte> row) => condition.Kind switch
+    /// <param name="row">Of a key that is there.</param>
+    public static bool Holds(in ConditionView condition, bool present, ReadOnlyMemory<byte> row) => condition.Kind switch
     {
         ConditionKind.Absent => !present,
         ConditionKind.Present => present,
@@ -119,6 +126,11 @@ internal static class ShardWrites
         }
 
         var (previous, expiry) = Previous(stored, scope);
+        if (ObjectHead.IsHead(previous.Span))
+        {
+            return StoredReply.Rejected(RejectReason.IsObject);
+        }
+
         var written = Write(stored, default, ValueHash.Of(previous.Span, value), expiry, shard, limits, scope);
         return written.Kind == ReplyKind.Done ? StoredReply.Replaced(new Revision(written.Number), previous) : written;
     }

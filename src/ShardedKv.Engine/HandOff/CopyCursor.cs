@@ -1,17 +1,8 @@
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
-
-/// <summary>The numbers are in the store's format.</summary>
-public enum CopyPhase
-{
-    /// <summary>The source's rows, in the order of their keys.</summary>
-    Rows = 1,
-
-    /// <summary>What the source's log has changed since.</summary>
-    Changes = 2,
-}
 
 /// <summary>How far the copy of a shard has come, in its target's store. Indexes are of the source's log.</summary>
 /// <param name="Since">Rows: the first of them was read there. Changes: all that was changed up to there is copied. What was changed after it
@@ -20,15 +11,18 @@ public enum CopyPhase
 /// <param name="After">The last row of the part that is copied, as <see cref="StagedRow.Key"/>; empty: none is of this round.</param>
 public sealed record CopyCursor(CopyPhase Phase, LogIndex Since, LogIndex Until, ReadOnlyMemory<byte> After)
 {
+    /// <summary>The last change that is copied, of those that the shard tells watchers. Such a row never changes, so what comes after it is all that is missing.</summary>
+    public Revision Changed { get; init; }
+
     /// <summary>All rows are there, and the changes up to <paramref name="since"/>.</summary>
     public static CopyCursor ChangesFrom(LogIndex since) => new(CopyPhase.Changes, since, LogIndex.Zero, default);
 
     /// <summary>As CopyCursorMessage of handoff.proto.</summary>
     internal int Size => WireWriter.SizeOfNumber((long)Phase) + WireWriter.SizeOfNumber(Since.Value)
-        + WireWriter.SizeOfNumber(Until.Value) + WireWriter.SizeOfBytes(After.Length);
+        + WireWriter.SizeOfNumber(Until.Value) + WireWriter.SizeOfBytes(After.Length) + WireWriter.SizeOfNumber(Changed.Value);
 
     public bool Equals(CopyCursor? other) =>
-        other is not null && Phase == other.Phase && Since == other.Since && Until == other.Until && After.Span.SequenceEqual(other.After.Span);
+        other is not null && Phase == other.Phase && Since == other.Since && Until == other.Until && Changed == other.Changed && After.Span.SequenceEqual(other.After.Span);
 
     public override int GetHashCode() => HashCode.Combine(Phase, Since, Until, After.Length);
 
@@ -41,12 +35,13 @@ public sealed record CopyCursor(CopyPhase Phase, LogIndex Since, LogIndex Until,
         writer.Number(2, Since.Value);
         writer.Number(3, Until.Value);
         writer.Bytes(4, After.Span);
+        writer.Number(5, Changed.Value);
     }
 
     /// <exception cref="CoreFormatException">The bytes are no cursor.</exception>
     internal static CopyCursor Read(ReadOnlyMemory<byte> bytes)
     {
-        long phase = 0, since = 0, until = 0;
+        long phase = 0, since = 0, until = 0, changed = 0;
         ReadOnlyMemory<byte> after = default;
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
@@ -65,6 +60,9 @@ public sealed record CopyCursor(CopyPhase Phase, LogIndex Since, LogIndex Until,
                 case 4:
                     after = reader.ReadBytes(type);
                     break;
+                case 5:
+                    changed = reader.ReadNumber(type);
+                    break;
                 default:
                     reader.Skip(type);
                     break;
@@ -73,8 +71,8 @@ public sealed record CopyCursor(CopyPhase Phase, LogIndex Since, LogIndex Until,
 
         // A part of the rows ends with a row; a round of changes that came in part has its end.
         var isWhole = phase == (long)CopyPhase.Rows ? !after.IsEmpty && until == 0 : after.IsEmpty == (until == 0) && (until == 0 || until > since);
-        return phase is (long)CopyPhase.Rows or (long)CopyPhase.Changes && since > 0 && isWhole
-            ? new CopyCursor((CopyPhase)phase, new LogIndex(since), new LogIndex(until), after)
+        return phase is (long)CopyPhase.Rows or (long)CopyPhase.Changes && since > 0 && changed >= 0 && isWhole
+            ? new CopyCursor((CopyPhase)phase, new LogIndex(since), new LogIndex(until), after) { Changed = new Revision(changed) }
             : throw new CoreFormatException("not a cursor of a copy");
     }
 }

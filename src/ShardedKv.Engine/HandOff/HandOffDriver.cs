@@ -40,7 +40,7 @@ public sealed class HandOffDriver
     /// <param name="announced">What g0 has announced and not published; null: nothing.</param>
     public void Follow(HandOffView view, Configuration? announced, MonotonicTime now)
     {
-        var wanted = Wanted(view, announced);
+        var wanted = WantedCopies.Of(view, announced);
         foreach (var gone in copies.Keys.Where(key => !wanted.ContainsKey(key)).ToList())
         {
             copies.Remove(gone);
@@ -139,32 +139,6 @@ public sealed class HandOffDriver
         }
 
         Pump(now);
-    }
-
-    /// <summary>What the configurations give to the group, and what is announced to it. Of a shard that is to come several times only the first time:
-    /// until it was here and is gone again nobody has it for the next.</summary>
-    private static Dictionary<(ConfigNumber Number, ShardId Shard), (GroupId From, CopyCursor? Copy)> Wanted(HandOffView view, Configuration? announced)
-    {
-        var current = view.Configuration;
-        var wanted = view.Staging.Where(staged => staged.Number <= current.Number)
-            .GroupBy(staged => staged.Shard).Select(shard => shard.MinBy(staged => staged.Number)!)
-            .ToDictionary(staged => (staged.Number, staged.Shard), staged => (staged.From, staged.Copy));
-        if (announced is null || announced.Number != current.Number.Next() || current.Number.Value == 0)
-        {
-            return wanted;
-        }
-
-        var begun = view.Staging.Where(staged => staged.Number > current.Number).ToDictionary(staged => staged.Shard);
-        var before = wanted.Keys.Select(key => key.Shard).ToHashSet();
-        foreach (var gained in ShardMoves.Between(current, announced, view.Group).Gained.Where(gained => !before.Contains(gained.Shard)))
-        {
-            if (current.Shards.FirstOrDefault(shard => shard.Shard == gained.Shard) is { } owned)
-            {
-                wanted.Add((announced.Number, gained.Shard), (owned.Group, begun.GetValueOrDefault(gained.Shard)?.Copy));
-            }
-        }
-
-        return wanted;
     }
 
     private AskedGroup Asked(GroupId group)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
@@ -27,7 +28,11 @@ public sealed record PullRows(ShardId Shard, ConfigNumber Number, LogIndex Since
 /// <summary>Target to source: what the log has changed in (<paramref name="Since"/>, <paramref name="Until"/>], after the row <paramref name="After"/>.</summary>
 /// <param name="Until">Zero: as far as the source sees fit.</param>
 public sealed record PullChanges(ShardId Shard, ConfigNumber Number, LogIndex Since, LogIndex Until, ReadOnlyMemory<byte> After)
-    : HandOffMessage(Shard, Number);
+    : HandOffMessage(Shard, Number)
+{
+    /// <summary>As <see cref="CopyCursor.Changed"/>: what the shard tells watchers is asked for from there on, whatever entry it is of.</summary>
+    public Revision Changed { get; init; }
+}
 
 /// <summary>Target to source: the shard is installed; delete it.</summary>
 public sealed record CollectRequest(ShardId Shard, ConfigNumber Number) : HandOffMessage(Shard, Number);
@@ -64,19 +69,3 @@ public sealed record CollectAnswer(ShardId Shard, ConfigNumber Number) : HandOff
 /// <summary>Answers any question.</summary>
 /// <param name="Since">As asked; zero where it was not.</param>
 public sealed record PullRefused(ShardId Shard, ConfigNumber Number, LogIndex Since, PullRefusal Reason) : HandOffMessage(Shard, Number);
-
-/// <summary>The numbers are in the wire format.</summary>
-public enum PullRefusal
-{
-    /// <summary>The source has not come to the configuration before that one, or has the shard not yet itself, or is behind what was copied.</summary>
-    NotReady = 1,
-
-    /// <summary>The source has no such tenure: that hand-off has ended, or never was.</summary>
-    NotHere = 2,
-
-    /// <summary>The log begins after what was asked for: the copy has to begin again.</summary>
-    Compacted = 3,
-
-    /// <summary>Another replica has to be asked.</summary>
-    NotLeader = 4,
-}

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
@@ -81,6 +82,9 @@ public static class HandOffMessageCodec
                 case 13:
                     fields.Refusal = reader.ReadNumber(type);
                     break;
+                case 14:
+                    fields.Changed = reader.ReadNumber(type);
+                    break;
                 default:
                     reader.Skip(type);
                     break;
@@ -118,11 +122,14 @@ public static class HandOffMessageCodec
 
         public long Refusal { get; set; }
 
+        public long Changed { get; set; }
+
         public int Size => WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber((long)Kind) + WireWriter.SizeOfNumber(Shard)
             + WireWriter.SizeOfNumber(Number) + WireWriter.SizeOfNumber(Since) + WireWriter.SizeOfNumber(Until)
             + WireWriter.SizeOfBytes(After.Length) + WireWriter.SizeOfNumber(At) + Rows.Sum(row => row.SizeInList)
             + WireWriter.SizeOfBytes(SessionsFrom.Length) + WireWriter.SizeOfNumber(IsEnd ? 1 : 0)
-            + (Manifest is null ? 0 : WireWriter.SizeOfMessage(Manifest.Size)) + WireWriter.SizeOfNumber(Refusal);
+            + (Manifest is null ? 0 : WireWriter.SizeOfMessage(Manifest.Size)) + WireWriter.SizeOfNumber(Refusal)
+            + WireWriter.SizeOfNumber(Changed);
 
         public static Fields Of(HandOffMessage message)
         {
@@ -135,6 +142,7 @@ public static class HandOffMessageCodec
                     Since = pull.Since.Value,
                     Until = pull.Until.Value,
                     After = pull.After,
+                    Changed = pull.Changed.Value,
                 },
                 CollectRequest => new Fields { Kind = Kind.CollectRequest },
                 PulledRows pulled => new Fields
@@ -192,11 +200,12 @@ public static class HandOffMessageCodec
             }
 
             writer.Number(13, Refusal);
+            writer.Number(14, Changed);
         }
 
         public HandOffMessage ToMessage()
         {
-            if (Shard is < 0 or > int.MaxValue || Number < 1 || Since < 0 || Until < 0 || At < 0)
+            if (Shard is < 0 or > int.MaxValue || Number < 1 || Since < 0 || Until < 0 || At < 0 || Changed < 0)
             {
                 throw new CoreFormatException($"a message of a hand-off of shard {Shard} by configuration {Number}");
             }
@@ -205,7 +214,7 @@ public static class HandOffMessageCodec
             return Kind switch
             {
                 Kind.PullRows => new PullRows(shard, number, since, After),
-                Kind.PullChanges => new PullChanges(shard, number, since, new LogIndex(Until), After),
+                Kind.PullChanges => new PullChanges(shard, number, since, new LogIndex(Until), After) { Changed = new Revision(Changed) },
                 Kind.CollectRequest => new CollectRequest(shard, number),
                 Kind.PulledRows when At >= Math.Max(Since, 1) => new PulledRows(shard, number, since, After, new LogIndex(At), Rows, IsEnd),
                 Kind.PulledChanges when At >= Until && Until >= Since => new PulledChanges(

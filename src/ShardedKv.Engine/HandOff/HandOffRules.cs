@@ -1,7 +1,5 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
@@ -65,6 +63,7 @@ internal static class HandOffRules
         }
 
         tenure.Install(manifest, index, state.LogTime);
+        tenure.Transactions.Load(scope.Before);
         state.ShardGenerations.Touch(tenure);
         state.Duties.Add(tenure.Shard, tenure.Generation, tenure.From!.Value, scope.Batch);
         state.OwnershipChanged(index);

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 
@@ -37,18 +38,20 @@ internal static class HandOffSource
         }
 
         var prefix = StoreKeys.ShardPrefix(KeyspaceId.Default, pull.Shard, record.Generation);
-        var end = StoreKeys.Join(prefix, StoreKeys.CopiedEnd);
 
         // The first key behind a key is the same with a zero.
-        var first = pull.After.IsEmpty ? prefix : [.. prefix, .. pull.After.Span, 0];
+        byte[] first = pull.After.IsEmpty ? prefix : [.. prefix, .. pull.After.Span, 0];
         var chunk = new Chunk(bytesMax);
-        foreach (var (key, row) in snapshot.Scan(first, end))
+        foreach (var (begin, end) in new[] { (prefix, StoreKeys.Join(prefix, StoreKeys.ValuesEnd)), (StoreKeys.Join(prefix, StoreKeys.TransactionsFirst), StoreKeys.Join(prefix, StoreKeys.ChangesFirst)) })
         {
-            if (!chunk.TryAdd(new StagedRow(key[prefix.Length..], row)))
+            var from = first.AsSpan().SequenceCompareTo(begin) > 0 ? first : begin;
+            if (from.AsSpan().SequenceCompareTo(end) < 0)
             {
-                break;
+                chunk.Add(prefix, snapshot.Scan(from, end));
             }
         }
+
+        chunk.Add(prefix, ChangesAfter(pull.After, default, record, pull.Shard, snapshot));
 
         return new PulledRows(pull.Shard, pull.Number, pull.Since, pull.After, snapshot.Applied.Index, chunk.Rows(), chunk.IsEnd);
     }
@@ -104,6 +107,7 @@ internal static class HandOffSource
             }
         }
 
+        chunk.Add(prefix, ChangesAfter(pull.After, pull.Changed, record, pull.Shard, snapshot));
         return Changes(pull, until, chunk, record, snapshot);
     }
 
@@ -120,7 +124,19 @@ internal static class HandOffSource
         record.Revision,
         GroupRecord.LoadLogTime(snapshot).After(record.TimeOffset),
         record.Restored,
-        record.Range);
+        record.Range)
+    { ChangesUntil = record.Changes?.Until };
+
+    /// <summary>What the shard tells watchers and the copy lacks.</summary>
+    /// <param name="after">The row behind which a part begins.</param>
+    /// <param name="changed">The last change that the copy has.</param>
+    private static IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> ChangesAfter(
+        ReadOnlyMemory<byte> after, Revision changed, ShardRecord record, ShardId shard, IStoreSnapshot snapshot)
+    {
+        var prefix = StoreKeys.ChangesPrefix(KeyspaceId.Default, shard, record.Generation);
+        var copied = StoreKeys.ChangesOf(after.Span) is { } last && last > changed ? last : changed;
+        return snapshot.Scan(StoreKeys.Changes(prefix, copied.Next()), StoreKeys.EndOf(prefix));
+    }
 
     private static ReadOnlyMemory<byte> SessionsFrom(ShardId shard, ConfigNumber generation, IStoreSnapshot snapshot)
     {
@@ -162,6 +178,16 @@ internal static class HandOffSource
 
         /// <summary>All rows that there are found room.</summary>
         public bool IsEnd { get; private set; } = true;
+
+        /// <summary>As many as there is room for; none, once a row has found none.</summary>
+        /// <param name="prefix">Of their keys.</param>
+        public void Add(byte[] prefix, IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> stored)
+        {
+            if (IsEnd)
+            {
+                _ = stored.All(row => TryAdd(new StagedRow(row.Key[prefix.Length..], row.Value)));
+            }
+        }
 
         public bool TryAdd(StagedRow row)
         {

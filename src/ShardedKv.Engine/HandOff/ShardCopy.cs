@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
@@ -94,7 +95,7 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
         {
             null => new PullRows(shard, number, LogIndex.Zero, default),
             { Phase: CopyPhase.Rows } => new PullRows(shard, number, cursor.Since, cursor.After),
-            _ => new PullChanges(shard, number, cursor.Since, cursor.Until, cursor.After),
+            _ => new PullChanges(shard, number, cursor.Since, cursor.Until, cursor.After) { Changed = cursor.Changed },
         }, now);
     }
 
@@ -109,7 +110,7 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
                 sourceAt = pulled.At;
                 var since = cursor?.Since ?? pulled.At;
                 return Stage(
-                    pulled.IsEnd ? CopyCursor.ChangesFrom(since) : new CopyCursor(CopyPhase.Rows, since, LogIndex.Zero, pulled.Rows[^1].Key),
+                    With(pulled.Rows, pulled.IsEnd ? CopyCursor.ChangesFrom(since) : new CopyCursor(CopyPhase.Rows, since, LogIndex.Zero, pulled.Rows[^1].Key)),
                     pulled.Rows,
                     sessionsFrom: null);
             case PulledChanges pulled when Asked(pulled):
@@ -145,9 +146,9 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
 
     private HandOffCommand? Take(PulledChanges pulled, MonotonicTime now)
     {
-        var next = pulled.IsEnd
+        var next = With(pulled.Rows, pulled.IsEnd
             ? CopyCursor.ChangesFrom(pulled.Until)
-            : new CopyCursor(CopyPhase.Changes, pulled.Since, pulled.Until, pulled.Rows[^1].Key);
+            : new CopyCursor(CopyPhase.Changes, pulled.Since, pulled.Until, pulled.Rows[^1].Key));
         lag = pulled.At.Value - (pulled.IsEnd ? pulled.Until : pulled.Since).Value;
         if (pulled.Manifest is { } manifest)
         {
@@ -176,6 +177,10 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
 
     private Stage Stage(CopyCursor next, ImmutableArray<StagedRow> staged, ReadOnlyMemory<byte>? sessionsFrom) =>
         new(shard, number, cursor, next, staged, sessionsFrom);
+
+    /// <summary>With the last change for watchers that is copied once these rows are.</summary>
+    private CopyCursor With(ImmutableArray<StagedRow> copied, CopyCursor next) =>
+        next with { Changed = (copied.IsEmpty ? null : StoreKeys.ChangesOf(copied[^1].Key.Span)) ?? cursor?.Changed ?? default };
 
     /// <summary>An answer to an earlier question says so.</summary>
     private bool Asked(PulledRows pulled) =>

@@ -109,18 +109,18 @@ internal static class Staging
         foreach (var row in stage.Rows)
         {
             var key = StoreKeys.Join(prefix, row.Key.Span);
-            var isValue = StoreKeys.IsValue(key);
+            var expiring = StoreKeys.IsValue(key) ? tenure.Values : StoreKeys.IsNamedLock(key) ? tenure.Locks : null;
             switch (row.Value)
             {
                 // Copied: a slice would keep the whole entry alive.
-                case { } value when isValue:
-                    tenure.Values.Put(key, value.ToArray(), scope);
+                case { } value when expiring is not null:
+                    expiring.Put(key, value.ToArray(), scope);
                     break;
                 case { } value:
                     scope.Batch.Put(key, value.ToArray());
                     break;
-                case null when isValue:
-                    tenure.Values.Delete(key, scope);
+                case null when expiring is not null:
+                    expiring.Delete(key, scope);
                     break;
                 default:
                     scope.Batch.Delete(key);

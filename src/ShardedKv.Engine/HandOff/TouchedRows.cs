@@ -41,6 +41,35 @@ internal static class TouchedRows
         }
     }
 
+    private static void AddLocks(in RequestView request, SortedSet<byte[]> touched)
+    {
+        if (RequestView.IsOfLock(request.Kind))
+        {
+            touched.Add(StoreKeys.NamedLockRowOf(request.Key.Span));
+        }
+
+        if (request.Holding is { } holding)
+        {
+            touched.Add(StoreKeys.NamedLockRowOf(holding.Lock.Span));
+        }
+    }
+
+    private static void AddTransaction(in RequestView request, SortedSet<byte[]> touched)
+    {
+        if (request.Kind != RequestKind.Transaction || TransactionCodec.Read(request.Value) is not { } step)
+        {
+            return;
+        }
+
+        touched.Add(StoreKeys.TransactionRow(StoreKeys.PreparedKind, step.Transaction));
+        touched.Add(StoreKeys.TransactionRow(StoreKeys.DecidedKind, step.Transaction));
+        foreach (var key in step.Kind == StepKind.Resolve ? step.Keys : step.PartKeys)
+        {
+            touched.Add(StoreKeys.ValueRowOf(key.Span));
+            touched.Add(StoreKeys.LockRow(key.Span));
+        }
+    }
+
     private static void Add(in GroupCommand command, ShardId shard, RoutingRange range, KeyHashing hashing, SortedSet<byte[]> touched)
     {
         if (command.Kind == GroupCommandKind.Write)
@@ -50,7 +79,9 @@ internal static class TouchedRows
             {
                 touched.Add(StoreKeys.SessionRow(command.Write.Session));
                 touched.Add(StoreKeys.ValueRowOf(key));
+                AddLocks(command.Write.Request, touched);
                 AddBatch(command.Write.Request, touched);
+                AddTransaction(command.Write.Request, touched);
             }
         }
         else if (command.Kind == GroupCommandKind.Restore && command.Restore!.Shard == shard)
@@ -62,9 +93,12 @@ internal static class TouchedRows
         }
         else if (command.Kind == GroupCommandKind.RemoveExpired)
         {
-            foreach (var key in command.Expired!.Keys.Where(key => range.Contains(RoutingKey.Of(key.Span, hashing))))
+            foreach (var key in command.Expired!.Keys)
             {
                 touched.Add(StoreKeys.ValueRowOf(key.Span));
+
+                // A lock that was only heard of lies in whichever shard has heard of it.
+                touched.Add(StoreKeys.NamedLockRowOf(key.Span));
             }
         }
     }

@@ -3,8 +3,6 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Integrity;
 
-public readonly record struct SectionHash(StateSection Section, ulong Hash);
-
 /// <summary>A store's hashes right after one entry. Equal by content: replicas of a group have equal ones at equal indexes.</summary>
 /// <param name="Sections">In the order of the sections.</param>
 public sealed record StateCheckpoint(LogIndex At, ImmutableArray<SectionHash> Sections)

@@ -3,9 +3,6 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Integrity;
 
-/// <summary>A replica's store right after one entry, as it is told to the nodes of its group.</summary>
-internal sealed record StateNoted(GroupId Group, ReplicaId Replica, StateCheckpoint Checkpoint);
-
 /// <summary>A node's part of comparing states: which nodes are told what its replicas noted, when and how often, and what is made of their word. Pure. One caller.</summary>
 internal sealed class StateComparisons
 {

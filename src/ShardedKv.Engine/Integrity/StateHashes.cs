@@ -50,7 +50,7 @@ public sealed class StateHashes
     public void Fold(StoreBatch batch, IStoreSnapshot before)
     {
         changed.Add(StateSection.Records);
-        foreach (var range in batch.DeletedRanges)
+        foreach (var range in batch.DeletedRanges.Where(range => !StoreKeys.IsChanges(range.First)))
         {
             Empty(range, batch);
             large.Clear();
@@ -178,7 +178,7 @@ public sealed class StateHashes
             {
                 Hashes[section] = Hashes.GetValueOrDefault(section) + RowHash.Of(rest, row);
             }
-            else
+            else if (!StoreKeys.IsChanges(key))
             {
                 Stored[StoreKeys.SectionOf(key)] = StateHashRow.Decode(row).Hash;
             }

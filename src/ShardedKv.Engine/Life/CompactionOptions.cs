@@ -9,7 +9,7 @@ public sealed record CompactionOptions
     public int EntriesMin { get; init; } = 16_384;
 
     /// <summary>Payload bytes of the same.</summary>
-    public long BytesMin { get; init; } = 32L << 20;
+    public long BytesMin { get; init; } = 8L << 20;
 
     /// <summary>Entries of what the store holds durably that stay, so that a follower slightly behind needs no snapshot.</summary>
     public int TailEntriesMax { get; init; } = 8192;

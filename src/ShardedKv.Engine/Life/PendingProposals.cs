@@ -86,6 +86,21 @@ internal sealed class PendingProposals(LifeOptions options)
         return lost is null ? [] : [.. lost.SelectMany(entry => entry.Tags)];
     }
 
+    /// <summary>Those of an entry that is in the log and not yet committed; empty when it was not proposed in this life.</summary>
+    public ImmutableArray<ProposalTag> At(LogPosition position)
+    {
+        // Asked for the newest, mostly.
+        for (var at = inLog.Last; at is not null && at.Value.Position.Index >= position.Index; at = at.Previous)
+        {
+            if (at.Value.Position == position)
+            {
+                return at.Value.Tags;
+            }
+        }
+
+        return [];
+    }
+
     /// <summary>The origins of a committed entry; empty when it was not proposed in this life.</summary>
     public ImmutableArray<ProposalTag> TakeCommitted(LogPosition position)
     {

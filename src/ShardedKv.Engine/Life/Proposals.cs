@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
@@ -40,6 +39,8 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
                 throw new InvariantException("proposals are buffered by a leader only");
         }
     }
+
+    public ImmutableArray<ProposalTag> At(LogPosition position) => pending.At(position);
 
     public ImmutableArray<ProposalTag> TakeCommitted(LogPosition position) => pending.TakeCommitted(position);
 

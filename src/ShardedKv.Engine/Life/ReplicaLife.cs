@@ -109,6 +109,9 @@ public sealed class ReplicaLife
         }
     }
 
+    /// <summary>What is in this entry of the log, which is not committed yet; empty when it was not proposed in this life.</summary>
+    public ImmutableArray<ProposalTag> ProposedAt(LogPosition position) => parts.Proposals.At(position);
+
     /// <summary>Buffers the command. With no journal write out it becomes an entry at once, together with what is buffered;
     /// otherwise it joins the entry made when the write is done. It is answered exactly once: by an Apply that names the tag, or by
     /// a RefuseProposals.</summary>

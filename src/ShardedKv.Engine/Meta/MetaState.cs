@@ -92,6 +92,3 @@ public sealed record MetaState(
     /// <summary>Null when it was never submitted, and when it is forgotten.</summary>
     public Operation? OperationOf(RequestId id) => Operations.FirstOrDefault(operation => operation.Id == id);
 }
-
-/// <param name="Incarnation">With another one the name is free.</param>
-public sealed record DrainedNode(NodeName Name, IncarnationId Incarnation);

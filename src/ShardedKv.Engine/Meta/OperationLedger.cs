@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;

@@ -3,12 +3,6 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Configurations;
 
-public sealed record ReplicaPlacement(ReplicaId Replica, NodeName Node, IncarnationId Incarnation)
-{
-    /// <summary>On its way out: the group goes on without it once those that came instead are members.</summary>
-    public bool IsLeaving { get; init; }
-}
-
 /// <summary>Which replicas on which nodes are to form a group; who does, its own log says. The first that stays is the preferred leader.</summary>
 /// <param name="Version">Rises by one with every change of this group's placement, from 1.</param>
 public sealed record Placement(GroupId Group, long Version, ImmutableArray<ReplicaPlacement> Replicas)

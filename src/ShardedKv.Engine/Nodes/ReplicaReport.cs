@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Nodes;
@@ -23,6 +22,3 @@ internal sealed record ReplicaReport(
     /// <summary>As in <see cref="Replicas.CatchUp"/>.</summary>
     public bool IsLevel { get; init; }
 }
-
-/// <summary>A replica's life has ended, and why.</summary>
-internal sealed record ReplicaStopped(GroupId Group, ReplicaId Replica, LifeEnd End, string Reason);

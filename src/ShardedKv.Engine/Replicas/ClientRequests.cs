@@ -37,6 +37,9 @@ internal sealed class ClientRequests<TOrigin>
         }
     }
 
+    /// <summary>As in <see cref="GroupReplica{TOrigin}"/>.</summary>
+    public IEnumerable<TOrigin> WaitingFor(LogPosition entry) => proposals.Clients(life.ProposedAt(entry));
+
     /// <summary>For the group itself. One that is refused, or whose fate is not known, ends in <see cref="ProposalLost"/>.</summary>
     public ProposalTag Propose(ReadOnlyMemory<byte> command)
     {

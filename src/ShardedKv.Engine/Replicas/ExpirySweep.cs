@@ -1,30 +1,47 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Replicas;
 
-/// <summary>Has a group's log say which keys have expired, at the replica that leads: looks for them once their time has come, a portion a tick, and the next when that one is
-/// applied.</summary>
+/// <summary>Has a group's log say which keys have expired, at the replica that leads: looks for them once their time has come, a portion at a time, and for the next as soon as that one
+/// is applied.</summary>
+/// <remarks>Clients' writes wait behind a portion. How long it takes depends on the values' sizes, which nobody knows before, and on what else the machine does. So the first one is
+/// small, and each says how large the next may be.</remarks>
 internal sealed class ExpirySweep
 {
+    /// <summary>Keys in the first portion, and in the smallest.</summary>
+    public const int KeysMin = 16;
+
+    /// <summary>From the commit of a portion until it is applied. After less the next one is larger, after more it is smaller and waits for a tick.</summary>
+    public static readonly TimeSpan AppliedWithin = TimeSpan.FromMilliseconds(5);
+
     private bool isLooking;
     private ProposalTag? proposed;
     private LogIndex applied;
     private LogIndex awaited;
+    private MonotonicTime committed;
+    private int keys = KeysMin;
 
     /// <param name="first">When the first key expires, as of the newest applied entry; null: none does.</param>
     /// <returns>Null: there is nothing to look for, or not now.</returns>
     public FindExpired? Next(bool leads, LogTime? now, LogTime? first)
     {
-        if (!leads || isLooking || proposed is not null || applied < awaited || now is not { } time || !(first <= time))
+        if (!leads || isLooking || proposed is not null || applied < awaited || now is not { } time)
         {
             return null;
         }
 
+        if (!(first <= time))
+        {
+            keys = KeysMin;
+            return null;
+        }
+
         isLooking = true;
-        return new FindExpired(time);
+        return new FindExpired(time, keys);
     }
 
     /// <summary>Ends a look.</summary>
@@ -35,17 +52,31 @@ internal sealed class ExpirySweep
     public void Lost(ProposalTag tag) => proposed = proposed == tag ? null : proposed;
 
     /// <summary>An entry is committed and will be applied.</summary>
-    public void Committed(ImmutableArray<ProposalTag> tags, LogIndex index)
+    public void Committed(ImmutableArray<ProposalTag> tags, LogIndex index, MonotonicTime now)
     {
         if (proposed is { } tag && tags.Contains(tag))
         {
-            (proposed, awaited) = (null, index);
+            (proposed, awaited, committed) = (null, index, now);
         }
     }
 
-    public void Applied(LogIndex index) => applied = index;
+    /// <returns>True: a portion is among them that took little time, and the next one need not wait for a tick.</returns>
+    public bool Applied(LogIndex index, MonotonicTime now)
+    {
+        var isPortion = applied < awaited && index >= awaited;
+        applied = index;
+        if (!isPortion)
+        {
+            return false;
+        }
+
+        var isQuick = now.Milliseconds - committed.Milliseconds <= AppliedWithin.TotalMilliseconds;
+        keys = isQuick ? Math.Min(keys * 2, RemoveExpired.KeysMax) : Math.Max(keys / 2, KeysMin);
+        return isQuick;
+    }
 }
 
 /// <summary>Look which keys have expired (ShardGroupMachine.FindExpired), in the store as it is now or later; then tell ExpiredFound.</summary>
 /// <param name="Now">The group's log time.</param>
-internal sealed record FindExpired(LogTime Now) : LifeEffect;
+/// <param name="KeysMax">As many at most.</param>
+internal sealed record FindExpired(LogTime Now, int KeysMax) : LifeEffect;

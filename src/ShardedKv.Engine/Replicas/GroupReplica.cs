@@ -16,6 +16,10 @@ namespace ShardedKv.Core.Replicas;
 /// <typeparam name="TOrigin">Whom a request or a question came from; comes back with the answer.</typeparam>
 internal sealed class GroupReplica<TOrigin>
 {
+    /// <summary>Between two looks: so long the one before may take. It doubles while there is something left, up to the other: a group that lags behind would be asked the same ever more often.</summary>
+    private static readonly TimeSpan FinishInterval = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan FinishIntervalMax = TimeSpan.FromSeconds(8);
+
     private readonly GroupId group;
     private readonly ReplicaLife life;
     private readonly GroupReplicaOptions options;
@@ -27,6 +31,8 @@ internal sealed class GroupReplica<TOrigin>
     private readonly CatchUp catchUp = new();
     private readonly ExpirySweep expired = new();
     private readonly Queue<LifeEffect> effects = [];
+    private MonotonicTime finishedAt;
+    private TimeSpan finishInterval = FinishInterval;
     private HandOffView? shards;
     private MetaState? cluster;
     private MonotonicTime now;
@@ -105,10 +111,7 @@ internal sealed class GroupReplica<TOrigin>
         members.Reconcile(status, now);
         FollowShards(status);
         handOffs.Tick(now);
-        if (expired.Next(status.Role == ReplicaRole.Leader, life.LogTime, firstExpiry) is { } look)
-        {
-            effects.Enqueue(look);
-        }
+        LookForExpired(status, firstExpiry);
     }
 
     /// <summary>The cluster is another.</summary>
@@ -133,6 +136,9 @@ internal sealed class GroupReplica<TOrigin>
         handOffs.Used(now);
         requests.Write(origin, command);
     }
+
+    /// <summary>Whose writes are in this entry of the log, which is not committed yet.</summary>
+    public IEnumerable<TOrigin> WaitingFor(LogPosition entry) => requests.WaitingFor(entry);
 
     /// <summary>A client's read; answered exactly once, with the value by <see cref="ReadKeys{TOrigin}"/> or else by <see cref="AnswerRequests{TOrigin}"/>.</summary>
     public void Read(TOrigin origin, ReadOnlyMemory<byte> request)
@@ -175,9 +181,14 @@ internal sealed class GroupReplica<TOrigin>
     public void Applied(LogIndex index, HandOffView? view)
     {
         life.AppliedUpTo(index);
-        expired.Applied(index);
         shards = view;
-        FollowShards(life.Status);
+        var status = life.Status;
+        FollowShards(status);
+        if (expired.Applied(index, now))
+        {
+            // There may be more. When the first of them is over only the next tick says.
+            LookForExpired(status, default(LogTime));
+        }
     }
 
     /// <summary>As in <see cref="ReplicaLife"/>.</summary>
@@ -206,6 +217,22 @@ internal sealed class GroupReplica<TOrigin>
 
     /// <summary>What an applied entry says to the group's own command.</summary>
     public void HandOffApplied(ProposalTag tag, HandOffReply reply) => handOffs.Ended(tag, reply, now);
+
+    /// <summary>Part of each tick: a leader has the transactions finished that nobody else does.</summary>
+    /// <param name="first">As in ShardGroupMachine.FirstUnfinished.</param>
+    public void FinishTransactions(LogTime? first)
+    {
+        if (!(first <= life.LogTime) || life.Status.Role != ReplicaRole.Leader)
+        {
+            finishInterval = FinishInterval;
+        }
+        else if (now.Milliseconds - finishedAt.Milliseconds >= finishInterval.TotalMilliseconds)
+        {
+            finishedAt = now;
+            finishInterval = finishInterval * 2 < FinishIntervalMax ? finishInterval * 2 : FinishIntervalMax;
+            effects.Enqueue(new FindUnfinished(life.LogTime.Value));
+        }
+    }
 
     /// <summary>Ends a <see cref="FindExpired"/>.</summary>
     /// <param name="removal">As found; null also when the store could not be read.</param>
@@ -247,7 +274,7 @@ internal sealed class GroupReplica<TOrigin>
                     expired.Lost(lost.Tag);
                     break;
                 case ApplyEntry<TOrigin> apply:
-                    expired.Committed(apply.Tags, apply.Entry.Index);
+                    expired.Committed(apply.Tags, apply.Entry.Index, now);
                     return true;
                 case StateConfirmed { Read: CatchUp.Question }:
                     catchUp.Confirmed();
@@ -271,6 +298,14 @@ internal sealed class GroupReplica<TOrigin>
         }
 
         return false;
+    }
+
+    private void LookForExpired(ReplicaStatus status, LogTime? first)
+    {
+        if (expired.Next(status.Role == ReplicaRole.Leader, life.LogTime, first) is { } look)
+        {
+            effects.Enqueue(look);
+        }
     }
 
     /// <summary>After everything that may have changed who leads, what is applied or what the cluster wants.</summary>

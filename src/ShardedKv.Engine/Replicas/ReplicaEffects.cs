@@ -3,6 +3,7 @@ using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Replicas;
@@ -21,6 +22,10 @@ internal sealed record AnswerGroup<TOrigin>(TOrigin Origin, GroupId Group, HandO
 /// <summary>Answer the group's question from the store as it is now, or later (ShardGroupMachine.Answer); then tell ShardRead.</summary>
 /// <param name="Log">As <see cref="ReplicaLife.LogFor"/> gives it.</param>
 internal sealed record ReadShard<TOrigin>(TOrigin Origin, GroupId Group, HandOffMessage Question, IReadOnlyList<Entry>? Log) : LifeEffect;
+
+/// <summary>Look which transactions nobody goes on with (ShardGroupMachine.FindUnfinished), in the store as it is now or later, and have a region do each.</summary>
+/// <param name="Now">The group's log time.</param>
+internal sealed record FindUnfinished(LogTime Now) : LifeEffect;
 
 /// <summary>The last effect: the replica has ended, and is not restarted in place. Snapshots that were made or are being fetched are dropped with it.</summary>
 internal sealed record ReplicaStops(LifeEnd End, string Reason) : LifeEffect;

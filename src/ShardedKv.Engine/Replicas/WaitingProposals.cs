@@ -19,6 +19,10 @@ internal sealed class WaitingProposals<TOrigin>
     /// <summary>The group's own.</summary>
     public ProposalTag Add() => Add(default, isClient: false);
 
+    /// <summary>The clients among them, which go on waiting.</summary>
+    public IEnumerable<TOrigin> Clients(ImmutableArray<ProposalTag> tags) =>
+        tags.Select(tag => waiting.GetValueOrDefault(tag)).Where(proposal => proposal.IsClient).Select(proposal => proposal.Origin!);
+
     public ApplyEntry<TOrigin> Committed(Apply apply)
     {
         if (apply.Origins.IsEmpty)

@@ -22,17 +22,9 @@ internal static class BatchRules
             return new(RejectReason.BatchBounds, $"the batch has {batch.Operations.Length} operations, at most {Batch.OperationsMax} are allowed; nothing was done. Send it in parts");
         }
 
-        for (var place = 0; place < batch.Operations.Length; place++)
+        if (OperationRules.Refusal(batch.Operations, "batch") is { } refused)
         {
-            switch (batch.Operations[place])
-            {
-                case not (Get or KvWrite) or Batch:
-                    return Malformed($"operation {place + 1} of the batch is a {batch.Operations[place]?.GetType().Name ?? "null"}; a batch takes gets, and writes of one key each");
-                case var operation when ExpiryField.After(operation) is { } after && !ExpiryBounds.Hold(after):
-                    return Rejections.Of(RejectReason.ExpiryBounds);
-                case KvWrite { Id: not null }:
-                    return Malformed($"operation {place + 1} of the batch has an id of its own; give the id to the batch");
-            }
+            return refused;
         }
 
         var bytes = BatchCodec.SizeOf(batch);

@@ -1,14 +1,34 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Routing;
 
 /// <summary>A request to several shards: what is asked of each, and the answer that it makes together. The router brings every part to its group by itself.</summary>
 internal abstract class Gathering
 {
+    /// <param name="newId">Gives identifiers that nothing else anywhere has.</param>
+    /// <param name="level">The cluster's feature level.</param>
     /// <returns>Null: one shard answers the request.</returns>
-    public static Gathering? Of(KvRequest request) => request is Scan { Shard: null } scan ? new ScanGathering(scan) : null;
+    public static Gathering? Of(KvRequest request, Func<SessionId> newId, int level) => request switch
+    {
+        Transaction transaction => new TransactionGathering(transaction, transaction.Id is { } id ? SessionStamp.TransactionId(id, transaction.Key) : newId().Value),
+        UnfinishedTransaction left => new TransactionFinish(left, level),
+        Scan { Shard: null } scan => new ScanGathering(scan),
+        Watch { Shard: null, From: null } watch => new WatchBeginning(watch),
+        GetMany { ShardBytesMax: 0, IsOfOneMoment: true } get when level >= FeatureLevels.Transactions => new MomentGathering(get, newId),
+        GetMany { ShardBytesMax: 0 } get => new GetGathering(get),
+        PutMany put => new PutGathering(put),
+        Get { Holding: not null } get => new HoldingGathering(get),
+        AcquireLock { Waits: true, IsStep: false } acquire => new LockGathering(acquire),
+        _ => null,
+    };
+
+    /// <summary>One of those that <see cref="RouterOptions.ScansMax"/> counts.</summary>
+    public virtual bool IsScan => true;
 
     /// <summary>All parts, numbered by their places.</summary>
     /// <param name="hashing">Which part of a key decides its shard.</param>
@@ -17,6 +37,19 @@ internal abstract class Gathering
     /// <summary>The final answer to a part; comes once for each request.</summary>
     /// <returns>What the part asks next; null: it is done.</returns>
     public abstract KvRequest? Take(int part, KvReply reply);
+
+    /// <summary>How long the part that is asked next may take; null: until the deadline.</summary>
+    public virtual TimeSpan? Patience => null;
+
+    /// <summary>Of the part that is asked next.</summary>
+    /// <param name="whole">That of the whole.</param>
+    public long DeadlineOf(long whole, MonotonicTime now) => Patience is { } patience ? Math.Min(whole, now.Milliseconds + (long)patience.TotalMilliseconds) : whole;
+
+    /// <summary>More that <see cref="Take"/> has to ask, each as a part of its own.</summary>
+    public Queue<(int Part, KvRequest Request)> Asks { get; } = new();
+
+    /// <summary>What has yet to be done once the answer is given, by whose outcome nobody is kept waiting.</summary>
+    public List<KvRequest> Afterwards { get; } = [];
 
     /// <summary>Null while parts are missing.</summary>
     public abstract KvReply? Answer { get; }

@@ -37,13 +37,19 @@ public sealed class PendingRequest<TClient>
     /// <summary>The time that the session of a sent write names.</summary>
     internal LogTime OpenedAt { get; set; }
 
+    /// <summary>Of a sent write whose session is that of its client.</summary>
+    internal WriteNumber? Number { get; set; }
+
     public bool IsWrite => Request.IsWrite;
 
     /// <summary>A read that need not go to the leader.</summary>
-    internal bool AnyReplica => Request.ReadAt is { AnyReplica: true };
+    internal bool AnyReplica => Request is not Watch && Request.ReadAt is { AnyReplica: true };
 
     /// <summary>The request that this one is a part of, with its place there; null: it is whole.</summary>
     internal (PendingRequest<TClient> Whole, int Part)? Of { get; init; }
+
+    /// <summary>Hears the answer in place of a client.</summary>
+    internal Action<KvReply, MonotonicTime>? Hears { get; init; }
 
     /// <summary>What several shards answer together; null: one answers the request.</summary>
     internal Gathering? Gathering { get; set; }
@@ -65,13 +71,44 @@ public sealed class PendingRequest<TClient>
     /// <summary>A session of a time that is not known yet is taken by no shard.</summary>
     private bool CanBeDone => IsWrite && OpenedAt != SessionStamp.Unknown;
 
+    /// <summary>No shard has taken the write under the session's time that it names, nor will any take a copy that is still on its way; with another it can be sent again.</summary>
+    internal bool MayOpenAnew(KvReply reply) => reply is Rejected { ShardTime: not null } refused && refused.Reason switch
+    {
+        RejectReason.SessionInFuture => OpenedAt == SessionStamp.Unknown || Number is not null,
+        RejectReason.SessionExpired => Number is not null && !MayBeDone,
+        _ => false,
+    };
+
     /// <summary>Redirects followed since the last pause: a redirect costs no pause, a circle of them does.</summary>
     internal int Redirects { get; set; }
 
     internal bool InFlight { get; set; }
 
+    /// <summary>When the newest attempt went out.</summary>
+    internal long SentAt { get; set; }
+
     /// <summary>In flight: when to give the attempt up. Otherwise: when to try next.</summary>
     internal long WakeAt { get; set; }
+
+    /// <summary>The answer when there is no time left.</summary>
+    internal KvReply AtDeadline => this switch
+    {
+        { MayBeDone: true } => new OutcomeUnknown("the deadline passed while a replica may still apply the write"),
+        { WasTooStale: true } => new TooStale(null),
+        { Request: KvWrite { Id: not null } } => new Unavailable(
+            "no leader answered for the key's group before the deadline; nothing was done now, and under the same id it may be sent again"),
+        { IsWrite: true } => new Unavailable("no leader answered for the key's group before the deadline; nothing was done"),
+        _ => new Unavailable("no leader answered for the key's group before the deadline"),
+    };
+
+    /// <param name="first">Of the pauses, which double with each attempt.</param>
+    internal void Pause(MonotonicTime now, TimeSpan first, TimeSpan max)
+    {
+        GiveUp();
+        Redirects = 0;
+        var pause = Math.Min(first.TotalMilliseconds * (1 << Math.Min(Attempts, 6)), max.TotalMilliseconds);
+        WakeAt = Math.Min(Deadline, now.Milliseconds + (long)pause);
+    }
 
     /// <summary>No answer to the attempt that is out is waited for any more.</summary>
     internal void GiveUp()

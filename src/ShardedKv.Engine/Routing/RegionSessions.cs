@@ -10,11 +10,13 @@ namespace ShardedKv.Core.Routing;
 internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newSession)
 {
     private readonly Dictionary<ShardId, ShardSession> _sessions = [];
+    private readonly ClientSessions _clients = new();
     private readonly ShardTimes _times = new(options.SessionLifetime / 2);
 
     /// <summary>Once for all attempts, except after <see cref="GiveUp"/>.</summary>
+    /// <param name="level">The cluster's feature level.</param>
     /// <returns>False: too many writes to the shard are not answered yet.</returns>
-    public bool TryEncode<TClient>(PendingRequest<TClient> request, MonotonicTime now)
+    public bool TryEncode<TClient>(PendingRequest<TClient> request, int level, MonotonicTime now)
     {
         if (!request.IsWrite)
         {
@@ -30,13 +32,24 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             return true;
         }
 
+        if (request.Request is KeepChanges keep)
+        {
+            request.Bytes = keep.Encode();
+            return true;
+        }
+
         if (request.Request is KvWrite { Id: { } id } write)
         {
             // Of no session of this region's: another region must be able to ask the same.
             if (request.Bytes.IsEmpty)
             {
-                request.OpenedAt = _times.Of(request.Shard, now);
-                request.Bytes = CommandCodec.Encode(new Command(SessionStamp.Of(id, write, request.OpenedAt), write));
+                request.Number = level >= FeatureLevels.WriteNumbers ? write.Number : null;
+                request.OpenedAt = (request.Number is { } known ? _clients.Of(known.Client, request.Shard) : null) ?? _times.Of(request.Shard, now);
+                request.Bytes = CommandCodec.Encode(new Command(SessionStamp.Of(id, request.Number, write, request.OpenedAt), write));
+                if (request.Number is { } number && request.OpenedAt != SessionStamp.Unknown)
+                {
+                    _clients.Learn(number.Client, request.Shard, request.OpenedAt);
+                }
             }
 
             return true;
@@ -64,9 +77,16 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
         return true;
     }
 
-    /// <summary>A shard's answer tells its time.</summary>
-    public void Heard(ShardId shard, KvReply reply, MonotonicTime now)
+    /// <summary>A shard's answer tells its time; or, where it refuses that of a client's session, the right one.</summary>
+    public void Heard<TClient>(PendingRequest<TClient> request, KvReply reply, MonotonicTime now)
     {
+        var shard = request.Shard;
+        if (reply is Rejected { Reason: RejectReason.SessionInFuture, ShardTime: { } opened } && request.Number is { } number)
+        {
+            _clients.Learn(number.Client, shard, opened);
+            return;
+        }
+
         if (reply.ShardTime is { } time)
         {
             _times.Learn(shard, time, now);
@@ -76,6 +96,10 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
         {
             // This machine stood still, and its clock with it. The next write opens another by the time that is known now.
             _sessions.Remove(shard);
+            if (request.Number is { } over)
+            {
+                _clients.Forget(over.Client, shard);
+            }
         }
     }
 

@@ -10,28 +10,39 @@ internal static class RequestRules
 {
     /// <summary>As soon as it comes.</summary>
     /// <param name="limits">Null: the cluster's are not known yet, and replicas judge by them.</param>
-    public static Rejected? Refusal(KvRequest request, StoreLimits? limits) =>
-        request is Batch batch && BatchRules.Refusal(batch) is { } refused ? refused
-        : limits is not null ? Bounds(request, limits)
-        : null;
+    public static Rejected? Refusal(KvRequest request, StoreLimits? limits) => request switch
+    {
+        Batch batch => BatchRules.Refusal(batch),
+        GetMany get => ManyRules.Refusal(get),
+        PutMany put => ManyRules.Refusal(put),
+        Transaction transaction => TransactionRules.Refusal(transaction),
+        _ => null,
+    } ?? LockRequestRules.Refusal(request) ?? (limits is null ? null : Bounds(request, limits));
 
     /// <summary>Once the cluster is known.</summary>
     public static RejectReason? Refusal(KvRequest request, MetaState meta) =>
         CommandLevel.Of(request) > meta.FeatureLevel ? RejectReason.FeatureLevel
-        : request.ReadAt is ReadTier.SessionTier { Token.Cluster: { } cluster } && cluster != meta.Cluster ? RejectReason.OtherCluster
+        : (request.ReadAt is ReadTier.SessionTier { Token: var token } ? token : (request as Watch)?.From)?.Cluster is { } cluster && cluster != meta.Cluster ? RejectReason.OtherCluster
         : ExpiryField.After(request) is { } after && !ExpiryBounds.Hold(after) ? RejectReason.ExpiryBounds
         : null;
 
     private static Rejected? Bounds(KvRequest request, StoreLimits limits)
     {
-        if (request is Batch batch)
+        switch (request)
         {
-            return batch.Operations.Select(operation => Bounds(operation, limits)).FirstOrDefault(refused => refused is not null);
+            case Batch batch:
+                return batch.Operations.Select(operation => Bounds(operation, limits)).FirstOrDefault(refused => refused is not null);
+            case Transaction transaction:
+                return transaction.Then.Concat(transaction.Else).Select(operation => Bounds(operation, limits)).FirstOrDefault(refused => refused is not null);
+            case PutMany many:
+                return many.Puts.Select(put => Bounds(put, limits)).FirstOrDefault(refused => refused is not null);
+            case GetMany many:
+                return many.Keys.Select(key => Bounds(key, limits)).FirstOrDefault(refused => refused is not null);
         }
 
-        if (request.Key.Memory.Length > limits.KeyBytesMax)
+        if (Bounds(request.Key, limits) is { } refusal)
         {
-            return new(RejectReason.KeyBounds, $"the key has {request.Key.Memory.Length} bytes, at most {limits.KeyBytesMax} are allowed");
+            return refusal;
         }
 
         var value = request switch
@@ -48,4 +59,8 @@ internal static class RequestRules
             ? new(RejectReason.ValueBounds, $"the value has {value} bytes, at most {limits.ValueBytesMax} are allowed")
             : null;
     }
+
+    private static Rejected? Bounds(Key key, StoreLimits limits) => key.Memory.Length > limits.KeyBytesMax
+        ? new(RejectReason.KeyBounds, $"the key has {key.Memory.Length} bytes, at most {limits.KeyBytesMax} are allowed")
+        : null;
 }

@@ -1,6 +1,4 @@
-using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
@@ -20,14 +18,15 @@ public sealed class Router<TClient>
     private const int RedirectsMax = 3;
 
     private readonly RouterOptions _options;
-    private readonly Dictionary<Correlation, PendingRequest<TClient>> _pending = [];
+    private readonly RequestTable<TClient> _pending;
     private readonly RegionSessions _sessions;
     private readonly KnownLeaders _leaders;
     private readonly Queue<RoutingEffect<TClient>> _effects = new();
+    private readonly WatchTable<TClient> _watches;
+    private readonly Func<SessionId> _newId;
     private MetaState? _meta;
     private Configuration _configuration = Configuration.Empty;
-    private long _correlations;
-    private int _gatherings;
+    private int _scans;
 
     /// <param name="options">Bounds and times.</param>
     /// <param name="newSession">Gives identifiers that no other session anywhere has.</param>
@@ -36,13 +35,18 @@ public sealed class Router<TClient>
     /// this one, which would take it for the answer to a request of its own.</param>
     public Router(RouterOptions options, Func<SessionId> newSession, NodeName? local = null, long firstNumber = 0)
     {
-        _correlations = firstNumber;
+        _pending = new RequestTable<TClient>(firstNumber);
         _options = options;
         _leaders = new KnownLeaders(local);
+        _newId = newSession;
         _sessions = new RegionSessions(options, newSession);
+        _watches = new WatchTable<TClient>(
+            options.WatchesMax,
+            (watch, until, hears, now) => Ask(new PendingRequest<TClient>(_pending.NextNumber(), default!, watch, until) { Hears = hears }, now),
+            (request, reply) => _effects.Enqueue(new(request, null, reply)));
     }
 
-    public int Waiting => _pending.Count;
+    public int Waiting => _pending.Count + _watches.Count;
 
     public ConfigNumber ConfigurationAt => _configuration.Number;
 
@@ -60,7 +64,7 @@ public sealed class Router<TClient>
         if (!meta.Configurations.IsEmpty && meta.Configurations[^1].Number.Value > _configuration.Number.Value)
         {
             _configuration = meta.Configurations[^1];
-            foreach (var request in InOrder())
+            foreach (var request in _pending.InOrder())
             {
                 if (!request.InFlight)
                 {
@@ -78,10 +82,9 @@ public sealed class Router<TClient>
             return;
         }
 
-        foreach (var request in InOrder())
+        foreach (var request in _pending.InOrder())
         {
-            var isServed = request is { AnyReplica: true, InFlight: true };
-            if (request.Attempts > 0 && request.Group == group && request.Target != leader && !isServed)
+            if (request.Attempts > 0 && request.Group == group && request.Target != leader && request is not { AnyReplica: true, InFlight: true })
             {
                 Attempt(request, now);
             }
@@ -92,7 +95,7 @@ public sealed class Router<TClient>
     public void NodeLost(NodeName node, MonotonicTime now)
     {
         _leaders.Lost(node);
-        foreach (var request in InOrder())
+        foreach (var request in _pending.InOrder())
         {
             if (request.InFlight && request.Target == node)
             {
@@ -106,36 +109,31 @@ public sealed class Router<TClient>
     public void Accept(TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now)
     {
         var pending = new PendingRequest<TClient>(
-            new Correlation(++_correlations), client, request, now.Milliseconds + (long)deadline.TotalMilliseconds);
-        if (_pending.Count >= _options.RequestsMax)
+            _pending.NextNumber(), client, request, now.Milliseconds + (long)deadline.TotalMilliseconds);
+        var refusal = _pending.Count >= _options.RequestsMax || !_pending.TryBegin(request) ? new Busy(_options.RetryPauseMax) : (KvReply?)RequestRules.Refusal(request, _meta?.Limits);
+        if (refusal is null)
         {
-            _effects.Enqueue(new(pending, null, new Busy(_options.RetryPauseMax)));
-            return;
+            Ask(pending, now);
         }
-
-        if (RequestRules.Refusal(request, _meta?.Limits) is { } rejected)
+        else
         {
-            _effects.Enqueue(new(pending, null, rejected));
-            return;
+            _effects.Enqueue(new(pending, null, refusal));
         }
-
-        _pending.Add(pending.Correlation, pending);
-        Attempt(pending, now);
     }
 
     /// <summary>A replica's answer. One for a request that is already answered is passed over: at most one answer leaves.</summary>
     public void Replied(Correlation correlation, KvReply reply, MonotonicTime now)
     {
-        if (!_pending.TryGetValue(correlation, out var request))
+        if (_pending.Find(correlation) is not { } request)
         {
             return;
         }
 
         request.Refused(reply);
-        _sessions.Heard(request.Shard, reply, now);
+        _sessions.Heard(request, reply, now);
         switch (reply)
         {
-            case Rejected { Reason: RejectReason.SessionInFuture, ShardTime: not null } when request.OpenedAt == SessionStamp.Unknown:
+            case Rejected when request.MayOpenAnew(reply):
                 OpenAnew(request, now);
                 break;
             case NotLeader notLeader:
@@ -151,27 +149,14 @@ public sealed class Router<TClient>
                 _leaders.Forget(request.Group, request.Target);
                 Pause(request, now);
                 break;
-            case ReadOnly when !request.MayBeDone:
-                // No other attempt is open. What only an operator can change is said at once, not at the deadline.
-                Answer(request, reply);
-                break;
-            case Busy busy when !request.MayBeDone && now.Milliseconds + busy.RetryAfter.TotalMilliseconds > request.Deadline:
-                // There will be no room by then, and at the deadline it could not be said that nothing was done.
-                Answer(request, reply);
-                break;
-            case Rejected { Reason: RejectReason.SessionExpired or RejectReason.SessionWindow or RejectReason.SessionInFuture } refused
-                when request.MayBeDone:
-                // An attempt before may have been applied and its answer lost; the session that would say so is gone.
-                Answer(request, new OutcomeUnknown($"an attempt before may have been applied, and now {refused.Detail}"));
-                break;
             default:
-                if (reply.MaySendAgain)
+                if (FinalReply.Of(request, reply, now) is { } answer)
                 {
-                    Pause(request, now, reply is WrongShard ? RetryPauseMaxOfMoving : _options.RetryPauseMax);
+                    Answer(request, answer, now);
                 }
                 else
                 {
-                    Answer(request, reply, now);
+                    Pause(request, now, _options.PauseMaxAfter(reply));
                 }
 
                 break;
@@ -181,24 +166,23 @@ public sealed class Router<TClient>
     /// <summary>Ends what has passed its deadline, gives up attempts without an answer, and tries again what has paused.</summary>
     public void Tick(MonotonicTime now)
     {
-        foreach (var request in InOrder())
+        _watches.Tick(now);
+        foreach (var request in _pending.InOrder())
         {
             if (now.Milliseconds >= request.Deadline)
             {
-                request.GiveUp();
-                Answer(request, request switch
+                // Requests with short deadlines would go to a leader that is gone for ever.
+                if (request.InFlight && !request.Request.MayBeHeld && now.Milliseconds - request.SentAt >= _options.AttemptTimeout.TotalMilliseconds / 2)
                 {
-                    { MayBeDone: true } => new OutcomeUnknown("the deadline passed while a replica may still apply the write"),
-                    { WasTooStale: true } => new TooStale(null),
-                    { Request: KvWrite { Id: not null } } => new Unavailable(
-                        "no leader answered for the key's group before the deadline; nothing was done now, and under the same id it may be sent again"),
-                    { IsWrite: true } => new Unavailable("no leader answered for the key's group before the deadline; nothing was done"),
-                    _ => new Unavailable("no leader answered for the key's group before the deadline"),
-                });
+                    _leaders.Forget(request.Group, request.Target);
+                }
+
+                request.GiveUp();
+                Answer(request, request.AtDeadline, now);
             }
             else if (now.Milliseconds >= request.WakeAt)
             {
-                if (request.InFlight)
+                if (request.InFlight && !request.Request.MayBeHeld)
                 {
                     _leaders.Forget(request.Group, request.Target);
                 }
@@ -212,22 +196,12 @@ public sealed class Router<TClient>
     /// <param name="reason">Why, in words.</param>
     public void Close(string reason)
     {
-        foreach (var request in InOrder())
+        _watches.Close(new Unavailable(reason));
+        foreach (var request in _pending.InOrder())
         {
             request.GiveUp();
-            Answer(request, request.MayBeDone
-                ? new OutcomeUnknown($"the write was sent and is not answered, and now {reason}")
-                : new Unavailable(reason));
+            Answer(request, request.MayBeDone ? new OutcomeUnknown($"the write was sent and is not answered, and now {reason}") : new Unavailable(reason));
         }
-    }
-
-    // Requests go out in the order of their arrival, whatever the order of the table.
-    private PendingRequest<TClient>[] InOrder()
-    {
-        var requests = new PendingRequest<TClient>[_pending.Count];
-        _pending.Values.CopyTo(requests, 0);
-        Array.Sort(requests, static (a, b) => a.Correlation.Value.CompareTo(b.Correlation.Value));
-        return requests;
     }
 
     private void Attempt(PendingRequest<TClient> request, MonotonicTime now)
@@ -240,13 +214,20 @@ public sealed class Router<TClient>
 
         if (request.Attempts == 0 && RequestRules.Refusal(request.Request, _meta) is { } reason)
         {
-            Answer(request, Rejections.Of(reason));
+            Answer(request, Rejections.Of(reason), now);
             return;
         }
 
-        if (request.Attempts == 0 && Gathering.Of(request.Request) is { } gathering)
+        if (request.Request is Watch { Shard: null, From: not null })
         {
-            if (_gatherings < _options.ScansMax)
+            _pending.Remove(request);
+            _watches.Accept(request, _configuration, _meta, now);
+            return;
+        }
+
+        if (request.Attempts == 0 && Gathering.Of(request.Request, _newId, _meta.FeatureLevel) is { } gathering)
+        {
+            if (!gathering.IsScan || _scans < _options.ScansMax)
             {
                 Begin(request, gathering, now);
             }
@@ -261,14 +242,14 @@ public sealed class Router<TClient>
         var assignment = _configuration.Find(request.Request.PlaceBy(_meta.Limits.Hashing))!;
         if (request.Attempts == 0 && request.Request is Batch batch && BatchRules.Refusal(batch, _configuration, assignment, _meta.Limits.Hashing) is { } refused)
         {
-            Answer(request, refused);
+            Answer(request, refused, now);
             return;
         }
 
         request.Shard = request.Attempts == 0 ? assignment.Shard : request.Shard;
-        if (request.Attempts == 0 && !_sessions.TryEncode(request, now))
+        if (request.Attempts == 0 && !_sessions.TryEncode(request, _meta.FeatureLevel, now))
         {
-            Answer(request, new Busy(_options.RetryPauseMax));
+            Answer(request, new Busy(_options.RetryPauseMax), now);
             return;
         }
 
@@ -283,7 +264,8 @@ public sealed class Router<TClient>
         request.Target = target;
         request.Attempts++;
         request.InFlight = true;
-        request.WakeAt = Math.Min(request.Deadline, now.Milliseconds + (long)(request.Request is Scan ? _options.ScanTimeout : _options.AttemptTimeout).TotalMilliseconds);
+        request.SentAt = now.Milliseconds;
+        request.WakeAt = Math.Min(request.Deadline, now.Milliseconds + (long)_options.TimeoutOf(request.Request).TotalMilliseconds);
         _effects.Enqueue(new(request, target, null));
     }
 
@@ -302,56 +284,63 @@ public sealed class Router<TClient>
         }
     }
 
-    /// <summary>The shard's time was not known here, and now it is. No shard has taken the write, nor will any take a copy of it that is still on its way.</summary>
+    /// <summary>The time that the write's session has to name was not known here, and now it is.</summary>
     private void OpenAnew(PendingRequest<TClient> request, MonotonicTime now)
     {
-        // What answers the attempts before is not about those that come.
-        _pending.Remove(request.Correlation);
-        request.Correlation = new Correlation(++_correlations);
-        _pending.Add(request.Correlation, request);
+        _pending.Renumber(request);
         request.Attempts = 0;
         _sessions.GiveUp(request);
         Attempt(request, now);
     }
 
-    /// <summary>Nobody serves a shard that moves for some tens of milliseconds; a pause beyond them only adds to it.</summary>
-    private TimeSpan RetryPauseMaxOfMoving => _options.RetryPause * 4 < _options.RetryPauseMax ? _options.RetryPause * 4 : _options.RetryPauseMax;
-
-    private void Pause(PendingRequest<TClient> request, MonotonicTime now) => Pause(request, now, _options.RetryPauseMax);
-
-    private void Pause(PendingRequest<TClient> request, MonotonicTime now, TimeSpan max)
-    {
-        request.GiveUp();
-        request.Redirects = 0;
-        var pause = _options.RetryPause.TotalMilliseconds * (1 << Math.Min(request.Attempts, 6));
-        request.WakeAt = Math.Min(
-            request.Deadline, now.Milliseconds + (long)Math.Min(pause, max.TotalMilliseconds));
-    }
+    private void Pause(PendingRequest<TClient> request, MonotonicTime now, TimeSpan? max = null) => request.Pause(now, _options.RetryPause, max ?? _options.RetryPauseMax);
 
     /// <summary>From now on its parts wait, and not the request itself: each has an outcome of its own, also when the time is over.</summary>
     private void Begin(PendingRequest<TClient> request, Gathering gathering, MonotonicTime now)
     {
-        _gatherings++;
-        _pending.Remove(request.Correlation);
+        _scans += gathering.IsScan ? 1 : 0;
+        _pending.Remove(request);
         request.Gathering = gathering;
-        var place = 0;
-        foreach (var part in gathering.Begin(_configuration, _meta!.Limits.Hashing))
+
+        // A part without any time is answered at once, and that can be the answer to the whole.
+        foreach (var (place, part) in gathering.Begin(_configuration, _meta!.Limits.Hashing).Index().TakeWhile(_ => gathering.Answer is null))
         {
-            Ask(request, place++, part, now);
+            Ask(request, place, part, now);
         }
     }
 
-    private void Ask(PendingRequest<TClient> whole, int place, KvRequest part, MonotonicTime now)
+    private void Ask(PendingRequest<TClient> whole, int place, KvRequest part, MonotonicTime now) =>
+        Ask(new PendingRequest<TClient>(_pending.NextNumber(), whole.Client, part, whole.Gathering!.DeadlineOf(whole.Deadline, now)) { Of = (whole, place) }, now);
+
+    private void Ask(PendingRequest<TClient> pending, MonotonicTime now)
     {
-        var pending = new PendingRequest<TClient>(new Correlation(++_correlations), whole.Client, part, whole.Deadline) { Of = (whole, place) };
-        _pending.Add(pending.Correlation, pending);
-        Attempt(pending, now);
+        _pending.Add(pending);
+        if (pending.Of is null || now.Milliseconds < pending.Deadline)
+        {
+            Attempt(pending, now);
+            return;
+        }
+
+        Answer(pending, pending.AtDeadline, now);
+    }
+
+    private void Tell(PendingRequest<TClient> request, KvReply reply, MonotonicTime? now)
+    {
+        _pending.End(request.Request);
+        if (request.Hears is { } hears)
+        {
+            hears(reply, now ?? default);
+        }
+        else
+        {
+            _effects.Enqueue(new(request, null, reply));
+        }
     }
 
     /// <param name="now">Null: no part is asked again.</param>
     private void Answer(PendingRequest<TClient> request, KvReply reply, MonotonicTime? now = null)
     {
-        if (!_pending.Remove(request.Correlation) && request.Of is not null)
+        if (!_pending.Remove(request) && request.Of is not null)
         {
             // The whole has been answered without it.
             return;
@@ -361,21 +350,30 @@ public sealed class Router<TClient>
         var told = reply.Mark is { } mark && _meta is not null ? reply with { Mark = mark with { Cluster = _meta.Cluster } } : reply;
         if (request.Of is not var (whole, place))
         {
-            _effects.Enqueue(new(request, null, told));
+            Tell(request, told, now);
         }
         else if (whole.Gathering!.Take(place, told) is { } next && now is { } time)
         {
             Ask(whole, place, next, time);
         }
+        else if (whole.Gathering.Answer is null)
+        {
+            // The first of them may answer the whole: when its time is over.
+            while (now is { } at && whole.Gathering.Answer is null && whole.Gathering.Asks.TryDequeue(out var more))
+            {
+                Ask(whole, more.Part, more.Request, at);
+            }
+        }
         else if (whole.Gathering.Answer is { } answer)
         {
-            foreach (var part in InOrder().Where(part => part.Of?.Whole == whole))
+            _pending.RemovePartsOf(whole);
+            _scans -= whole.Gathering.IsScan ? 1 : 0;
+            Tell(whole, answer, now);
+            foreach (var left in now is null ? [] : whole.Gathering.Afterwards)
             {
-                _pending.Remove(part.Correlation);
+                var until = now!.Value.Milliseconds + (long)_options.ScanTimeout.TotalMilliseconds;
+                Ask(new PendingRequest<TClient>(_pending.NextNumber(), default!, left, until) { Hears = static (_, _) => { } }, now.Value);
             }
-
-            _gatherings--;
-            _effects.Enqueue(new(whole, null, answer));
         }
     }
 }

@@ -1,3 +1,5 @@
+using ShardedKv.Core.Requests;
+
 namespace ShardedKv.Core.Routing;
 
 /// <summary>Bounds and times of a router. All of them are local to the node and change no outcome of a command.</summary>
@@ -18,13 +20,30 @@ public sealed record RouterOptions
     /// <summary>Scans under way at once, each a request to every shard; the next one waits. What they show is in memory until it is answered.</summary>
     public int ScansMax { get; init; } = 16;
 
-    /// <summary>As <see cref="AttemptTimeout"/>, for a part of a scan: it may wait for others, and asked again it would only be done twice.</summary>
+    /// <summary>As <see cref="AttemptTimeout"/>, for a part of a scan, or one of many keys: it may wait for others, and asked again it would only be done twice.</summary>
     public TimeSpan ScanTimeout { get; init; } = TimeSpan.FromSeconds(5);
+
+    /// <summary>Watches that may wait at once for changes; the next one is answered Busy.</summary>
+    public int WatchesMax { get; init; } = 65_536;
+
+    /// <summary>As <see cref="AttemptTimeout"/>, for a question that is answered when something has changed: after it the same is asked again.</summary>
+    public TimeSpan WatchTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
     /// <summary>The first pause after an answer that may be retried; it doubles up to <see cref="RetryPauseMax"/>.</summary>
     public TimeSpan RetryPause { get; init; } = TimeSpan.FromMilliseconds(10);
 
     public TimeSpan RetryPauseMax { get; init; } = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>Nobody serves a shard that moves for some tens of milliseconds, and a transaction locks its keys for as long; a pause beyond them only adds to it.</summary>
+    internal TimeSpan PauseMaxAfter(KvReply reply) =>
+        (reply is WrongShard || (reply is Busy busy && busy.RetryAfter <= RetryPause)) && RetryPause * 4 < RetryPauseMax ? RetryPause * 4 : RetryPauseMax;
+
+    internal TimeSpan TimeoutOf(KvRequest request) => request switch
+    {
+        Scan or GetMany { IsLong: true } => ScanTimeout,
+        { MayBeHeld: true } => WatchTimeout,
+        _ => AttemptTimeout,
+    };
 
     /// <summary>How long shards keep a session; the router opens a new one at half of it, so that no request of its own meets an expired one.</summary>
     public TimeSpan SessionLifetime { get; init; } = TimeSpan.FromHours(1);

@@ -25,7 +25,7 @@ internal sealed class ScanGathering(Scan scan) : Gathering
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
-        var shards = hashing == KeyHashing.Tag && Tagged(scan.Range) is { } start ? [configuration.Find(RoutingKey.Of(start.Span, hashing))!] : configuration.Shards;
+        var shards = RangeShards.Of(scan.Range, configuration, hashing);
         parts = new Scanned?[shards.Length];
         missing = parts.Length;
         var share = (double)scan.Limit / parts.Length;
@@ -62,18 +62,6 @@ internal sealed class ScanGathering(Scan scan) : Gathering
         return null;
     }
 
-    /// <returns>How all keys of the range begin, when that has the part in braces that puts them into one shard; else null.</returns>
-    private static Key? Tagged(KeyRange range)
-    {
-        if (range is not { From: { } from, To: { } to } || from.Span.IndexOf((byte)'{') is var open && (open < 0 || from.Span[open..].IndexOf((byte)'}') is not (var length and > 1)))
-        {
-            return null;
-        }
-
-        var start = Key.Of(from.Memory[..(open + length + 1)]);
-        return KeyRange.Prefix(start).To is { } end && to <= end ? start : null;
-    }
-
     private Scanned Merged()
     {
         if (scan.Content == ScanContent.Count)
@@ -99,7 +87,7 @@ internal sealed class ScanGathering(Scan scan) : Gathering
 
         var rows = ImmutableArray.CreateBuilder<ScannedRow>();
         var bytes = 0;
-        while (rows.Count < scan.Limit && bytes < Scan.BytesMax && heads.TryPeek(out var place, out var least) && (known is not { } last || order(least, last) <= 0))
+        while (HasRoom() && heads.TryPeek(out var place, out var least) && (known is not { } last || order(least, last) <= 0))
         {
             var shown = parts[place.Part]!.Rows;
             var row = shown[place.Row];
@@ -115,8 +103,11 @@ internal sealed class ScanGathering(Scan scan) : Gathering
             }
         }
 
-        var isWhole = known is null && heads.Count == 0;
-        var (taken, next) = (rows.Count, isWhole ? default(Key?) : rows[^1].Key);
+        // With room left, all that is known is shown. That may be nothing, where a shard has passed over hidden keys only: the next answer goes on behind them.
+        var next = HasRoom() ? known : known is null && heads.Count == 0 ? null : rows[^1].Key;
+        var taken = rows.Count;
         return new Scanned(rows.DrainToImmutable(), taken, next) { Seen = seen };
+
+        bool HasRoom() => rows.Count < scan.Limit && bytes < Scan.BytesMax;
     }
 }

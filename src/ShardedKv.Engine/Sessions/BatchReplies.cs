@@ -12,12 +12,13 @@ internal static class BatchReplies
 
     public static byte[] Encode(List<StoredReply> replies)
     {
-        var bytes = new byte[replies.Sum(reply => WireWriter.SizeOfMessage(SessionReplies.SizeOf(0, reply)))];
+        var bytes = new byte[replies.Sum(reply => WireWriter.SizeOfMessage(new KeptReply(0, reply).Size))];
         var writer = new WireWriter(bytes);
         foreach (var reply in replies)
         {
-            writer.Message(RepliesField, SessionReplies.SizeOf(0, reply));
-            SessionReplies.Write(ref writer, 0, reply);
+            var kept = new KeptReply(0, reply);
+            writer.Message(RepliesField, kept.Size);
+            kept.Write(ref writer);
         }
 
         return bytes;
@@ -25,5 +26,5 @@ internal static class BatchReplies
 
     /// <exception cref="CoreFormatException">Not the replies of a batch.</exception>
     public static ImmutableArray<KvReply> Decode(ReadOnlyMemory<byte> bytes) =>
-        [.. BatchCodec.Items(bytes).Select(item => SessionReplies.DecodeReply(item).Reply.ToReply())];
+        [.. BatchCodec.Items(bytes).Select(item => KeptReply.Decode(item).Reply.ToReply())];
 }

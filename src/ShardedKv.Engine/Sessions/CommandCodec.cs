@@ -10,6 +10,7 @@ public static class CommandCodec
     internal const int Format = 1;
     internal const int KvField = 2;
     internal const int DigestField = 6;
+    internal const int NameField = 7;
 
     public static byte[] Encode(Command command)
     {
@@ -20,9 +21,10 @@ public static class CommandCodec
             + WireWriter.SizeOfNumber(stamp.Sequence)
             + WireWriter.SizeOfNumber(stamp.LowWater)
             + WireWriter.SizeOfMessage(request)
-            + (stamp.Digest is null ? 0 : WireWriter.SizeOfMessage(16));
+            + (stamp.Digest is null ? 0 : WireWriter.SizeOfMessage(16))
+            + (stamp.Name is null ? 0 : WireWriter.SizeOfMessage(16));
 
-        var level = Math.Max(CommandLevel.Of(command.Request), stamp.Digest is null ? FeatureLevels.First : FeatureLevels.RequestIds);
+        var level = Math.Max(CommandLevel.Of(command.Request), CommandLevel.Of(stamp.Digest, stamp.Name));
         var bytes = GC.AllocateUninitializedArray<byte>(
             WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfMessage(inner) + CommandLevel.SizeOf(level));
         var writer = new WireWriter(bytes);
@@ -37,6 +39,11 @@ public static class CommandCodec
         if (stamp.Digest is { } digest)
         {
             writer.Id(DigestField, digest.Value);
+        }
+
+        if (stamp.Name is { } name)
+        {
+            writer.Id(NameField, name.Value);
         }
 
         CommandLevel.Write(ref writer, level);

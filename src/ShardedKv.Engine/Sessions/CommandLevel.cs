@@ -1,5 +1,6 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Sessions;
@@ -13,7 +14,12 @@ internal static class CommandLevel
     /// <summary>What must be known before it may be sent.</summary>
     public static int Of(KvRequest request) => request switch
     {
+        { IsWrite: true } when ReservedKeys.Contains(request.Key.Span) => FeatureLevels.Objects,
+        { Holding: not null } or AcquireLock or RenewLock or ReleaseLock or GetLock => FeatureLevels.Locks,
         Batch batch => batch.Operations.Aggregate(FeatureLevels.Batches, (level, operation) => Math.Max(level, Of(operation))),
+        PutMany many => many.Puts.Aggregate(FeatureLevels.Batches, (level, put) => Math.Max(level, Of(put))),
+        GetMany => FeatureLevels.ManyReads,
+        Transaction or TransactionStep or UnfinishedTransaction => FeatureLevels.Transactions,
         Expire => FeatureLevels.Expiry,
         Put or CompareAndSet when ExpiryField.After(request) is not null => FeatureLevels.Expiry,
         Restore { Rows: var rows } when rows.Any(row => row.ExpiresIn is not null) => FeatureLevels.Expiry,
@@ -22,16 +28,24 @@ internal static class CommandLevel
         KvWrite { Id: not null } => FeatureLevels.RequestIds,
         Restore => FeatureLevels.Restores,
         Scan => FeatureLevels.Scans,
+        Watch or KeepChanges => FeatureLevels.Watches,
         Get { Tier: ReadTier.SessionTier } => FeatureLevels.SessionReads,
         _ => Of(RequestCodec.KindOf(request)),
     };
 
-    public static int Of(in CommandView write) => Math.Max(Of(write.Request), write.Digest is null ? FeatureLevels.First : FeatureLevels.RequestIds);
+    public static int Of(in CommandView write) => Math.Max(Of(write.Request), Of(write.Digest, write.Name));
+
+    /// <summary>Of a stamp.</summary>
+    public static int Of(RequestDigest? digest, SessionId? name) =>
+        name is not null ? FeatureLevels.WriteNumbers : digest is not null ? FeatureLevels.RequestIds : FeatureLevels.First;
 
     private static int Of(in RequestView request) => request.Kind switch
     {
+        _ when ReservedKeys.Contains(request.Key.Span) => FeatureLevels.Objects,
+        var kind when request.Holding is not null || RequestView.IsOfLock(kind) => FeatureLevels.Locks,
         RequestKind.Batch => !BatchCodec.TryRead(request.Value, out var operations) ? FeatureLevels.Batches
             : operations.Aggregate(FeatureLevels.Batches, (level, operation) => Math.Max(level, Of(operation))),
+        RequestKind.Transaction => FeatureLevels.Transactions,
         RequestKind.Expire => FeatureLevels.Expiry,
         _ when request.ExpiresAfter != 0 => FeatureLevels.Expiry,
         RequestKind.Increment => FeatureLevels.Counters,

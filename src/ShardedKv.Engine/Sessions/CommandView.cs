@@ -4,7 +4,7 @@ using ShardedKv.Core.Sessions;
 namespace ShardedKv.Core.Requests;
 
 /// <summary>A command as slices of its bytes, without an object: what the apply path works on.</summary>
-internal readonly struct CommandView(SessionKey session, long sequence, long lowWater, RequestDigest? digest, RequestView request)
+internal readonly struct CommandView(SessionKey session, long sequence, long lowWater, RequestDigest? digest, SessionId? name, RequestView request)
 {
     public SessionKey Session { get; } = session;
 
@@ -15,6 +15,9 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
     /// <summary>As <see cref="SessionStamp.Digest"/>.</summary>
     public RequestDigest? Digest { get; } = digest;
 
+    /// <summary>As <see cref="SessionStamp.Name"/>.</summary>
+    public SessionId? Name { get; } = name;
+
     public RequestView Request { get; } = request;
 
     public static CommandView Of(ReadOnlyMemory<byte> bytes)
@@ -24,6 +27,7 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
         var sequence = 0L;
         var lowWater = 0L;
         RequestDigest? digest = null;
+        SessionId? name = null;
         ReadOnlyMemory<byte> request = default;
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
@@ -48,6 +52,9 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
                 case CommandCodec.DigestField:
                     digest = new RequestDigest(reader.ReadId(type));
                     break;
+                case CommandCodec.NameField:
+                    name = new SessionId(reader.ReadId(type));
+                    break;
                 default:
                     reader.Skip(type);
                     break;
@@ -55,9 +62,9 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
         }
 
         return new CommandView(
-            new SessionKey(new LogTime(openedAt), new SessionId(session)), sequence, lowWater, digest, RequestView.Of(request));
+            new SessionKey(new LogTime(openedAt), new SessionId(session)), sequence, lowWater, digest, name, RequestView.Of(request));
     }
 
     public Command ToCommand() =>
-        new(new SessionStamp(Session.Session, Session.OpenedAt, Sequence, LowWater) { Digest = Digest }, Request.ToRequest());
+        new(new SessionStamp(Session.Session, Session.OpenedAt, Sequence, LowWater) { Digest = Digest, Name = Name }, Request.ToRequest());
 }

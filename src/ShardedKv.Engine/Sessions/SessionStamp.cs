@@ -18,16 +18,30 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
     /// shard finds the session by its id alone, and tells by this whether it is the same request.</summary>
     public RequestDigest? Digest { get; init; }
 
+    /// <summary>Set, with <see cref="Digest"/>: the session is that of a client that numbers its writes (<see cref="WriteNumber"/>), and this names the request in it as a
+    /// session of its own would be named. So it is found by either.</summary>
+    internal SessionId? Name { get; init; }
+
     /// <summary>The stamp of a write that has an id.</summary>
+    /// <param name="number">Null: the client does not number its writes, or the cluster does not know of it yet.</param>
     /// <param name="now">The shard's time, or <see cref="Unknown"/>.</param>
-    internal static SessionStamp Of(RequestId id, KvWrite write, LogTime now)
+    internal static SessionStamp Of(RequestId id, WriteNumber? number, KvWrite write, LogTime now)
     {
         // The same id with another key is another request: that key's shard could not know of this one.
         Span<byte> name = new byte[16 + write.Key.Memory.Length];
         id.Value.TryWriteBytes(name, bigEndian: true, out _);
         write.Key.Span.CopyTo(name[16..]);
-        return new(new SessionId(Digested(name)), now, 1, 0) { Digest = new(Digested(RequestCodec.Encode(write))) };
+        var (request, digest) = (new SessionId(Digested(name)), new RequestDigest(Digested(RequestCodec.Encode(write))));
+        return number is null
+            ? new(request, now, 1, 0) { Digest = digest }
+            : new(new SessionId(number.Client), now, number.Value, number.Done) { Digest = digest, Name = request };
     }
+
+    /// <summary>What names a transaction that was given an id.</summary>
+    internal static Guid TransactionId(RequestId id, Keys.Key first) => Digested([.. id.Value.ToByteArray(bigEndian: true), .. first.Span]);
+
+    /// <summary>The id of one step of such a transaction.</summary>
+    internal static RequestId StepId(Guid transaction, int step) => new(Digested([.. transaction.ToByteArray(bigEndian: true), (byte)step]));
 
     private static Guid Digested(ReadOnlySpan<byte> bytes) => new(SHA256.HashData(bytes).AsSpan(0, 16), bigEndian: true);
 }

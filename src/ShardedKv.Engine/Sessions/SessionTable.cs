@@ -7,7 +7,10 @@ namespace ShardedKv.Core.Sessions;
 /// <summary>The sessions of one shard: makes writes at most once. Loaded whole from the store at the shard's first
 /// command; each session that an entry touches is written once, when the entry ends.</summary>
 /// <remarks>A write under an id of its sender's is a session of one request. So its row is like any other: it expires in the order of opening, and a hand-off
-/// copies it by the same rules. Rejected: a table of its own by id, whose expiry no target of a hand-off could follow from its order.</remarks>
+/// copies it by the same rules. Rejected: a table of its own by id, whose expiry no target of a hand-off could follow from its order.
+/// <para>Nobody says of such an answer that it is needed no more, so it stays, and a shard can be full of them. A client that sends each of its writes under an id, only to be able to
+/// ask again, would fill it in a minute. So it numbers them (<see cref="WriteNumber"/>): they are one session, whose answers are forgotten as soon as they have arrived. Rejected:
+/// to forget the oldest when there are too many. A copy that was held up on its way would then be taken for new and done twice; here it lies below the low-water mark.</para></remarks>
 internal sealed class SessionTable(byte[] prefix)
 {
     /// <summary>Expired sessions removed by one entry from one shard: bounds the step, and is the same on every replica.</summary>
@@ -21,6 +24,12 @@ internal sealed class SessionTable(byte[] prefix)
     /// <summary>The same for all requests with ids of their own together, since each of them stays for its whole lifetime.</summary>
     internal const int IdentifiedValueBytesMax = 16 << 20;
 
+    /// <summary>The same for all clients that number their writes. Beyond it an answer is given and not kept: who asks for it again is told so.</summary>
+    internal const int NumberedValueBytesMax = 16 << 20;
+
+    /// <summary>Answers that a numbered session keeps, at which a new write is answered Busy. A client that comes near begins another session.</summary>
+    internal const int NumberedRepliesMax = 4096;
+
     private static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Where only time makes room.</summary>
@@ -28,12 +37,17 @@ internal sealed class SessionTable(byte[] prefix)
 
     private readonly Dictionary<SessionKey, SessionReplies> sessions = [];
 
-    /// <summary>The newest session of each request with an id. One that has expired can still be in the table when the id comes again.</summary>
+    /// <summary>The newest session of each request with an id, which may be that of a client. One that has expired can still be in the table when the id comes again.</summary>
     private readonly Dictionary<SessionId, SessionKey> identified = [];
+
+    /// <summary>The newest session of each client that numbers its writes.</summary>
+    private readonly Dictionary<SessionId, SessionKey> numbered = [];
     private readonly SortedSet<SessionKey> byAge = [];
     private readonly List<SessionKey> touched = [];
     private int identifiedCount;
     private long identifiedValueBytes;
+    private int numberedCount;
+    private long numberedValueBytes;
 
     public static SessionTable Load(byte[] prefix, IStoreSnapshot snapshot)
     {
@@ -50,6 +64,11 @@ internal sealed class SessionTable(byte[] prefix)
     /// <summary>Judges a stamp. Null: the command is new and must be done, and <see cref="Remember"/> be called for it.</summary>
     public KvReply? Judge(in CommandView command, LogTime now, StoreLimits limits)
     {
+        if (command.Name is { } name && JudgeNumbered(command, name, now, limits) is { } known)
+        {
+            return known;
+        }
+
         if (Refusal(command.Session.OpenedAt, now, limits) is { } reason)
         {
             return Rejections.Of(reason);
@@ -60,31 +79,44 @@ internal sealed class SessionTable(byte[] prefix)
             return Rejections.Of(RejectReason.Malformed);
         }
 
-        if (command.Digest is { } digest)
+        if (command is { Digest: { } digest, Name: null })
         {
             return JudgeIdentified(command, digest, now, limits);
         }
 
         if (!sessions.TryGetValue(command.Session, out var session))
         {
-            if (sessions.Count - identifiedCount >= limits.SessionsMax)
+            var isNumbered = command.Name is not null;
+            if ((isNumbered ? numberedCount : sessions.Count - identifiedCount - numberedCount) >= limits.SessionsMax)
             {
-                return new Busy(RetryAfter);
+                return new Busy(isNumbered ? IdentifiedRetryAfter : RetryAfter);
             }
 
-            session = new SessionReplies();
+            session = new SessionReplies(isNumbered: isNumbered);
             Add(command.Session, session);
             Touch(command.Session, session);
         }
 
-        if (session.RaiseLowWater(command.LowWater))
+        if (session.IsNumbered != command.Name is not null)
         {
+            return Rejections.Of(RejectReason.Malformed);
+        }
+
+        if (command.LowWater > session.LowWater)
+        {
+            Forget(command.Session, session, command.LowWater);
+            session.RaiseLowWater(command.LowWater);
             Touch(command.Session, session);
         }
 
         if (command.Sequence <= session.LowWater)
         {
             return Rejections.Of(RejectReason.SessionWindow);
+        }
+
+        if (session.IsNumbered)
+        {
+            return session.Count >= NumberedRepliesMax ? new Busy(RetryAfter) : null;
         }
 
         if (session.TryGet(command.Sequence, out var reply))
@@ -97,7 +129,7 @@ internal sealed class SessionTable(byte[] prefix)
 
     public void Remember(in CommandView command, StoredReply reply)
     {
-        if (command.Digest is { } digest)
+        if (command is { Digest: { } digest, Name: null })
         {
             var identity = new SessionReplies(digest);
             identity.Add(command.Sequence, reply);
@@ -107,7 +139,19 @@ internal sealed class SessionTable(byte[] prefix)
         }
 
         var session = sessions[command.Session];
-        session.Add(command.Sequence, reply);
+        if (command is { Digest: { } own, Name: { } name })
+        {
+            var room = Math.Min(ReplyValueBytesMax - session.ValueBytes, NumberedValueBytesMax - numberedValueBytes);
+            var kept = reply.Value.Length <= room ? reply : StoredReply.Rejected(RejectReason.SessionWindow);
+            session.Add(command.Sequence, kept, (name, own));
+            numberedValueBytes += kept.Value.Length;
+            identified[name] = command.Session;
+        }
+        else
+        {
+            session.Add(command.Sequence, reply);
+        }
+
         Touch(command.Session, session);
     }
 
@@ -140,24 +184,62 @@ internal sealed class SessionTable(byte[] prefix)
 
     /// <summary>A request with an id is a session of its own, which begins when it is done first and whoever asks again names by the id alone.
     /// Those of clients are never kept out by them: each kind has a bound.</summary>
-    private KvReply? JudgeIdentified(in CommandView command, RequestDigest digest, LogTime now, StoreLimits limits)
+    private KvReply? JudgeIdentified(in CommandView command, RequestDigest digest, LogTime now, StoreLimits limits) =>
+        Known(command.Session.Session, digest, now, limits)
+            ?? (identifiedCount >= limits.SessionsMax || identifiedValueBytes >= IdentifiedValueBytesMax ? new Busy(IdentifiedRetryAfter) : null);
+
+    /// <summary>A client's session is known by the client alone, as it comes from any node; the shard has one of it at a time.</summary>
+    /// <returns>Null: the command goes on to be judged as one of a session.</returns>
+    private KvReply? JudgeNumbered(in CommandView command, SessionId name, LogTime now, StoreLimits limits) =>
+        command.Digest is not { } digest ? Rejections.Of(RejectReason.Malformed)
+        : Known(name, digest, now, limits) is { } known ? known
+        : numbered.TryGetValue(command.Session.Session, out var opened) && opened != command.Session && Refusal(opened.OpenedAt, now, limits) != RejectReason.SessionExpired
+            ? Rejections.Of(RejectReason.SessionInFuture) with { ShardTime = opened.OpenedAt }
+        : null;
+
+    /// <returns>Null: no request of that name was done.</returns>
+    private KvReply? Known(SessionId name, RequestDigest digest, LogTime now, StoreLimits limits)
     {
-        if (identified.TryGetValue(command.Session.Session, out var first) && Refusal(first.OpenedAt, now, limits) != RejectReason.SessionExpired)
+        if (!identified.TryGetValue(name, out var first) || Refusal(first.OpenedAt, now, limits) == RejectReason.SessionExpired)
         {
-            var known = sessions[first];
-            return known.Digest == digest && known.TryGet(command.Sequence, out var reply)
-                ? reply.ToReply()
-                : Rejections.Of(RejectReason.RequestIdReused);
+            return null;
         }
 
-        return identifiedCount >= limits.SessionsMax || identifiedValueBytes >= IdentifiedValueBytesMax ? new Busy(IdentifiedRetryAfter) : null;
+        var known = sessions[first].Find(name);
+        return known.Of!.Value.Digest == digest ? known.Reply.ToReply() : Rejections.Of(RejectReason.RequestIdReused);
+    }
+
+    /// <summary>What a numbered session has answered up to there is known no more.</summary>
+    private void Forget(SessionKey key, SessionReplies session, long sequence)
+    {
+        if (session.IsNumbered)
+        {
+            foreach (var reply in session.UpTo(sequence))
+            {
+                numberedValueBytes -= reply.Reply.Value.Length;
+                if (reply.Of is var (name, _) && identified.GetValueOrDefault(name) == key)
+                {
+                    identified.Remove(name);
+                }
+            }
+        }
     }
 
     private void Add(SessionKey key, SessionReplies session)
     {
         sessions.Add(key, session);
         byAge.Add(key);
-        if (session.Digest is not null)
+        if (session.IsNumbered)
+        {
+            numbered[key.Session] = key;
+            numberedCount++;
+            numberedValueBytes += session.ValueBytes;
+            foreach (var reply in session.UpTo(long.MaxValue))
+            {
+                identified[reply.Of!.Value.Name] = key;
+            }
+        }
+        else if (session.Digest is not null)
         {
             // Loaded and added in the order of their opening: what comes later under one id is newer.
             identified[key.Session] = key;
@@ -170,7 +252,16 @@ internal sealed class SessionTable(byte[] prefix)
     {
         byAge.Remove(key);
         sessions.Remove(key, out var session);
-        if (session!.Digest is not null)
+        Forget(key, session!, long.MaxValue);
+        if (session!.IsNumbered)
+        {
+            numberedCount--;
+            if (numbered[key.Session] == key)
+            {
+                numbered.Remove(key.Session);
+            }
+        }
+        else if (session.Digest is not null)
         {
             identifiedCount--;
             identifiedValueBytes -= session.ValueBytes;

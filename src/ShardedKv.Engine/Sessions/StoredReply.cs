@@ -32,6 +32,10 @@ internal readonly record struct StoredReply(ReplyKind Kind, long Number, ReadOnl
     public static StoredReply Replaced(Revision revision, ReadOnlyMemory<byte> previous) =>
         new(ReplyKind.Replaced, revision.Value, previous);
 
+    public static StoredReply LockHeld(LockToken token, TimeSpan expiresIn) => new(ReplyKind.LockHeld, token.Number, LockCodec.Encode(token, expiresIn, 0));
+
+    public static StoredReply LockTaken(LockToken by, int ahead, TimeSpan expiresIn) => new(ReplyKind.LockTaken, by.Number, LockCodec.Encode(by, expiresIn, ahead));
+
     public static StoredReply FoundAbsent() => new(ReplyKind.ConditionFailed, 0);
 
     public static StoredReply FoundOther(Revision revision, ReadOnlyMemory<byte> value) => value.Length > PresentValue.BytesMax
@@ -44,6 +48,10 @@ internal readonly record struct StoredReply(ReplyKind Kind, long Number, ReadOnl
         ReplyKind.NotFound => new NotFound(),
         ReplyKind.Rejected => Rejections.Of((RejectReason)Number, Value.Span, LeftOut),
         ReplyKind.Found => new Found(Value, new Revision(Number)),
+        ReplyKind.LockHeld or ReplyKind.LockTaken => LockCodec.ReadReply(Kind == ReplyKind.LockHeld, Number, Value),
+        ReplyKind.LockLost => new LockLost(),
+        ReplyKind.LockReleased => new LockReleased(),
+        ReplyKind.StepDone => new StepDone(Number, Value),
         ReplyKind.BatchDone => new BatchDone(BatchReplies.Decode(Value)),
         ReplyKind.Counted => ReplyCodec.ReadCounted(Number, Value),
         ReplyKind.Replaced => new Replaced(new Revision(Number), Value),

@@ -3,12 +3,6 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Snapshots;
 
-/// <summary>A question that waits, and what of it is left to answer.</summary>
-/// <param name="From">The replica that asks.</param>
-/// <param name="Next">The first chunk that is left. Null: the manifest is asked for.</param>
-/// <param name="Left">Chunks that are left.</param>
-internal sealed record SnapshotQuestion<TOrigin>(TOrigin Origin, ReplicaId From, SnapshotId Id, int? Next, int Left);
-
 /// <summary>Questions about snapshots in the order in which they are answered. Those who ask take turns, a chunk each; what one of them asks is answered in the order
 /// of its asking, since a chunk that comes before the one it waits for is of no use to it and has to be asked for again. Pure.</summary>
 /// <typeparam name="TOrigin">Takes the answer.</typeparam>

@@ -17,14 +17,14 @@ public readonly record struct StateSection(KeyspaceId Keyspace, ShardId? Shard, 
     public override string ToString() => Shard is { } shard ? $"shard {shard} of generation {Generation}" : "the group's records";
 
     /// <summary>Keys of equal sections are compared without what names the section, so that a shard's hash is the same in another generation.</summary>
-    /// <returns>False for the rows that hold the hashes themselves, which belong to no section.</returns>
+    /// <returns>False for rows that belong to no section: those that hold the hashes themselves, and what a shard tells its watchers, which is let go in ranges, unread.</returns>
     internal static bool TryFind(ReadOnlySpan<byte> storedKey, out StateSection section, out ReadOnlySpan<byte> rest)
     {
         if (StoreKeys.TryReadShardPrefix(storedKey, out var keyspace, out var shard, out var generation))
         {
             section = new StateSection(keyspace, shard, generation);
             rest = storedKey[StoreKeys.ShardPrefixBytes..];
-            return true;
+            return !StoreKeys.IsChanges(storedKey);
         }
 
         section = Records;

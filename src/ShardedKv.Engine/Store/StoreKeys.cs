@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Core.Store;
@@ -11,16 +12,29 @@ namespace ShardedKv.Core.Store;
 /// <item>0x00, kind: the group's own records, by kind; a shard's record and the hash of its data add keyspace (4), shard (4), generation (8); a
 /// duty to collect the same with the configuration's number.</item>
 /// <item>0x01, keyspace (4), shard (4), generation (8), kind (1), rest: a shard's data. The generation is there so that deleting
-/// an old copy can never touch a newer one. The rest is a key's bytes; a session's opening time (8) and id (16); or the time at which a key
-/// expires (8) and its bytes.</item>
+/// an old copy can never touch a newer one. The rest is a key's bytes; a session's opening time (8) and id (16); the time at which a key
+/// expires (8) and its bytes; the revision (8) of the last change that the row tells of; a transaction's id (16); or a lock's name, behind its time (8) where that is what the row is for.</item>
 /// </list></summary>
 public static class StoreKeys
 {
     private const byte GroupRecords = 0x00;
     private const byte ShardData = 0x01;
+    private const byte NamedLockKind = 0x00;
     private const byte SessionKind = 0x01;
     private const byte ValueKind = 0x02;
     private const byte ExpiryKind = 0x03;
+    private const byte ChangesKind = 0x07;
+    private const byte NamedLockTimeKind = 0x08;
+
+    /// <summary>Of transactions: a part that waits for its decision.</summary>
+    internal const byte PreparedKind = 0x04;
+
+    /// <summary>Of transactions: a locked key.</summary>
+    internal const byte LockKind = 0x05;
+
+    /// <summary>Of transactions: a decision.</summary>
+    internal const byte DecidedKind = 0x06;
+    private const int TransactionBytes = 16;
     private const int PrefixBytes = 18;
     private const int RecordBytes = 18;
     private const int SessionRestBytes = 24;
@@ -53,8 +67,14 @@ public static class StoreKeys
     /// <summary>Behind all sessions of a shard, as <see cref="SessionRow"/>.</summary>
     internal static readonly byte[] SessionsEnd = [ValueKind];
 
-    /// <summary>Behind all rows of a shard that a copy is made of: what its keys' times say again, each copy says itself.</summary>
-    internal static readonly byte[] CopiedEnd = [ExpiryKind];
+    /// <summary>Behind a shard's locks, sessions and values. What comes next, the times of its keys, follows from the values, and each copy says it itself.</summary>
+    internal static readonly byte[] ValuesEnd = [ExpiryKind];
+
+    /// <summary>Before what transactions have left.</summary>
+    internal static readonly byte[] TransactionsFirst = [PreparedKind];
+
+    /// <summary>Before the changes that a shard tells of. Behind them are only the times of locks, which follow from the locks.</summary>
+    internal static readonly byte[] ChangesFirst = [ChangesKind];
 
     /// <summary>Everything of one shard in one generation lies in [this, the same with the next generation).</summary>
     public static byte[] ShardPrefix(KeyspaceId keyspace, ShardId shard, ConfigNumber generation)
@@ -67,6 +87,10 @@ public static class StoreKeys
     /// <summary>Where everything of one shard in one generation lies: from the first key to before the second.</summary>
     public static (byte[] First, byte[] End) DataOf(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
         (ShardPrefix(keyspace, shard, generation), ShardPrefix(keyspace, shard, generation.Next()));
+
+    /// <summary>The same for its sessions and values alone.</summary>
+    public static (byte[] First, byte[] End) ValuesOf(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
+        (ShardPrefix(keyspace, shard, generation), Join(ShardPrefix(keyspace, shard, generation), ValuesEnd));
 
     /// <summary>The key of a tenure's record.</summary>
     internal static byte[] Shard(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
@@ -92,6 +116,50 @@ public static class StoreKeys
     internal static byte[] ExpiryPrefix(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
         DataPrefix(keyspace, shard, generation, ExpiryKind);
 
+    internal static byte[] ChangesPrefix(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
+        DataPrefix(keyspace, shard, generation, ChangesKind);
+
+    internal static byte[] NamedLockPrefix(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) => DataPrefix(keyspace, shard, generation, NamedLockKind);
+
+    internal static byte[] NamedLockTimePrefix(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) => DataPrefix(keyspace, shard, generation, NamedLockTimeKind);
+
+    /// <param name="kind">One of the three of transactions. Locks lie behind it by their keys, the others by the transaction.</param>
+    internal static byte[] TransactionPrefix(byte kind, KeyspaceId keyspace, ShardId shard, ConfigNumber generation) => DataPrefix(keyspace, shard, generation, kind);
+
+    /// <summary>The prefix of the same shard's rows of another kind.</summary>
+    internal static byte[] OfKind(byte[] prefix, byte kind) => [.. prefix.AsSpan(..^1), kind];
+
+    internal static byte[] Transaction(byte[] prefix, Guid transaction)
+    {
+        var stored = new byte[prefix.Length + TransactionBytes];
+        prefix.CopyTo(stored, 0);
+        transaction.TryWriteBytes(stored.AsSpan(prefix.Length), bigEndian: true, out _);
+        return stored;
+    }
+
+    /// <summary>The same without what names shard and generation.</summary>
+    internal static byte[] TransactionRow(byte kind, Guid transaction) => Transaction([kind], transaction);
+
+    internal static byte[] LockRow(ReadOnlySpan<byte> key) => [LockKind, .. key];
+
+    internal static Guid TransactionOf(ReadOnlySpan<byte> transactionRowKey) => new(transactionRowKey[PrefixBytes..], bigEndian: true);
+
+    /// <param name="last">The last change that the row tells of.</param>
+    internal static byte[] Changes(byte[] changesPrefix, Revision last)
+    {
+        var stored = new byte[PrefixBytes + sizeof(long)];
+        changesPrefix.CopyTo(stored, 0);
+        BinaryPrimitives.WriteInt64BigEndian(stored.AsSpan(PrefixBytes), last.Value);
+        return stored;
+    }
+
+    /// <param name="rest">A row's key without what names shard and generation.</param>
+    /// <returns>The last change that the row tells of; null: it is of another kind.</returns>
+    internal static Revision? ChangesOf(ReadOnlySpan<byte> rest) =>
+        rest.Length == 1 + sizeof(long) && rest[0] == ChangesKind ? new Revision(BinaryPrimitives.ReadInt64BigEndian(rest[1..])) : null;
+
+    internal static bool IsChanges(ReadOnlySpan<byte> storedKey) => storedKey.Length > ShardPrefixBytes && storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == ChangesKind;
+
     /// <param name="time">In the shard's time.</param>
     internal static byte[] Expiry(byte[] expiryPrefix, LogTime time, ReadOnlySpan<byte> key)
     {
@@ -107,9 +175,11 @@ public static class StoreKeys
     internal static ReadOnlyMemory<byte> ExpiringKeyOf(ReadOnlyMemory<byte> expiryRowKey) => expiryRowKey[(PrefixBytes + sizeof(long))..];
 
     /// <summary>The key of a value's row.</summary>
-    internal static ReadOnlySpan<byte> KeyOf(ReadOnlySpan<byte> valueRowKey) => valueRowKey[PrefixBytes..];
+    internal static ReadOnlyMemory<byte> KeyOf(ReadOnlyMemory<byte> valueRowKey) => valueRowKey[PrefixBytes..];
 
     internal static bool IsValue(ReadOnlySpan<byte> storedKey) => storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == ValueKind;
+
+    internal static bool IsNamedLock(ReadOnlySpan<byte> storedKey) => storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == NamedLockKind;
 
     /// <summary>The first key after all that begin with the prefix, whose last byte is a kind and never 0xFF.</summary>
     internal static byte[] EndOf(byte[] prefix)
@@ -147,11 +217,17 @@ public static class StoreKeys
     /// <summary>A value's row without what names its shard and generation.</summary>
     internal static byte[] ValueRowOf(ReadOnlySpan<byte> key) => [ValueKind, .. key];
 
+    /// <summary>A lock's row without what names its shard and generation.</summary>
+    internal static byte[] NamedLockRowOf(ReadOnlySpan<byte> name) => [NamedLockKind, .. name];
+
     /// <summary>Whether such a key can be that of a row.</summary>
     internal static bool IsRowOfShard(ReadOnlySpan<byte> rest) => rest.Length > 0 && rest[0] switch
     {
         SessionKind => rest.Length == 1 + SessionRestBytes,
-        ValueKind => rest.Length is > 1 and <= 1 + Key.BytesMax,
+        ValueKind or NamedLockKind => rest.Length is > 1 and <= 1 + Key.BytesMax,
+        ChangesKind => rest.Length == 1 + sizeof(long),
+        PreparedKind or DecidedKind => rest.Length == 1 + TransactionBytes,
+        LockKind => rest.Length is > 1 and <= 1 + Key.BytesMax,
         _ => false,
     };
 

@@ -1,12 +1,8 @@
-using System.Text;
-
 namespace Hocon.Parsing;
 
 /// <summary>Reads a text into nodes by recursive descent. Included texts are read here too, so that the resolver sees one tree.</summary>
 internal sealed class Grammar
 {
-    private static readonly string[] IncludeForms = ["\"", "file(", "url(", "classpath(", "required("];
-
     private readonly Reader _in;
     private readonly Includes _includes;
     private readonly HoconPath _base;
@@ -98,13 +94,13 @@ internal sealed class Grammar
 
     private Entry Entry(HoconPath path)
     {
-        if (IsInclude())
+        if (Inclusion.IsNext(_in))
         {
             return new Entry([], Include(path), Append: false);
         }
 
         var at = _in.Place;
-        var keys = Keys();
+        var keys = Keys.Take(_in);
         var child = new HoconPath([.. path, .. keys]);
         if (child.Count > Limits.NestingMax)
         {
@@ -125,39 +121,6 @@ internal sealed class Grammar
 
         _in.SkipLines();
         return new Entry(keys, Value(child), append);
-    }
-
-    /// <summary>Keys separated by dots. Blanks inside an unquoted key belong to it.</summary>
-    private List<string> Keys()
-    {
-        var keys = new List<string>();
-        do
-        {
-            keys.Add(Key());
-        }
-        while (_in.TryTake("."));
-        return keys;
-    }
-
-    private string Key()
-    {
-        var key = new StringBuilder();
-        var quoted = false;
-        var blanks = "";
-        _in.TakeBlanks();
-        while (true)
-        {
-            var quotedPiece = _in.Next == '"';
-            var piece = quotedPiece ? (_in.Sees("\"\"\"") ? _in.TakeTripleQuoted() : _in.TakeQuoted()) : _in.TakeUnquoted(stops: ".");
-            if (piece.Length == 0 && !quotedPiece)
-            {
-                return quoted || key.Length > 0 ? key.ToString() : throw _in.Place.Error($"Expected a key, found {_in.Found}");
-            }
-
-            key.Append(key.Length > 0 ? blanks : "").Append(piece);
-            quoted |= quotedPiece;
-            blanks = _in.TakeBlanks();
-        }
     }
 
     /// <summary>Pieces up to a comma, a closing bracket, a comment or the end of the line.</summary>
@@ -249,36 +212,18 @@ internal sealed class Grammar
         var at = _in.Place;
         _in.Expect("${", "");
         var optional = _in.TryTake("?");
-        var keys = Keys();
+        var keys = Keys.Take(_in);
         _in.Expect("}", "to close the substitution");
         return new Reference(at, new HoconPath(keys), optional, _base);
     }
 
-    /// <summary>A plain key may be called include too.</summary>
-    private bool IsInclude() =>
-        IncludeForms.Any(form => _in.SeesWords("include", form));
-
     private ObjectNode Include(HoconPath path)
     {
-        var at = _in.Place;
-        _in.Expect("include", "");
-        _in.TakeBlanks();
-        var required = _in.TryTake("required(");
-        _in.TakeBlanks();
-        var type = _in.TryTake("url(") ? HoconCallbackType.Url : _in.TryTake("classpath(") ? HoconCallbackType.Resource : HoconCallbackType.File;
-        var wrapped = type != HoconCallbackType.File || _in.TryTake("file(");
-        _in.TakeBlanks();
-        var name = _in.TakeQuoted();
-        for (var open = (required ? 1 : 0) + (wrapped ? 1 : 0); open > 0; open--)
-        {
-            _in.TakeBlanks();
-            _in.Expect(")", "to close the include");
-        }
-
+        var (at, type, name, isRequired) = Inclusion.Take(_in);
         var text = _includes.Fetch(at, _depth, type, name);
         if (string.IsNullOrWhiteSpace(text))
         {
-            return required ? throw at.Error($"The required include '{name}' does not exist or is empty") : new ObjectNode(at, []);
+            return isRequired ? throw at.Error($"The required include '{name}' does not exist or is empty") : new ObjectNode(at, []);
         }
 
         try

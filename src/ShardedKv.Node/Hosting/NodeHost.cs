@@ -9,6 +9,7 @@ using ShardedKv.Actors.Links;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
 using ShardedKv.Node.Settings;
+using ShardedKv.Node.Telemetry;
 
 namespace ShardedKv.Node.Hosting;
 
@@ -25,10 +26,11 @@ public sealed class NodeHost
     private readonly ShardedKvExtension _extension;
     private readonly ExtensionDoor _door;
     private readonly StoreListener _listener;
+    private readonly OtlpExport? _telemetry;
 
-    private NodeHost(ActorSystem system, ShardedKvExtension extension, ExtensionDoor door, StoreListener listener)
+    private NodeHost(ActorSystem system, ShardedKvExtension extension, ExtensionDoor door, StoreListener listener, OtlpExport? telemetry)
     {
-        (_system, _extension, _door, _listener) = (system, extension, door, listener);
+        (_system, _extension, _door, _listener, _telemetry) = (system, extension, door, listener, telemetry);
         var shutdown = CoordinatedShutdown.Get(system);
 
         // Beside the leaderships, which others take over meanwhile.
@@ -57,6 +59,7 @@ public sealed class NodeHost
         await CheckPortsAsync(settings, cancellation).ConfigureAwait(false);
         var system = CreateSystem(RemotingTls.SetupFor(settings.Akka));
         ExtensionDoor? door = null;
+        var telemetry = OtlpExport.Start(settings.Name, system);
         try
         {
             foreach (var warning in settings.Warnings)
@@ -68,12 +71,13 @@ public sealed class NodeHost
             var loggers = new SystemLoggerFactory(system);
             door = new ExtensionDoor(extension);
             var listener = await StoreListener.StartAsync(settings.Http, door, loggers, cancellation).ConfigureAwait(false);
-            return new NodeHost(system, extension, door, listener);
+            return new NodeHost(system, extension, door, listener, telemetry);
         }
         catch
         {
             door?.Dispose();
             await system.Terminate().ConfigureAwait(false);
+            telemetry?.Dispose();
             throw;
         }
     }
@@ -84,6 +88,7 @@ public sealed class NodeHost
     {
         await CoordinatedShutdown.Get(_system).Run(CoordinatedShutdown.ActorSystemTerminateReason.Instance).ConfigureAwait(false);
         await _system.Terminate().ConfigureAwait(false);
+        _telemetry?.Dispose();
     }
 
     private async Task<Akka.Done> StopListeningAsync()
@@ -132,7 +137,10 @@ public sealed class NodeHost
         IPAddress[] addresses;
         try
         {
-            addresses = await Dns.GetHostAddressesAsync(settings.RemotingHost, AddressFamily.InterNetwork, cancellation).ConfigureAwait(false);
+            // An address is not looked up: for 0.0.0.0 that would fail.
+            addresses = IPAddress.TryParse(settings.RemotingHost, out var address)
+                ? [address]
+                : await Dns.GetHostAddressesAsync(settings.RemotingHost, AddressFamily.InterNetwork, cancellation).ConfigureAwait(false);
         }
         catch (SocketException failure)
         {
@@ -141,6 +149,6 @@ public sealed class NodeHost
                 failure);
         }
 
-        PortProbe.Check("remoting", new IPEndPoint(addresses.FirstOrDefault(IPAddress.Loopback), settings.RemotingPort));
+        PortProbe.Check("remoting", new IPEndPoint(addresses.FirstOrDefault(address => address.AddressFamily == AddressFamily.InterNetwork, IPAddress.Loopback), settings.RemotingPort));
     }
 }

@@ -10,7 +10,8 @@ namespace ShardedKv.Node.Http;
 
 /// <summary>One connection's request and response in turn. Kestrel gives the same features for the connection's whole life,
 /// so one object serves all its requests; there is no HttpContext.</summary>
-internal sealed class Exchange(IFeatureCollection features)
+/// <param name="target">Null: the whole of what the request line has, anew for each request.</param>
+internal sealed class Exchange(IFeatureCollection features, string? target = null)
 {
     private const string SessionTokenHeader = "Session-Token";
     private const string ExpiresInHeader = "Expires-In";
@@ -28,8 +29,8 @@ internal sealed class Exchange(IFeatureCollection features)
     /// <summary>GET also for HEAD, which is the same request: only the body of its answer stays away.</summary>
     public string Method => IsHead ? HttpMethods.Get : _request.Method;
 
-    /// <summary>As on the wire, with zero bytes marked.</summary>
-    public string RawTarget => _request.RawTarget;
+    /// <summary>As on the wire, with zero bytes marked; without the prefix under which an application has the store.</summary>
+    public string RawTarget => target ?? _request.RawTarget;
 
     /// <summary>Absent when the request has no body or a chunked one.</summary>
     public long? ContentLength => _request.Headers.ContentLength;
@@ -49,12 +50,38 @@ internal sealed class Exchange(IFeatureCollection features)
 
     public StringValues IdempotencyKey => _request.Headers["Idempotency-Key"];
 
+    public StringValues WriteNumber => _request.Headers["Write-Number"];
+
+    /// <summary>Of a request that is done only for a lock's holder.</summary>
+    public StringValues LockToken => _request.Headers["Lock-Token"];
+
+    public StringValues Range => _request.Headers.Range;
+
+    public StringValues IfRange => _request.Headers.IfRange;
+
+    /// <summary>As <see cref="Targets.DigestHeader"/>.</summary>
+    public StringValues ReprDigest => _request.Headers["Repr-Digest"];
+
+    /// <summary>The client reads the parts of large values itself.</summary>
+    public bool WantsObjectHead => _request.Headers["Object"] == "head";
+
+    public StringValues Accept => _request.Headers.Accept;
+
+    /// <summary>Of a client that has lost its event stream and goes on with another one.</summary>
+    public StringValues LastEventId => _request.Headers["Last-Event-ID"];
+
+    /// <summary>Cancelled when the client is gone.</summary>
+    public CancellationToken Gone => features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
+
     /// <summary>The request's; set for the response. Clients that read in sessions send back what the last answer had.</summary>
     public StringValues SessionToken
     {
         get => _request.Headers[SessionTokenHeader];
         set => _response.Headers[SessionTokenHeader] = value;
     }
+
+    /// <summary>As it will be sent, or was.</summary>
+    public int Status => _response.StatusCode;
 
     /// <summary>The client's next request needs another connection.</summary>
     public void IsLast() => _response.Headers.Connection = "close";
@@ -78,14 +105,31 @@ internal sealed class Exchange(IFeatureCollection features)
     /// <param name="expiresIn">Null: it stays.</param>
     public ValueTask<FlushResult> ValueAsync(ReadOnlyMemory<byte> value, string mediaType, Revision revision, TimeSpan? expiresIn)
     {
-        if (expiresIn is { } time)
+        Describe(revision, expiresIn);
+        _response.StatusCode = StatusCodes.Status200OK;
+        return BodyAsync(value, mediaType, AskEachTime);
+    }
+
+    /// <summary>A value that is written to the result.</summary>
+    /// <param name="range">Null: the whole.</param>
+    public PipeWriter BeginObject(Found found, ObjectHead head, Targets.ByteRange? range)
+    {
+        var headers = _response.Headers;
+        headers.AcceptRanges = "bytes";
+        headers["Repr-Digest"] = Targets.DigestHeader.Of(head.Sha256);
+        _response.StatusCode = StatusCodes.Status200OK;
+        headers.ContentLength = head.Length;
+        if (range is var (from, length))
         {
-            _response.Headers[ExpiresInHeader] = string.Create(CultureInfo.InvariantCulture, $"{(long)time.TotalMilliseconds}ms");
+            _response.StatusCode = StatusCodes.Status206PartialContent;
+            headers.ContentLength = length;
+            headers.ContentRange = string.Create(CultureInfo.InvariantCulture, $"bytes {from}-{from + length - 1}/{head.Length}");
         }
 
-        _response.StatusCode = StatusCodes.Status200OK;
-        _response.Headers.ETag = EntityTag.Of(revision);
-        return BodyAsync(value, mediaType, AskEachTime);
+        Describe(found.Revision, found.ExpiresIn);
+        headers.ContentType = "application/octet-stream";
+        headers.CacheControl = AskEachTime;
+        return _responseBody.Writer;
     }
 
     /// <param name="revision">What a write has made; the body is something else.</param>
@@ -154,8 +198,61 @@ internal sealed class Exchange(IFeatureCollection features)
         return _responseBody.Writer;
     }
 
+    /// <summary>Server-sent events. The stream ends with its connection, so that the client's next one may lead to another node.</summary>
+    public PipeWriter BeginEvents()
+    {
+        IsLast();
+
+        // nginx and its like would collect events until they fill a page.
+        _response.Headers["X-Accel-Buffering"] = "no";
+        return Begin("text/event-stream");
+    }
+
+    /// <summary>A browser gives the answer to no page of another site, and takes it for nothing but what it is.</summary>
+    public void KeepFromOtherSites()
+    {
+        _response.Headers["Cross-Origin-Resource-Policy"] = "same-origin";
+        _response.Headers.XContentTypeOptions = "nosniff";
+    }
+
+    /// <param name="location">Seen from the target's folder.</param>
+    public void Redirect(string location)
+    {
+        _response.StatusCode = StatusCodes.Status302Found;
+        _response.Headers.Location = location;
+    }
+
+    /// <summary>A file of the console. Browsers run nothing in it but its own scripts, which speak with this node alone.</summary>
+    public ValueTask<FlushResult> PageAsync(Endpoints.ConsoleFile file)
+    {
+        var headers = _response.Headers;
+        headers.ContentSecurityPolicy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
+        headers.ETag = file.Tag;
+        if (IfNoneMatch == file.Tag)
+        {
+            _response.StatusCode = StatusCodes.Status304NotModified;
+            headers.CacheControl = AskEachTime;
+            return default;
+        }
+
+        _response.StatusCode = StatusCodes.Status200OK;
+        return BodyAsync(file.Content, file.MediaType, AskEachTime);
+    }
+
+    /// <summary>The client has no reason to ask again.</summary>
+    public void NoContent() => _response.StatusCode = StatusCodes.Status204NoContent;
+
     /// <summary>Breaks the connection off, so that nobody takes what was sent for whole.</summary>
     public void Abort() => features.GetRequiredFeature<IHttpRequestLifetimeFeature>().Abort();
+
+    private void Describe(Revision revision, TimeSpan? expiresIn)
+    {
+        _response.Headers.ETag = EntityTag.Of(revision);
+        if (expiresIn is { } time)
+        {
+            _response.Headers[ExpiresInHeader] = string.Create(CultureInfo.InvariantCulture, $"{(long)time.TotalMilliseconds}ms");
+        }
+    }
 
     private ValueTask<FlushResult> BodyAsync(ReadOnlyMemory<byte> body, string mediaType, StringValues caching)
     {

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Net;
 
 namespace ShardedKv.Node.Http;
@@ -8,4 +9,14 @@ namespace ShardedKv.Node.Http;
 /// <param name="ValueBytesMax">Likewise; also bounds what is read of a body.</param>
 /// <param name="ConnectionsMax">A connection beyond is closed at once. Each holds one request at a time.</param>
 public sealed record HttpSettings(
-    IPEndPoint EndPoint, TimeSpan Deadline, int KeyBytesMax = 4096, int ValueBytesMax = 1 << 20, int ConnectionsMax = 10_000);
+    IPEndPoint EndPoint, TimeSpan Deadline, int KeyBytesMax = 4096, int ValueBytesMax = 1 << 20, int ConnectionsMax = 10_000)
+{
+    /// <summary>Names by which browsers may ask this node, besides its addresses and its own names. Pages that a proxy serves under them may use it.</summary>
+    public ImmutableArray<string> BrowserHosts { get; init; } = [];
+
+    /// <summary>Names of this node itself, besides localhost and the machine's.</summary>
+    internal ImmutableArray<string> OwnNames { get; init; } = [];
+
+    /// <summary>How long the stream of a watch may be silent. Proxies commonly close what was silent for a minute.</summary>
+    internal TimeSpan WatchSilenceMax { get; init; } = TimeSpan.FromSeconds(15);
+}

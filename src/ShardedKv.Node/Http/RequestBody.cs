@@ -9,23 +9,27 @@ internal static class RequestBody
     private const int ChunkedBytesFirst = 4096;
 
     /// <returns>Null when the body is longer than <paramref name="bytesMax"/>; the rest is left unread.</returns>
-    public static ValueTask<byte[]?> ReadAsync(Exchange exchange, int bytesMax)
+    public static async ValueTask<byte[]?> ReadAsync(Exchange exchange, int bytesMax) =>
+        await BeginAsync(exchange, bytesMax).ConfigureAwait(false) is { IsWhole: true, Bytes: var body } ? body : null;
+
+    /// <returns>The whole body, or how a body begins that is longer than <paramref name="bytesMax"/>; the rest is left unread.</returns>
+    public static ValueTask<(byte[] Bytes, bool IsWhole)> BeginAsync(Exchange exchange, int bytesMax)
     {
         var announced = exchange.ContentLength;
         if (announced > bytesMax)
         {
-            return new ValueTask<byte[]?>(default(byte[]));
+            return new ValueTask<(byte[], bool)>(([], false));
         }
 
         if (announced is { } length)
         {
-            return length == 0 ? new ValueTask<byte[]?>([]) : ReadAnnouncedAsync(exchange.RequestBody, (int)length);
+            return length == 0 ? new ValueTask<(byte[], bool)>(([], true)) : ReadAnnouncedAsync(exchange.RequestBody, (int)length);
         }
 
-        return exchange.HasChunkedBody ? ReadChunkedAsync(exchange.RequestBody, bytesMax) : new ValueTask<byte[]?>([]);
+        return exchange.HasChunkedBody ? ReadChunkedAsync(exchange.RequestBody, bytesMax) : new ValueTask<(byte[], bool)>(([], true));
     }
 
-    private static async ValueTask<byte[]?> ReadAnnouncedAsync(PipeReader reader, int length)
+    private static async ValueTask<(byte[] Bytes, bool IsWhole)> ReadAnnouncedAsync(PipeReader reader, int length)
     {
         var body = GC.AllocateUninitializedArray<byte>(length);
         var read = 0;
@@ -38,12 +42,12 @@ internal static class RequestBody
             reader.AdvanceTo(result.Buffer.End);
             if (result.IsCompleted || read == length)
             {
-                return body;
+                return (body, true);
             }
         }
     }
 
-    private static async ValueTask<byte[]?> ReadChunkedAsync(PipeReader reader, int bytesMax)
+    private static async ValueTask<(byte[] Bytes, bool IsWhole)> ReadChunkedAsync(PipeReader reader, int bytesMax)
     {
         var body = new ArrayBufferWriter<byte>(ChunkedBytesFirst);
         while (true)
@@ -52,7 +56,7 @@ internal static class RequestBody
             if (body.WrittenCount + result.Buffer.Length > bytesMax)
             {
                 reader.AdvanceTo(result.Buffer.Start);
-                return null;
+                return (body.WrittenSpan.ToArray(), false);
             }
 
             foreach (var segment in result.Buffer)
@@ -63,7 +67,7 @@ internal static class RequestBody
             reader.AdvanceTo(result.Buffer.End);
             if (result.IsCompleted)
             {
-                return body.WrittenSpan.ToArray();
+                return (body.WrittenSpan.ToArray(), true);
             }
         }
     }

@@ -8,21 +8,28 @@ using ShardedKv.Node.Http.Targets;
 
 namespace ShardedKv.Node.Http;
 
-/// <summary>What Kestrel runs for each request: straight from the raw target to an endpoint.</summary>
-internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings) : IHttpApplication<Exchange>
+/// <summary>What answers each request, from the raw target straight to an endpoint: in a stand-alone node as Kestrel's application, and in others behind <see cref="ShardedKvEndpoints"/>.</summary>
+/// <remarks>A stand-alone node has no routing and middleware above it: they would refuse or rewrite some keys. They cost no speed that can be measured.</remarks>
+internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings) : IHttpApplication<Exchange>, IDisposable
 {
     private readonly KvEndpoint _kv = new(door, settings);
     private readonly ScanEndpoint _scan = new(door, settings);
+    private readonly WatchEndpoint _watch = new(door, settings);
     private readonly StatusEndpoint _status = new(door);
     private readonly ConfigurationEndpoint _configuration = new(door);
     private readonly ShardEndpoint _shards = new(door, settings);
     private readonly ChangeEndpoint _changes = new(door);
     private readonly OperationsEndpoint _operations = new(new RecordReader(door, settings));
     private readonly QueryEndpoint _query = new(door, new RecordReader(door, settings));
+    private readonly BrowserGuard _guard = new(settings.BrowserHosts, settings.OwnNames);
     private volatile bool _isLeaving;
 
-    /// <summary>Each connection ends with its next answer, so that clients find another node before this one is gone.</summary>
-    public void Leave() => _isLeaving = true;
+    /// <summary>Each connection ends with its next answer, so that clients find another node before this one is gone. Watches end at once: they could go on for ever.</summary>
+    public void Leave()
+    {
+        _isLeaving = true;
+        _watch.Leave();
+    }
 
     /// <inheritdoc />
     public Exchange CreateContext(IFeatureCollection contextFeatures) =>
@@ -36,6 +43,11 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings) :
         if (_isLeaving)
         {
             context.IsLast();
+        }
+
+        if (_guard.Check(context) is { } stranger)
+        {
+            return context.ProblemAsync(stranger).AsTask();
         }
 
         if (RequestTarget.Parse(context.RawTarget, out var target) is { } fault)
@@ -53,17 +65,32 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings) :
             return context.ProblemAsync(content).AsTask();
         }
 
+        if (context.LockToken.Count > 0 && target.Resource is not (Resource.Kv or Resource.Batch or Resource.GetMany or Resource.PutMany or Resource.Transaction or Resource.Lock))
+        {
+            return context.ProblemAsync(RequestProblems.MisplacedLockToken).AsTask();
+        }
+
+        return RequestTrace.IsWanted ? RequestTrace.FollowAsync(context, target, HandleAsync) : HandleAsync(context, target);
+    }
+
+    private Task HandleAsync(Exchange context, RequestTarget target)
+    {
         return target.Resource switch
         {
             Resource.Kv => _kv.HandleAsync(context, target),
             Resource.Scan => _scan.HandleAsync(context, target.Query!),
+            Resource.Watch => _watch.HandleAsync(context, target.Query!),
             Resource.Batch => new BatchEndpoint(_kv).HandleAsync(context, target),
+            Resource.GetMany or Resource.PutMany => new ManyEndpoint(_kv).HandleAsync(context, target),
+            Resource.Transaction => new TransactionEndpoint(_kv).HandleAsync(context, target),
+            Resource.Lock => new LockEndpoint(_kv).HandleAsync(context, target),
             Resource.Configuration => _configuration.HandleAsync(context),
             Resource.Export or Resource.Restore => _shards.HandleAsync(context, target),
             Resource.Change => _changes.HandleAsync(context, target.Controller!),
             Resource.Operations => _operations.HandleAsync(context, target.Controller!),
             Resource.Query => _query.HandleAsync(context, target.Controller!),
-            _ => _status.HandleAsync(context, target.Resource),
+            Resource.Console => ConsoleEndpoint.HandleAsync(context, target.File),
+            _ => _status.HandleAsync(context, target),
         };
     }
 
@@ -72,11 +99,14 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings) :
     {
     }
 
+    /// <summary>Once no request is under way any more.</summary>
+    public void Dispose() => _watch.Dispose();
+
     /// <returns>The one that the resource takes; null: it takes several, and says so itself.</returns>
     private static string? MethodOf(Resource resource) => resource switch
     {
         Resource.Kv or Resource.Scan => null,
-        Resource.Batch or Resource.Restore or Resource.Change => "POST",
+        Resource.Batch or Resource.GetMany or Resource.PutMany or Resource.Transaction or Resource.Lock or Resource.Restore or Resource.Change => "POST",
         _ => "GET",
     };
 }

@@ -1,4 +1,3 @@
-using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -69,7 +68,11 @@ public sealed class StoreListener : IAsyncDisposable
     internal void Leave() => _application.Leave();
 
     /// <summary>Takes no new connection, and lets the requests that are under way finish until the token is cancelled.</summary>
-    public Task StopAsync(CancellationToken cancellation) => _server.StopAsync(cancellation);
+    public Task StopAsync(CancellationToken cancellation)
+    {
+        _application.Leave();
+        return _server.StopAsync(cancellation);
+    }
 
     /// <inheritdoc />
     public async ValueTask DisposeAsync()
@@ -78,6 +81,7 @@ public sealed class StoreListener : IAsyncDisposable
         await now.CancelAsync().ConfigureAwait(false);
         await _server.StopAsync(now.Token).ConfigureAwait(false);
         _server.Dispose();
+        _application.Dispose();
     }
 
     private static bool IsInUse(Exception? failure) => failure switch

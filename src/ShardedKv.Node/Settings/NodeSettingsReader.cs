@@ -32,7 +32,7 @@ public static class NodeSettingsReader
         {
             // Nobody reaches a node by the address that stands for all of its own.
             var isAny = http.EndPoint.Address.Equals(IPAddress.Any) || http.EndPoint.Address.Equals(IPAddress.IPv6Any);
-            config = config.WithText(Section + ".node.http-address", isAny ? $"{remotingHost}:{http.EndPoint.Port}" : $"{http.EndPoint}");
+            config = config.WithText(Section + ".node.http-address", isAny ? $"{SettingsWarnings.Shown(config, "hostname")}:{http.EndPoint.Port}" : $"{http.EndPoint}");
         }
 
         config = KeepLinksOff(config, http.EndPoint.Port);
@@ -62,7 +62,11 @@ public static class NodeSettingsReader
             Get(config, Section + ".request.deadline", path => config.GetTimeSpan(path, null, false)),
             (int)Get(config, Section + ".limits.key-bytes-max", path => config.GetByteSize(path) ?? 0),
             (int)Get(config, Section + ".limits.value-bytes-max", path => config.GetByteSize(path) ?? 0),
-            Number(config, Section + ".http.connections-max", 1, 1_000_000));
+            Number(config, Section + ".http.connections-max", 1, 1_000_000))
+        {
+            BrowserHosts = [.. Get(config, Section + ".http.browser-hosts", path => config.GetStringList(path))],
+            OwnNames = [.. ((string[])["hostname", "public-hostname"]).Select(name => config.GetString(Remoting + name, "")).Where(name => name.Length > 0)],
+        };
     }
 
     private static Config Standalone()

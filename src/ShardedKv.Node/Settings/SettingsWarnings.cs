@@ -89,7 +89,7 @@ internal static class SettingsWarnings
     }
 
     /// <summary>What others are told to connect to.</summary>
-    private static string Shown(Config config, string key)
+    public static string Shown(Config config, string key)
     {
         var shown = config.GetString($"{Remoting}.public-{key}", "");
         return shown is "" or "0" ? config.GetString($"{Remoting}.{key}", "") : shown;

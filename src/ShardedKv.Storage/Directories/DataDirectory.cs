@@ -11,8 +11,6 @@ namespace ShardedKv.Storage;
 /// a node whose directory was lost comes back as another.</remarks>
 public sealed class DataDirectory : IDisposable
 {
-    internal const string GatheringFile = "gathering";
-
     private readonly object gate = new();
     private readonly DirectoryLock heldLock;
     private NodeManifest manifest;
@@ -56,7 +54,7 @@ public sealed class DataDirectory : IDisposable
     {
         ArgumentException.ThrowIfNullOrEmpty(node.Value, nameof(node));
         var fullPath = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
-        return OnDisk(fullPath, () =>
+        return DirectoryDisk.Use(fullPath, () =>
         {
             Durably.CreateDirectory(fullPath);
             var heldLock = DirectoryLock.Take(fullPath);
@@ -78,7 +76,7 @@ public sealed class DataDirectory : IDisposable
     public static NodeName? NodeIn(string path)
     {
         var fullPath = System.IO.Path.GetFullPath(path);
-        return OnDisk(fullPath, () => File.Exists(System.IO.Path.Combine(fullPath, NodeManifestFile.Name)) ? NodeManifestFile.Read(fullPath).Node : (NodeName?)null);
+        return DirectoryDisk.Use(fullPath, () => File.Exists(System.IO.Path.Combine(fullPath, NodeManifestFile.Name)) ? NodeManifestFile.Read(fullPath).Node : (NodeName?)null);
     }
 
     /// <summary>The file of a hosted replica's store; its directory is there.</summary>
@@ -112,7 +110,7 @@ public sealed class DataDirectory : IDisposable
 
             // The manifest decides; an opening repairs a FORMAT that a crash left behind it.
             Save(manifest with { Bootstrap = record });
-            OnDisk(Path, () => FormatFile.Write(Path, record.Cluster));
+            DirectoryDisk.Use(Path, () => FormatFile.Write(Path, record.Cluster));
         }
     }
 
@@ -122,12 +120,12 @@ public sealed class DataDirectory : IDisposable
         lock (gate)
         {
             ObjectDisposedException.ThrowIf(disposed, this);
-            OnDisk(Path, () => KeptMetaFile.Write(Path, state.Span));
+            DirectoryDisk.Use(Path, () => KeptMetaFile.Write(Path, state.Span));
         }
     }
 
     /// <returns>The state of the last <see cref="SaveMeta"/>; null when there was none, or it is damaged: any peer tells it again.</returns>
-    public byte[]? LoadMeta() => OnDisk(Path, () => KeptMetaFile.Read(Path));
+    public byte[]? LoadMeta() => DirectoryDisk.Use(Path, () => KeptMetaFile.Read(Path));
 
     /// <summary>Keeps what this node has promised while its cluster is founded, in the place of what was there.</summary>
     public void SaveGathering(string text)
@@ -135,19 +133,13 @@ public sealed class DataDirectory : IDisposable
         lock (gate)
         {
             ObjectDisposedException.ThrowIf(disposed, this);
-            OnDisk(Path, () => Durably.Replace(System.IO.Path.Combine(Path, GatheringFile), ChecksummedText.Seal(text)));
+            DirectoryDisk.Use(Path, () => GatheringFile.Write(Path, text));
         }
     }
 
     /// <returns>What the last <see cref="SaveGathering"/> kept; null: nothing.</returns>
     /// <exception cref="DataDirectoryException">It is damaged: without it this node could help to found a second cluster.</exception>
-    public string? LoadGathering() => OnDisk(Path, () =>
-    {
-        var file = System.IO.Path.Combine(Path, GatheringFile);
-        return !File.Exists(file) ? null
-            : ChecksummedText.TryOpen(File.ReadAllBytes(file), out var text) ? text
-            : throw DataDirectoryException.Damaged(file, "the checksum does not fit");
-    });
+    public string? LoadGathering() => DirectoryDisk.Use(Path, () => GatheringFile.Read(Path));
 
     /// <summary>Remembers the kind of journal that has the replicas' events. The same again changes nothing.</summary>
     /// <exception cref="InvalidOperationException">It is another.</exception>
@@ -166,7 +158,7 @@ public sealed class DataDirectory : IDisposable
             }
 
             // A version that knows nothing of kinds is told so by FORMAT, not by a manifest that it takes for damaged.
-            OnDisk(Path, () => FormatFile.Write(Path, Cluster));
+            DirectoryDisk.Use(Path, () => FormatFile.Write(Path, Cluster));
             Save(manifest with { Journal = kind });
         }
     }
@@ -183,7 +175,7 @@ public sealed class DataDirectory : IDisposable
             {
                 if (hosted == replica)
                 {
-                    OnDisk(Path, () => StoreDirectories.Create(Path, replica));
+                    DirectoryDisk.Use(Path, () => StoreDirectories.Create(Path, replica));
                     return;
                 }
 
@@ -201,7 +193,7 @@ public sealed class DataDirectory : IDisposable
             }
 
             Save(manifest.With(replica));
-            OnDisk(Path, () => StoreDirectories.Create(Path, replica));
+            DirectoryDisk.Use(Path, () => StoreDirectories.Create(Path, replica));
         }
     }
 
@@ -222,7 +214,7 @@ public sealed class DataDirectory : IDisposable
             }
 
             Save(manifest.Without(group, replica));
-            OnDisk(Path, () => StoreDirectories.Delete(Path, group, replica));
+            DirectoryDisk.Use(Path, () => StoreDirectories.Delete(Path, group, replica));
         }
     }
 
@@ -241,30 +233,7 @@ public sealed class DataDirectory : IDisposable
     private void Save(NodeManifest changed)
     {
         ObjectDisposedException.ThrowIf(disposed, this);
-        OnDisk(Path, () => NodeManifestFile.Write(Path, changed));
+        DirectoryDisk.Use(Path, () => NodeManifestFile.Write(Path, changed));
         Volatile.Write(ref manifest, changed);
-    }
-
-    private static void OnDisk(string path, Action act) => OnDisk(path, () =>
-    {
-        act();
-        return true;
-    });
-
-    private static T OnDisk<T>(string path, Func<T> act)
-    {
-        try
-        {
-            return act();
-        }
-        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
-        {
-            throw new DataDirectoryException(
-                DataDirectoryRefusal.Unwritable,
-                path,
-                $"it cannot be used: {failure.Message}",
-                FullDisk.IsMeantBy(failure) ? "Make room on its disk" : "Check that the path is a directory which this user may read and write",
-                failure);
-        }
     }
 }

@@ -15,7 +15,7 @@ internal static class DirectoryContents
 
     private static void DeleteUnfinished(string path)
     {
-        foreach (var name in new[] { FormatFile.Name, NodeManifestFile.Name, KeptMetaFile.Name, DataDirectory.GatheringFile })
+        foreach (var name in new[] { FormatFile.Name, NodeManifestFile.Name, KeptMetaFile.Name, GatheringFile.Name })
         {
             File.Delete(Path.Combine(path, name + Durably.UnfinishedSuffix));
         }

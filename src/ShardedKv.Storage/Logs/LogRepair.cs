@@ -6,11 +6,6 @@ using ShardedKv.Storage.Logs.Recovery;
 
 namespace ShardedKv.Storage;
 
-/// <param name="Segments">That were read.</param>
-/// <param name="CutBytes">Of a write that was cut short, and never acknowledged.</param>
-/// <param name="WasMarked">A sync had failed; the mark is gone, unless it was only looked.</param>
-public sealed record LogRepairReport(int Segments, long CutBytes, bool WasMarked);
-
 /// <summary>Makes a log whose sync failed fit for use again.</summary>
 /// <remarks>Each batch is synced before the next is written, so only the newest segment may hold what is on no disk. It is read, checked and
 /// written again into another file, whose sync means what it says. Damage is reported, never cut away: what it hit was promised to others.</remarks>
@@ -25,14 +20,14 @@ public static class LogRepair
 
     internal static LogRepairReport Run(ILogFiles files, bool isCheck = false) => LogRecovery.OnDisk(files, () =>
     {
-        var numbers = LogRecovery.Segments(files, out _);
+        var numbers = LogSegments.Find(files, out _);
         var index = new StreamIndex();
         var buffer = Array.Empty<byte>();
         ScannedSegment? last = null;
         for (var i = 0; i < numbers.Count; i++)
         {
-            var next = i + 1 < numbers.Count ? LogRecovery.ReadHeader(files, numbers[i + 1]) : null;
-            last = LogRecovery.Scan(files, numbers[i], last, next, index, ref buffer);
+            var next = i + 1 < numbers.Count ? LogSegments.ReadHeader(files, numbers[i + 1]) : null;
+            last = ScannedSegment.Read(files, numbers[i], last, next, index, ref buffer);
         }
 
         if (last is not null && !isCheck)

@@ -2,7 +2,6 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using ShardedKv.Core.Formats;
 using ShardedKv.Raft;
-using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Snapshots;
 

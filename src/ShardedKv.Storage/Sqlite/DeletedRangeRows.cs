@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Store;
-using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Storage.Sqlite;

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using ShardedKv.Core.Formats;
 using ShardedKv.Raft;
-using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Sqlite;
 

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Store;
-using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Sqlite;
 

@@ -1,6 +1,4 @@
 using ShardedKv.Raft;
-using ShardedKv.Storage.Files;
-using ShardedKv.Storage.Sqlite.Vfs;
 
 namespace ShardedKv.Storage.Sqlite;
 
@@ -18,14 +16,14 @@ internal static class StoreFile
     /// <remarks>Larger pages make the WAL larger for each row that is written at random.</remarks>
     public const int PageBytes = 8 * 1024;
 
-    // "SKVS": tells a store from any other SQLite file.
-    private const int ApplicationId = 0x534B5653;
+    /// <summary>"SKVS": tells a store from any other SQLite file.</summary>
+    public const int ApplicationId = 0x534B5653;
 
     /// <summary>Opens the one connection that writes and checkpoints; creates the file when there is none. The directory must be
     /// there.</summary>
     public static SqliteConnection Open(string path)
     {
-        DeleteUnfinished(path);
+        UnfinishedStore.Delete(path);
         var wal = new FileInfo(path + "-wal");
         if (!File.Exists(path))
         {
@@ -34,7 +32,7 @@ internal static class StoreFile
                 throw StoreException.Damaged(path, "The file is missing while its WAL is there");
             }
 
-            Finish(CreateUnfinished(path), path, LogPosition.Zero);
+            UnfinishedStore.Finish(UnfinishedStore.Create(path), path, LogPosition.Zero);
         }
 
         if (wal.Exists)
@@ -126,72 +124,6 @@ internal static class StoreFile
         {
             return long.MaxValue;
         }
-    }
-
-    /// <summary>Under another name until it is whole: a file with the store's name is never half made.</summary>
-    public static string UnfinishedPath(string path) => path + Durably.UnfinishedSuffix;
-
-    public static void DeleteUnfinished(string path)
-    {
-        foreach (var suffix in new[] { "", "-wal", "-shm", "-journal" })
-        {
-            File.Delete(UnfinishedPath(path) + suffix);
-        }
-    }
-
-    /// <summary>An unfinished file with its tables, which <see cref="Finish"/> makes whole. Nothing of it is journalled or synced.
-    /// </summary>
-    /// <param name="format">One that <see cref="ReadFormat"/> may find.</param>
-    public static SqliteConnection CreateUnfinished(string path, int format = FirstFormat)
-    {
-        DeleteUnfinished(path);
-        var connection = SqliteConnection.Create(UnfinishedPath(path));
-        try
-        {
-            connection.ReservePageBytes(PageChecksum.ReservedBytes);
-            connection.Execute($"PRAGMA page_size = {PageBytes}");
-            connection.Execute("PRAGMA auto_vacuum = INCREMENTAL");
-            connection.Execute("PRAGMA journal_mode = OFF");
-            connection.Execute("PRAGMA synchronous = OFF");
-            connection.Execute("CREATE TABLE kv(key BLOB PRIMARY KEY NOT NULL, value BLOB NOT NULL) WITHOUT ROWID");
-            connection.Execute(SizeSample.Create);
-            connection.Execute(DeletedRangeRows.Create);
-            connection.Execute(PositionRow.Create);
-            connection.Execute(PositionRow.Insert(LogPosition.Zero, FirstFormat));
-            if (format == NewestFormat)
-            {
-                Upgrade(connection);
-            }
-
-            return connection;
-        }
-        catch
-        {
-            connection.Dispose();
-            throw;
-        }
-    }
-
-    /// <summary>Syncs the unfinished file, closes it and gives it its name. What a crash leaves before that is no store.</summary>
-    public static void Finish(SqliteConnection connection, string path, LogPosition applied)
-    {
-        using (connection)
-        {
-            using (var update = connection.Query(PositionRow.Update))
-            {
-                PositionRow.Bind(update, applied, closed: true);
-                update.Run();
-            }
-
-            connection.Execute($"PRAGMA application_id = {ApplicationId}");
-
-            // The last transaction syncs the whole file, through the descriptor that has written it: another one, opened later, need not hear of a page that the disk
-            // has refused meanwhile.
-            connection.Execute("PRAGMA synchronous = FULL");
-            connection.Execute("PRAGMA journal_mode = WAL");
-        }
-
-        Durably.Move(UnfinishedPath(path), path);
     }
 
     public static int ReadFormat(SqliteConnection connection) => (int)connection.Number("SELECT format FROM store");

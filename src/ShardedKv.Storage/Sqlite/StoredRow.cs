@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using ShardedKv.Core.Formats;
-using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Sqlite;
 

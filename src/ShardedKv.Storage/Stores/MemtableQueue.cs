@@ -10,7 +10,7 @@ internal sealed class MemtableQueue
 {
     private readonly object gate = new();
     private readonly OrderedStoreOptions options;
-    private readonly List<(LogPosition Position, TaskCompletionSource Done)> waiting = [];
+    private readonly FlushWaiters waiting = new();
     private readonly StoreMemory memory;
     private readonly MemtableAccount account;
     private StoreState state;
@@ -194,19 +194,8 @@ internal sealed class MemtableQueue
     {
         lock (gate)
         {
-            flushAsked = false;
-            for (var i = waiting.Count - 1; i >= 0; i--)
-            {
-                if (waiting[i].Position <= durable)
-                {
-                    waiting[i].Done.SetResult();
-                    waiting.RemoveAt(i);
-                }
-                else
-                {
-                    flushAsked = true;
-                }
-            }
+            waiting.CompleteUpTo(durable);
+            flushAsked = waiting.Any;
         }
     }
 
@@ -222,11 +211,9 @@ internal sealed class MemtableQueue
                 return Task.CompletedTask;
             }
 
-            var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-            waiting.Add((applied, done));
             flushAsked = true;
             Monitor.PulseAll(gate);
-            return done.Task;
+            return waiting.Add(applied);
         }
     }
 
@@ -247,12 +234,7 @@ internal sealed class MemtableQueue
             }
 
             Volatile.Write(ref failure, reason);
-            foreach (var (_, done) in waiting)
-            {
-                done.SetException(reason);
-            }
-
-            waiting.Clear();
+            waiting.Fail(reason);
             Monitor.PulseAll(gate);
             return true;
         }

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
-using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.Scrubs;
 using ShardedKv.Storage.Sqlite;
 using ShardedKv.Storage.Stores;
@@ -199,4 +198,5 @@ public sealed class SqliteOrderedStore : IOrderedStore
         {
             Failed?.Invoke(failure);
         }
-    }}
+    }
+}

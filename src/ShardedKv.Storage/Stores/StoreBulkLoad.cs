@@ -23,7 +23,7 @@ public sealed class StoreBulkLoad : IDisposable
     private StoreBulkLoad(string path, int format)
     {
         this.path = path;
-        connection = StoreFile.CreateUnfinished(path, format);
+        connection = UnfinishedStore.Create(path, format);
         rows = new RowWriter(connection) { Large = format == StoreFile.NewestFormat ? new LargeValues(connection) : null };
         connection.Execute("BEGIN");
     }
@@ -96,7 +96,7 @@ public sealed class StoreBulkLoad : IDisposable
         try
         {
             connection.Execute("COMMIT");
-            StoreFile.Finish(connection, path, applied);
+            UnfinishedStore.Finish(connection, path, applied);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -117,7 +117,7 @@ public sealed class StoreBulkLoad : IDisposable
 
         ended = true;
         connection.Dispose();
-        StoreFile.DeleteUnfinished(path);
+        UnfinishedStore.Delete(path);
         OpenStores.Leave(path);
     }
 

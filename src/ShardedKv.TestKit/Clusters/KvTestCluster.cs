@@ -1,6 +1,4 @@
 using Akka.Actor;
-using Akka.Configuration;
-using ShardedKv.Actors;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Regions;
@@ -22,21 +20,20 @@ namespace ShardedKv.TestKit;
 public sealed class KvTestCluster : IAsyncDisposable
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(20);
+
     /// <summary>Nodes that are paused or cut off do not answer, and would hold up each look for this long.</summary>
     private static readonly TimeSpan StatusMax = TimeSpan.FromMilliseconds(250);
 
     private readonly TestFolder _folder = new();
     private readonly LinkNetwork _network = new();
     private readonly KvTestNode[] _nodes;
-
-    /// <summary>The side of each node; all are on one while nothing is cut.</summary>
-    private int[] _sides;
+    private readonly NetworkSides _sides;
 
     private KvTestCluster(int nodes, KvTestClusterOptions options)
     {
         Options = options;
-        _sides = new int[nodes];
-        _nodes = [.. Enumerable.Range(0, nodes).Select(index => new KvTestNode(this, _network, index, ConfigOf(index, nodes)))];
+        _sides = new NetworkSides(_network, nodes);
+        _nodes = [.. Enumerable.Range(0, nodes).Select(index => new KvTestNode(this, _network, index, KvTestSettings.Of(index, nodes, _folder.Path, options)))];
     }
 
     /// <summary>All of them, also those that do not run.</summary>
@@ -79,27 +76,10 @@ public sealed class KvTestCluster : IAsyncDisposable
     /// takes the place of the cut before.</summary>
     /// <remarks>What the application sends over Akka.Remote is not cut.</remarks>
     /// <exception cref="ArgumentException">A node is on two sides, or there is none with this index.</exception>
-    public void Partition(params int[][] sides)
-    {
-        var next = new int[_nodes.Length];
-        for (var side = 0; side < sides.Length; side++)
-        {
-            foreach (var node in sides[side])
-            {
-                if (node < 0 || node >= next.Length || next[node] != 0)
-                {
-                    throw new ArgumentException($"Node {node} is on two sides or not in the cluster, which has the nodes 0 to {next.Length - 1}.", nameof(sides));
-                }
-
-                next[node] = side + 1;
-            }
-        }
-
-        Cut(next);
-    }
+    public void Partition(params int[][] sides) => _sides.Partition(sides);
 
     /// <summary>All nodes reach each other again. Paused nodes stay so.</summary>
-    public void Heal() => Cut(new int[_nodes.Length]);
+    public void Heal() => _sides.Heal();
 
     /// <summary>The node that leads the group which holds the key. Waits until there is one, which runs and reaches a majority of the group.</summary>
     /// <exception cref="KvTestTimeoutException">There is none.</exception>
@@ -210,62 +190,14 @@ public sealed class KvTestCluster : IAsyncDisposable
             : (null, row.LeaderNode is null ? $"{group} has no leader" : $"{group} follows {row.LeaderNode}, which does not run or is cut off");
     }
 
-    private static string Bootstrap(int nodes) => string.Join(", ", Enumerable.Range(0, nodes).Select(node => $"\"{KvTestNode.NameOf(node)}@{KvTestNode.AddressOf(node)}\""));
-
     /// <summary>Itself and others: a majority of the group's replicas.</summary>
     private bool Reaches(KvTestNode leader, GroupRow group) =>
-        IsThere(leader) && group.Replicas.Count(replica => _nodes.Any(node => node.Name == replica.Node && IsThere(node) && _sides[node.Index] == _sides[leader.Index])) * 2 > group.Replicas.Length;
+        IsThere(leader) && group.Replicas.Count(replica => _nodes.Any(node => node.Name == replica.Node && IsThere(node) && _sides.Of(node.Index) == _sides.Of(leader.Index))) * 2 > group.Replicas.Length;
 
     private static bool IsThere(KvTestNode node) => node is { IsRunning: true, IsPaused: false };
 
     /// <summary>The first node of the largest side.</summary>
     private KvTestNode Door() =>
-        _nodes.Where(IsThere).GroupBy(node => _sides[node.Index]).MaxBy(side => side.Count())?.First()
+        _nodes.Where(IsThere).GroupBy(node => _sides.Of(node.Index)).MaxBy(side => side.Count())?.First()
         ?? throw new InvalidOperationException("No node of this cluster runs, or all are paused.");
-
-    private void Cut(int[] sides)
-    {
-        for (var one = 0; one < sides.Length; one++)
-        {
-            for (var other = 0; other < one; other++)
-            {
-                if (sides[one] == sides[other])
-                {
-                    _network.Heal(KvTestNode.AddressOf(one), KvTestNode.AddressOf(other));
-                }
-                else
-                {
-                    _network.Cut(KvTestNode.AddressOf(one), KvTestNode.AddressOf(other));
-                }
-            }
-        }
-
-        _sides = sides;
-    }
-
-    private Config ConfigOf(int index, int nodes)
-    {
-        var directory = Path.Combine(_folder.Path, KvTestNode.NameOf(index)).Replace('\\', '/');
-        return ConfigurationFactory.ParseString($$"""
-            # A node that is killed does nothing in order.
-            akka.coordinated-shutdown.run-by-actor-system-terminate = off
-            akka.coordinated-shutdown.run-by-clr-shutdown-hook = off
-            akka.coordinated-shutdown.exit-clr = off
-            sharded-kv {
-              node { name = {{KvTestNode.NameOf(index)}}, data-directory = "{{directory}}" }
-              bootstrap.nodes = [{{Bootstrap(nodes)}}]
-            }
-            """)
-            .WithFallback(Options.Config)
-            .WithFallback(ConfigurationFactory.ParseString($$"""
-                akka.loglevel = WARNING
-                sharded-kv {
-                  shards = {{Options.Shards}}
-                  groups = {{Options.Groups}}
-                  # Nodes find each other sooner after a cut.
-                  peer { hello-interval = 250ms, silence-max = 2s }
-                }
-                """))
-            .WithFallback(ShardedKvExtension.DefaultConfig());
-    }
 }

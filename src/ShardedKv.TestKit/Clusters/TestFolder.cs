@@ -68,6 +68,7 @@ internal sealed class TestFolder : IDisposable
                     return;
                 }
 
+                // A process that has just ended lets go of its files in a moment. Disposing has no task to wait in.
                 Thread.Sleep(10);
             }
         }

@@ -9,10 +9,17 @@ namespace ShardedKv.TestKit;
 /// repeated ids, bounds and session tokens. A test can have it answer with a failure.
 /// </summary>
 /// <remarks>Any thread. Requests are done one after the other.</remarks>
-/// <param name="time">By which ids of writes are forgotten (after an hour); null: the system's.</param>
+/// <param name="time">By which keys expire, watches end and ids of writes are forgotten (after an hour); null: the system's.</param>
 public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
 {
+    /// <summary>Of a watch that names none, as in the real region's settings.</summary>
+    private static readonly TimeSpan WatchDeadline = TimeSpan.FromSeconds(10);
+
+    /// <summary>How often it is looked for expired keys and passed deadlines while a watch waits.</summary>
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(20);
+
     private readonly Lock _lock = new();
+    private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly MemoryGroup _group = new(time ?? TimeProvider.System);
     private readonly List<PlannedAnswer> _planned = [];
 
@@ -37,7 +44,7 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
 
     /// <summary>The next request is not done, and is answered so. Called several times, the answers go out in their order.</summary>
     /// <param name="reply">A failure: <see cref="Busy"/>, <see cref="Unavailable"/> or <see cref="Rejected"/>; to a write also <see cref="OutcomeUnknown"/> and <see cref="ReadOnly"/>, to a
-    /// read <see cref="TooStale"/>. These wait for a request of their kind.</param>
+    /// read <see cref="TooStale"/>, and to a watch that goes on <see cref="Compacted"/>. These wait for a request of their kind.</param>
     /// <param name="to">Which request it waits for; null: any.</param>
     /// <exception cref="ArgumentException">The reply is none of these.</exception>
     public void AnswerNext(KvReply reply, Predicate<KvRequest>? to = null)
@@ -47,6 +54,7 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
             Busy or Unavailable or Rejected => static _ => true,
             OutcomeUnknown or ReadOnly => static request => request.IsWrite,
             TooStale => static request => !request.IsWrite,
+            Compacted => static request => request is Watch { From: not null },
             _ => throw new ArgumentException($"{reply} is no failure that a region answers by itself. What requests find is what was written before: Put it.", nameof(reply)),
         };
         Plan(new PlannedAnswer(request => fits(request) && to?.Invoke(request) != false, reply, IsDone: false));
@@ -62,26 +70,44 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
     {
         ArgumentNullException.ThrowIfNull(request);
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(deadline ?? TimeSpan.MaxValue, TimeSpan.Zero, nameof(deadline));
-        return cancellation.IsCancellationRequested ? Task.FromCanceled<KvReply>(cancellation) : Task.FromResult(Answer(request));
+        return cancellation.IsCancellationRequested ? Task.FromCanceled<KvReply>(cancellation) : Answer(request, deadline, cancellation);
     }
 
-    internal KvReply Answer(KvRequest request)
+    /// <summary>Has been done when it returns, but for a watch that waits.</summary>
+    internal Task<KvReply> Answer(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
+    {
+        Task<KvReply> answer;
+        lock (_lock)
+        {
+            var planned = _planned.Find(planned => planned.Fits(request));
+            if (planned is not null)
+            {
+                _planned.Remove(planned);
+                if (planned.IsDone)
+                {
+                    _ = _group.Do(request, WatchDeadline);
+                }
+
+                return Task.FromResult(planned.Reply);
+            }
+
+            answer = _group.Do(request, deadline ?? WatchDeadline);
+        }
+
+        return answer.IsCompleted ? answer : WaitAsync(answer, cancellation);
+    }
+
+    private async Task<KvReply> WaitAsync(Task<KvReply> answer, CancellationToken cancellation)
+    {
+        await using var timer = _time.CreateTimer(_ => Look(), null, LookInterval, LookInterval).ConfigureAwait(false);
+        return await answer.WaitAsync(cancellation).ConfigureAwait(false);
+    }
+
+    private void Look()
     {
         lock (_lock)
         {
-            var planned = _planned.Find(answer => answer.Fits(request));
-            if (planned is null)
-            {
-                return _group.Do(request);
-            }
-
-            _planned.Remove(planned);
-            if (planned.IsDone)
-            {
-                _group.Do(request);
-            }
-
-            return planned.Reply;
+            _group.Look();
         }
     }
 

@@ -3,6 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
@@ -17,15 +18,16 @@ internal sealed class MemoryGroup
 {
     private const int Shards = 4;
 
-    /// <summary>Nothing here takes time, so it never passes.</summary>
-    private static readonly TimeSpan Deadline = TimeSpan.FromDays(1);
+    /// <summary>All but watches take no time here, so it never passes.</summary>
+    private static readonly TimeSpan Never = TimeSpan.FromDays(1);
 
     private static readonly GroupId Group = new(1);
     private static readonly NodeName Node = new("memory");
 
     private readonly MemoryStore _store = new();
     private readonly ShardGroupMachine _machine;
-    private readonly Router<MemoryGroup> _router;
+    private readonly Router<TaskCompletionSource<KvReply>> _router;
+    private readonly HeldReads<Correlation> _watches = new();
     private readonly TimeProvider _time;
     private readonly long _start;
 
@@ -33,7 +35,7 @@ internal sealed class MemoryGroup
     {
         (_time, _start) = (time, time.GetTimestamp());
         _machine = new ShardGroupMachine(Group, _store);
-        _router = new Router<MemoryGroup>(new RouterOptions(), static () => new SessionId(Guid.NewGuid()), Node);
+        _router = new Router<TaskCompletionSource<KvReply>>(new RouterOptions(), static () => new SessionId(Guid.NewGuid()), Node);
 
         var limits = new StoreLimits { Hashing = KeyHashing.Tag };
         var configuration = new Configuration(new ConfigNumber(1), Epoch: 1, InitialPlan.Spread(Shards, [Group]));
@@ -49,24 +51,57 @@ internal sealed class MemoryGroup
     /// <summary>Stands still during a request: a key that expired in its midst would have to be waited for.</summary>
     private MonotonicTime Now { get; set; }
 
-    /// <summary>Done when it returns.</summary>
-    public KvReply Do(KvRequest request)
+    /// <summary>Done when it returns; only a <see cref="Watch"/> without news and a wait for a lock are answered later, by another request or <see cref="Look"/>.</summary>
+    /// <param name="deadline">Of these two.</param>
+    public Task<KvReply> Do(KvRequest request, TimeSpan deadline)
+    {
+        Look();
+        var answer = new TaskCompletionSource<KvReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var mayWait = request is Watch or AcquireLock;
+        _router.Accept(answer, request, mayWait ? deadline : Never, Now);
+        Go();
+        return answer.Task.IsCompleted || mayWait ? answer.Task : throw new InvalidOperationException($"The store in memory has no answer to {request}.");
+    }
+
+    /// <summary>Does what time has brought: keys that have expired, and watches past their deadline.</summary>
+    public void Look()
     {
         Now = new((long)_time.GetElapsedTime(_start).TotalMilliseconds);
         RemoveExpired();
-        _router.Accept(this, request, Deadline, Now);
-        while (_router.TryNextEffect(out var effect))
+        _router.Tick(Now);
+        Go();
+    }
+
+    private void Go()
+    {
+        while (true)
         {
-            if (effect.Reply is { } reply)
+            if (!_router.TryNextEffect(out var effect))
             {
-                return reply;
+                var told = _watches.Ready(_machine, Now);
+                if (told.IsEmpty)
+                {
+                    return;
+                }
+
+                foreach (var watch in told)
+                {
+                    Read(watch.Origin, watch.Request);
+                }
             }
-
-            var pending = effect.Request;
-            _router.Replied(pending.Correlation, pending.IsWrite ? (KvReply)Apply(pending.Bytes) : Read(pending.Bytes), Now);
+            else if (effect.Reply is { } reply)
+            {
+                effect.Request.Client.SetResult(reply);
+            }
+            else if (effect.Request is { IsWrite: true } write)
+            {
+                _router.Replied(write.Correlation, (KvReply)Apply(write.Bytes), Now);
+            }
+            else
+            {
+                Read(effect.Request.Correlation, RequestCodec.Decode(effect.Request.Bytes));
+            }
         }
-
-        throw new InvalidOperationException($"The store in memory has no answer to {request}.");
     }
 
     /// <summary>What a leader does in time is done here before anybody looks.</summary>
@@ -91,9 +126,17 @@ internal sealed class MemoryGroup
         return _machine.Apply(new Entry(_store.Applied.Index.Next(), new Term(1), EntryKind.Normal, entries))[0].Reply;
     }
 
-    private KvReply Read(ReadOnlyMemory<byte> request)
+    private void Read(Correlation asked, KvRequest request)
     {
         using var snapshot = _store.Snapshot();
-        return _machine.Read(RequestCodec.Decode(request), snapshot, new LogTime(Now.Milliseconds));
+        var reply = _machine.Read(request, snapshot, new LogTime(Now.Milliseconds));
+        if (HeldReads<Correlation>.IsNothing(request, reply))
+        {
+            _watches.Hold(asked, request, Now);
+        }
+        else
+        {
+            _router.Replied(asked, reply, Now);
+        }
     }
 }

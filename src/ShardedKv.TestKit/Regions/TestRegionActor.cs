@@ -9,7 +9,20 @@ internal sealed class TestRegionActor : ReceiveActor
 {
     public TestRegionActor(KvTestRegion region)
     {
-        Receive<KvRequest>(request => Sender.Tell(region.Answer(request)));
-        Receive<RegionRequest>(request => Sender.Tell(region.Answer(request.Request)));
+        Receive<KvRequest>(request => Tell(region.Answer(request)));
+        Receive<RegionRequest>(request => Tell(region.Answer(request.Request, request.Deadline)));
+    }
+
+    /// <summary>At once, when it is there: in the order of the requests, as far as they have nothing to wait for.</summary>
+    private void Tell(Task<KvReply> answer)
+    {
+        if (answer.IsCompleted)
+        {
+            Sender.Tell(answer.Result);
+        }
+        else
+        {
+            answer.PipeTo(Sender);
+        }
     }
 }

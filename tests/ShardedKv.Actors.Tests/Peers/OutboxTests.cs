@@ -15,7 +15,7 @@ public sealed class OutboxTests
     {
         var outbox = new Outbox(new PeerSettings());
         outbox.TryAdd(Group, Request(1, 10));
-        outbox.TryAdd(Group, Append(10));
+        outbox.TryAdd(new SendRaft(Group, Append(10)));
         outbox.TryAdd(Group, Request(2, 10));
 
         var batch = outbox.Next()!.Value.Batch;
@@ -32,7 +32,7 @@ public sealed class OutboxTests
         outbox.TryAdd(Group, Request(1, 200));
         Assert.Null(outbox.Next(room: 0));
 
-        outbox.TryAdd(Group, Heartbeat());
+        outbox.TryAdd(new SendRaft(Group, Heartbeat()));
         var urgent = outbox.Next(room: 0)!.Value.Batch;
 
         Assert.Equal((1, 0), (urgent.Raft.Count, urgent.Requests.Count));
@@ -53,7 +53,7 @@ public sealed class OutboxTests
     {
         var outbox = new Outbox(new PeerSettings());
         outbox.TryAdd(Group, Request(1, 10));
-        outbox.TryAdd(Group, Append(10));
+        outbox.TryAdd(new SendRaft(Group, Append(10)));
 
         Assert.Equal([new Correlation(1)], outbox.Reset());
         Assert.Null(outbox.Next());

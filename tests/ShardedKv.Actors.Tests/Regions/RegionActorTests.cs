@@ -77,12 +77,18 @@ public sealed class RegionActorTests : IAsyncDisposable
         await Answer(new Get(Key.FromText("k")), new NotFound());
         await Answer(new RegionRequest(new Put(Key.FromText("k"), "v"u8.ToArray()), Patience) { Door = RequestDoor.Http }, new Done(new Revision(1)));
         await Answer(new RegionRequest(new Delete(Key.FromText("k")), Patience) { Door = RequestDoor.Http }, new ReadOnly("full"));
+        var transaction = region.Ask<KvReply>(new Transaction([new Compare(Key.FromText("k"), new IfAbsent())], [], []), Patience);
+        region.Tell(new Replies([new RequestReply(await SentAsync(), new StepResult(Decision.Else) { Conflict = Key.FromText("k") }.ToStored().ToReply())]));
+        Assert.IsType<TransactionDone>(await transaction);
+        Assert.IsType<Rejected>(await region.Ask<KvReply>(new Transaction([], [], []), Patience));
 
         Assert.Equal(
             [
                 "shardedkv.request.duration True kind=get door=actor outcome=absent",
                 "shardedkv.request.duration True kind=put door=http outcome=ok",
                 "shardedkv.request.duration True kind=delete door=http outcome=no-room",
+                "shardedkv.request.duration True kind=transaction door=actor outcome=condition-failed",
+                "shardedkv.request.duration True kind=transaction door=actor outcome=rejected",
             ],
             measured);
     }

@@ -31,6 +31,9 @@ public sealed class DoorTests
             new Unavailable("nobody leads"),
             new Scan(new KeyRange(_key, null)) { After = _key, Limit = 7, Descending = true, Content = ScanContent.Keys, Tier = ReadTier.Eventual },
             new RegionRequest(new Scan(KeyRange.All), TimeSpan.FromSeconds(3)),
+            new ManyAnswered([new Core.Requests.Done(new Revision(3)), new Unavailable("nobody leads")]),
+            new TransactionDone(_key, [new Found("v"u8.ToArray(), new Revision(3)), new NotFound()]),
+            new TransactionRefused(_key, new Rejected(RejectReason.NotANumber, "the key's value is 'dave'")),
             new Scanned([new ScannedRow(_key, new Revision(3), "v"u8.ToArray())], 1, _key)
             {
                 Seen = SessionToken.Empty.With(new ShardMark(new ShardId(2), new Revision(3), new ClusterId(Guid.NewGuid()))),
@@ -53,6 +56,12 @@ public sealed class DoorTests
         var serializer = (SerializerWithStringManifest)system.Serialization.FindSerializerFor(new Put(_key, _large));
 
         Assert.Equal(_large, ((Put)serializer.FromBinary(serializer.ToBinary(new Put(_key, _large)), "Q1")).Value);
+        var many = (PutMany)serializer.FromBinary(serializer.ToBinary(new PutMany([new Put(_key, _large)]) { Id = RequestId.FromText("order-17") }), "Q1");
+        Assert.Equal((RequestId.FromText("order-17"), _key), (many.Id!.Value, Assert.Single(many.Puts).Key));
+        var sent = new Transaction([new Compare(_key, new IfValue(_large))], [new Increment(_key, 5)], [new Get(_key)]) { Id = RequestId.FromText("order-17") };
+        var came = (Transaction)serializer.FromBinary(serializer.ToBinary(sent), "Q1");
+        Assert.Equal((sent.Id, _key, _large.Length), (came.Id, came.If[0].Key, ((IfValue)came.If[0].Condition).Value.Length));
+        Assert.Equal((sent.Then[0], sent.Else[0]), (Assert.Single(came.Then), Assert.Single(came.Else)));
         await system.Terminate();
     }
 
@@ -92,6 +101,11 @@ public sealed class DoorTests
         }
 
         Assert.Equal(names, shown);
+        Assert.Equal(2, Assert.IsType<ManyAnswered>(await AskAsync(new GetMany([names[0], Key.FromText("absent")]))).Replies.Length);
+        Assert.StartsWith("the keys were read", Assert.IsType<Rejected>(await AskAsync(new GetMany([.. names]))).Detail, StringComparison.Ordinal);
+        var moved = Assert.IsType<TransactionDone>(await AskAsync(new Transaction([new Compare(names[0], new IfPresent())], [new Delete(names[0]), new Get(names[1])], [])));
+        Assert.Equal((null, 50_000), (moved.Conflict, Assert.IsType<Found>(moved.Replies[1]).Value.Length));
+        Assert.StartsWith("the keys were read", Assert.IsType<Rejected>(await AskAsync(new Transaction([], [.. names.Select(name => new Get(name))], []))).Detail, StringComparison.Ordinal);
         Assert.IsType<Core.Requests.Done>(await cluster[0].Store.AskAsync(new Put(_key, _large)));
         Assert.StartsWith("the next key was found", Assert.IsType<Rejected>(await AskAsync(new Scan(KeyRange.Prefix(_key)))).Detail, StringComparison.Ordinal);
         await application.Terminate();

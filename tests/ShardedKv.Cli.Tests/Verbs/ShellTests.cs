@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Text;
 using ShardedKv.Cli.Tests.Processes;
+using ShardedKv.TestKit;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Verbs;
@@ -99,6 +100,34 @@ public sealed class ShellTests : IAsyncLifetime
             await _skv.RunAsync("increment", "name", "-a", HostAndPort));
     }
 
+    /// <summary>The store's time stands still.</summary>
+    [Fact]
+    public async Task A_key_stays_for_as_long_as_it_was_said_last()
+    {
+        (string Line, int Code, string Output)[] lines =
+        [
+            ("put k one --expires-after 10m", 0, "1\n"),
+            ("get k --with-expiry", 0, "600000ms\none"),
+            ("expire k 2h", 0, "2\n"),
+            ("get k --with-revision --with-expiry", 0, "2\n7200000ms\none"),
+            ("expire k never", 0, "3\n"),
+            ("get k --with-expiry", 0, "never\none"),
+            ("cas k two --if-revision 3 --expires-after 7d", 0, "4\n"),
+            ("get k --with-expiry", 0, "604800000ms\ntwo"),
+            ("expire absent 10m", 1, ""),
+        ];
+        foreach (var (line, code, output) in lines)
+        {
+            var ended = await _skv.RunAsync(line.Split(' '));
+            Assert.Equal((line, code, output), (line, ended.Code, ended.Output));
+        }
+
+        Assert.Equal(
+            (2, "", "skv: --expires-after takes a whole number with its unit, from 1ms to 36525d, such as 30s, 10m, 12h or 7d, and not '10'.\n"),
+            await _skv.RunAsync("put", "k", "three", "--expires-after", "10"));
+        Assert.Equal("two@v4", _store.Text("k"));
+    }
+
     /// <summary>As an editor on Windows saves it, and as a pipe gives it.</summary>
     [Fact]
     public async Task A_batch_is_read_as_people_save_it_and_ends_as_its_first_failure_would()
@@ -112,6 +141,23 @@ public sealed class ShellTests : IAsyncLifetime
         var absent = await _skv.BashAsync($"echo '[{{\"op\":\"get\",\"key\":\"k\"}},{{\"op\":\"put\",\"key\":\"k\",\"value\":\"v\"}}]' | skv batch -a {HostAndPort}");
         Assert.Equal((1, "v"), (absent.Code, _store.Text("k").Split('@')[0]));
         Assert.Equal((2, "", "skv: Operation 1 has no op; there are get, put, append, increment, puthash, expire and delete.\n"), await _skv.BashAsync("echo '[{}]' | skv batch"));
+    }
+
+    /// <summary>The exit code tells a script which list was done.</summary>
+    [Fact]
+    public async Task A_transaction_is_read_as_people_save_it_and_ends_with_what_was_done()
+    {
+        _store.Region = new KvTestRegion();
+        const string Text = "{\r\n\"if\":[{\"key\":\"ключ\",\"ifAbsent\":true}],\r\n\"then\":[{\"op\":\"put\",\"key\":\"ключ\",\"value\":\"v\"}],\r\n\"else\":[{\"op\":\"get\",\"key\":\"ключ\"}]\r\n}\r\n";
+        File.WriteAllText(Path.Combine(_skv.Folder, "utf16"), Text, Encoding.Unicode);
+        File.WriteAllText(Path.Combine(_skv.Folder, "utf8"), Text, new UTF8Encoding(true));
+
+        Assert.Equal((0, "{\"held\":true,\"replies\":[\n{\"revision\":1}\n]}\n", ""), await _skv.RunAsync("transaction", "--file", "utf16"));
+        Assert.Equal((9, "{\"held\":false,\"conflict\":\"ключ\",\"replies\":[\n{\"revision\":1,\"value\":\"v\"}\n]}\n", ""), await _skv.BashAsync("skv txn < utf8"));
+        Assert.Equal(
+            (3, "", "skv: name: The value is no number: the key's value is 'dave', which is no decimal text of a signed 64-bit number; nothing was changed\n"),
+            await _skv.BashAsync("skv put name dave > /dev/null; echo '{\"then\":[{\"op\":\"increment\",\"key\":\"name\"}]}' | skv txn"));
+        Assert.Equal((2, "", "skv: The transaction has 'when'; it takes if, then and else.\n"), await _skv.BashAsync("echo '{\"when\":[]}' | skv txn"));
     }
 
     [Fact]
@@ -217,7 +263,7 @@ public sealed class ShellTests : IAsyncLifetime
         Assert.Equal((0, ""), (help.Code, help.Error));
         Assert.Contains("--idempotency-key", help.Output, StringComparison.Ordinal);
         Assert.Equal(help, await _skv.RunAsync("help", "put"));
-        Assert.Matches("(?m)^  put <key> <value> {2,20}Set a key's value", (await _skv.RunAsync("help")).Output);
+        Assert.Matches("(?m)^  put <key> <value> <more> {2,20}Set a key's value", (await _skv.RunAsync("help")).Output);
     }
 
     /// <summary>Where the shell is installed.</summary>
@@ -245,7 +291,7 @@ public sealed class ShellTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("skv pu", "put puthash")]
+    [InlineData("skv pu", "put put-many puthash")]
     [InlineData("skv get --max", "--max-staleness")]
     [InlineData("skv get k --read e", "eventual")]
     [InlineData("skv put k --file va", "value")]

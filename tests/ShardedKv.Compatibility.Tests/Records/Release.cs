@@ -11,6 +11,10 @@ internal sealed class Release(string commit)
     /// <summary>The commits of all of them.</summary>
     public static TheoryData<string> All => new(Directory.GetDirectories(Root).Select(folder => Path.GetFileName(folder)).Order(StringComparer.Ordinal));
 
+    /// <summary>Those whose calls and command lines are kept: the first one, and the newest, which has all that came in between.</summary>
+    public static TheoryData<string> Described =>
+        new(Directory.GetDirectories(Root).Where(folder => File.Exists(Path.Combine(folder, "http-calls.txt"))).Select(folder => Path.GetFileName(folder)).Order(StringComparer.Ordinal));
+
     public string Settings(string name) => Path.Combine(Root, commit, "settings", name);
 
     public string Transcript(string name) => File.ReadAllText(Path.Combine(Root, commit, name));

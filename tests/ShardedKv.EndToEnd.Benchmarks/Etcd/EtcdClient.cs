@@ -18,7 +18,7 @@ internal sealed class EtcdClient : IBenchConnection
         // PutRequest { bytes key = 1; bytes value = 2; } and RangeRequest { bytes key = 1; }: reads are linearizable unless they say otherwise.
         _connection = connection;
         byte[] key = [0x0a, BenchKey.Bytes, .. new byte[BenchKey.Bytes]];
-        _put = new GrpcRequest(address, "/etcdserverpb.KV/Put", [.. key, 0x12, .. Varint(value.Length), .. value]);
+        _put = new GrpcRequest(address, "/etcdserverpb.KV/Put", [.. key, .. ProtoFields.Bytes(2, value)]);
         _range = new GrpcRequest(address, "/etcdserverpb.KV/Range", key);
     }
 
@@ -53,6 +53,4 @@ internal sealed class EtcdClient : IBenchConnection
     /// <summary>RangeResponse { ResponseHeader header = 1; repeated KeyValue kvs = 2; ... }, in this order; a header is shorter than 128 bytes.</summary>
     private static bool HasValue(ReadOnlySpan<byte> response) =>
         response is [0x0a, < 128 and var header, ..] && response.Length > 2 + header && response[2 + header] == 0x12;
-
-    private static byte[] Varint(int number) => number < 128 ? [(byte)number] : [(byte)(number | 128), .. Varint(number >> 7)];
 }

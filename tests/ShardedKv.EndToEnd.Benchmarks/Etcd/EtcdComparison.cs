@@ -51,7 +51,9 @@ internal static class EtcdComparison
     public static Task<BenchResult> RunOursAsync(BenchSettings settings) =>
         new BenchRun(settings, (address, value) => new HttpBenchConnection(address, new SkvForm(address, value)), null).RunAsync(CancellationToken.None);
 
-    public static async Task<BenchResult> RunEtcdAsync(BenchSettings settings)
+    public static Task<BenchResult> RunEtcdAsync(BenchSettings settings) => RunEtcdAsync(settings, (connection, address, value) => new EtcdClient(connection, address, value));
+
+    public static async Task<BenchResult> RunEtcdAsync(BenchSettings settings, Func<GrpcConnection, Uri, byte[], IBenchConnection> connect)
     {
         // To each member one connection, or as many as so many clients need. BenchRun deals the addresses out in turn, and so are the connections here.
         var count = Math.Min(settings.Clients, settings.Addresses.Count * (((settings.Clients - 1) / (settings.Addresses.Count * GrpcConnection.ClientsMax)) + 1));
@@ -59,7 +61,7 @@ internal static class EtcdComparison
         try
         {
             var next = 0;
-            return await new BenchRun(settings, (address, value) => new EtcdClient(connections[next++ % count], address, value), null).RunAsync(CancellationToken.None);
+            return await new BenchRun(settings, (address, value) => connect(connections[next++ % count], address, value), null).RunAsync(CancellationToken.None);
         }
         finally
         {
@@ -81,17 +83,11 @@ internal static class EtcdComparison
         }
 
         static BenchResult[] Of(IEnumerable<(string Store, BenchResult Result)> runs, string store) => [.. runs.Where(run => run.Store == store).Select(run => run.Result)];
-        static double Rate(BenchResult[] runs) => Median(runs, run => run.PerSecond);
+        static double Rate(BenchResult[] runs) => Contest.Median(runs, run => run.PerSecond);
         static long Errors(BenchResult[] runs) => runs.Sum(run => run.Errors.Values.Sum());
         static string Text(BenchResult[] runs) => string.Create(
             CultureInfo.InvariantCulture,
-            $"{Rate(runs),8:0} {Median(runs, run => run.LatencyMs.P50),7:0.00} {Median(runs, run => run.LatencyMs.P99),7:0.00} {Median(runs, run => run.ClientMicroseconds),7:0.0}");
-    }
-
-    private static double Median(BenchResult[] runs, Func<BenchResult, double> figure)
-    {
-        double[] sorted = [.. runs.Select(figure).Order()];
-        return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+            $"{Rate(runs),8:0} {Contest.Median(runs, run => run.LatencyMs.P50),7:0.00} {Contest.Median(runs, run => run.LatencyMs.P99),7:0.00} {Contest.Median(runs, run => run.ClientMicroseconds),7:0.0}");
     }
 
     private sealed record Store(string Name, IReadOnlyList<Uri> Addresses, Func<BenchSettings, Task<BenchResult>> Run);

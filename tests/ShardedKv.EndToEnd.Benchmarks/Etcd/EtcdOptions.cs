@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ShardedKv.EndToEnd.Benchmarks.Etcd;
 
 /// <param name="Ours">Nodes' HTTP addresses.</param>
-/// <param name="Etcd">Members' client addresses.</param>
+/// <param name="Etcd">Members' client addresses, or those of other nodes (<see cref="BuildsComparison"/>).</param>
 /// <param name="WarmupMax">For each store, and for puts and gets each.</param>
 internal sealed record EtcdOptions(
     IReadOnlyList<Uri> Ours, IReadOnlyList<Uri> Etcd, IReadOnlyList<int> Clients, int Rounds, TimeSpan Time, TimeSpan WarmupMax)
@@ -15,17 +15,18 @@ internal sealed record EtcdOptions(
         tests/benchmarks/etcd.sh starts both and calls this.
         """;
 
+    /// <param name="clients">Unless the arguments say otherwise.</param>
     /// <returns>Null: the arguments are none of these.</returns>
-    public static EtcdOptions? Read(string[] arguments)
+    public static EtcdOptions? Read(string[] arguments, params int[] clients)
     {
-        var options = new EtcdOptions([], [], [1, 64, 256], 3, TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(90));
+        var options = new EtcdOptions([], [], clients, 3, TimeSpan.FromSeconds(5), TimeSpan.FromSeconds(90));
         foreach (var pair in arguments.Chunk(2))
         {
             var read = pair switch
             {
                 ["--ours", var list] when Addresses(list) is { } ours => options with { Ours = ours },
-                ["--etcd", var list] when Addresses(list) is { } etcd => options with { Etcd = etcd },
-                ["--clients", var list] when list.Split(',').Select(Number).ToArray() is var clients && clients.All(count => count > 0) => options with { Clients = clients },
+                ["--etcd" or "--other", var list] when Addresses(list) is { } etcd => options with { Etcd = etcd },
+                ["--clients", var list] when list.Split(',').Select(Number).ToArray() is var counts && counts.All(count => count > 0) => options with { Clients = counts },
                 ["--rounds", var text] when Number(text) is > 0 and var rounds => options with { Rounds = rounds },
                 ["--seconds", var text] when Number(text) is > 0 and var seconds => options with { Time = TimeSpan.FromSeconds(seconds) },
                 ["--warm-up-max", var text] when Number(text) is > 0 and var seconds => options with { WarmupMax = TimeSpan.FromSeconds(seconds) },

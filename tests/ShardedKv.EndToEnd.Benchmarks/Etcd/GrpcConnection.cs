@@ -30,6 +30,15 @@ internal sealed class GrpcConnection : IDisposable
 
     private GrpcConnection(Socket socket) => _socket = socket;
 
+    /// <summary>How a connection begins that only listens afterwards: the server may send 2 GiB, and its settings are taken as they are.</summary>
+    public static byte[] Preface { get; } =
+    [
+        .. "PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"u8,
+        0, 0, 6, (byte)FrameType.Settings, 0, 0, 0, 0, 0, 0, 4, 0x7f, 0xff, 0xff, 0xff,
+        0, 0, 0, (byte)FrameType.Settings, (byte)FrameFlags.Acknowledged, 0, 0, 0, 0,
+        0, 0, 4, (byte)FrameType.WindowUpdate, 0, 0, 0, 0, 0, 0x7f, 0xfe, 0, 0,
+    ];
+
     /// <summary>False for good once it broke.</summary>
     public bool IsOpen { get; private set; } = true;
 

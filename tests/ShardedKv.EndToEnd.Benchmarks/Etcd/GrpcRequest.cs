@@ -18,7 +18,8 @@ internal sealed class GrpcRequest
     private readonly int _data;
 
     /// <param name="method">As "/package.Service/Method".</param>
-    public GrpcRequest(Uri address, string method, ReadOnlySpan<byte> message)
+    /// <param name="isLast">The client sends nothing more on the stream.</param>
+    public GrpcRequest(Uri address, string method, ReadOnlySpan<byte> message, bool isLast = true)
     {
         ArgumentOutOfRangeException.ThrowIfGreaterThan(message.Length, FrameBytesMax - MessageHeadBytes);
 
@@ -33,7 +34,7 @@ internal sealed class GrpcRequest
         _bytes = new byte[_data + FrameHeadBytes + MessageHeadBytes + message.Length];
         WriteHead(_bytes, head.Length, FrameType.Headers, FrameFlags.EndHeaders, 0);
         head.CopyTo(_bytes, FrameHeadBytes);
-        WriteHead(_bytes.AsSpan(_data), DataBytes, FrameType.Data, FrameFlags.EndStream, 0);
+        WriteHead(_bytes.AsSpan(_data), DataBytes, FrameType.Data, isLast ? FrameFlags.EndStream : FrameFlags.None, 0);
         BinaryPrimitives.WriteInt32BigEndian(_bytes.AsSpan(_data + FrameHeadBytes + 1), message.Length);
         message.CopyTo(Message);
     }

@@ -34,6 +34,16 @@ internal sealed class NetworkNode : IDisposable
     /// <summary>Of all its lives.</summary>
     public IEnumerable<string> Lines => _process.Lines;
 
+    /// <inheritdoc cref="NetworkProcess.Environment" />
+    public Dictionary<string, string> Environment => _process.Environment;
+
+    /// <inheritdoc cref="NetworkProcess.Log" />
+    public TextWriter? Log
+    {
+        get => _process.Log;
+        set => _process.Log = value;
+    }
+
     public void Start() => _process.Start();
 
     /// <summary>Starts it so that the others have what they need of the processor, as they would on machines of their own, until it is ready.</summary>

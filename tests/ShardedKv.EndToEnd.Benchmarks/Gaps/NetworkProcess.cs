@@ -13,6 +13,12 @@ internal sealed class NetworkProcess(int number, string program, string[] argume
     /// <summary>Of all its lives.</summary>
     public IEnumerable<string> Lines => _lines;
 
+    /// <summary>Variables of the processes that it starts from now on.</summary>
+    public Dictionary<string, string> Environment { get; } = [];
+
+    /// <summary>Where its lines go instead of memory; any thread may write to it.</summary>
+    public TextWriter? Log { get; set; }
+
     public void Start()
     {
         Dispose();
@@ -26,8 +32,13 @@ internal sealed class NetworkProcess(int number, string program, string[] argume
                 RedirectStandardError = true,
             },
         };
-        process.OutputDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");
-        process.ErrorDataReceived += (_, line) => _lines.Enqueue(line.Data ?? "");
+        foreach (var (name, value) in Environment)
+        {
+            process.StartInfo.Environment[name] = value;
+        }
+
+        process.OutputDataReceived += (_, line) => Take(line.Data ?? "");
+        process.ErrorDataReceived += (_, line) => Take(line.Data ?? "");
         process.Start();
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
@@ -65,6 +76,18 @@ internal sealed class NetworkProcess(int number, string program, string[] argume
             process.WaitForExit();
             process.Dispose();
             _process = null;
+        }
+    }
+
+    private void Take(string line)
+    {
+        if (Log is { } log)
+        {
+            log.WriteLine(line);
+        }
+        else
+        {
+            _lines.Enqueue(line);
         }
     }
 }

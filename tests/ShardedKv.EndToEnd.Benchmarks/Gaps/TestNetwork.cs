@@ -9,10 +9,13 @@ internal sealed class TestNetwork : IDisposable
     private const string Subnet = "10.231.77";
 
     private readonly int _nodes;
+    private readonly FileStream _claim;
 
+    /// <exception cref="InvalidOperationException">Another measurement has the network, or it cannot be made.</exception>
     public TestNetwork(int nodes)
     {
         _nodes = nodes;
+        _claim = Claim();
         Clear();
         Ip($"link add {Bridge} type bridge");
         Ip($"addr add {Subnet}.254/24 dev {Bridge}");
@@ -36,7 +39,25 @@ internal sealed class TestNetwork : IDisposable
 
     public static void Heal(int node) => Ip($"link set {Cable(node)} up");
 
-    public void Dispose() => Clear();
+    public void Dispose()
+    {
+        Clear();
+        _claim.Dispose();
+    }
+
+    /// <summary>The names and addresses are there once: the clients of a second measurement would ask the nodes of the first.</summary>
+    private static FileStream Claim()
+    {
+        var path = Path.Combine(Path.GetTempPath(), $"{Bridge}.lock");
+        try
+        {
+            return new FileStream(path, FileMode.OpenOrCreate, FileAccess.ReadWrite, FileShare.None, 1, FileOptions.DeleteOnClose);
+        }
+        catch (IOException taken)
+        {
+            throw new InvalidOperationException($"Another measurement with network namespaces runs on this machine ({path}). Wait for its end.", taken);
+        }
+    }
 
     private static string Cable(int node) => $"{Bridge}{node}";
 

@@ -155,6 +155,7 @@ public sealed class CodecTests
             new Rejected(RejectReason.NotANumber, "words"), new Rejected(RejectReason.NumberRange, "words"),
             new Rejected(RejectReason.SeveralShards, "words"), new Rejected(RejectReason.BatchBounds, "words"),
             new BatchDone([new Found(new byte[] { 1, 2 }, new Revision(3)), new NotFound(), new Rejected(RejectReason.NotANumber, "words"), new Done(new Revision(4))]),
+            new ManyAnswered([new NotFound(), new Unavailable("why")]) { Seen = SessionToken.Empty.With(new ShardMark(new ShardId(9), new Revision(300))) },
             new Counted(new Revision(4), 0), new Counted(new Revision(4), long.MinValue),
             new Replaced(new Revision(4), default), new Replaced(new Revision(4), new byte[] { 1, 2 }),
         ];
@@ -187,6 +188,13 @@ public sealed class CodecTests
             var bytes = RequestCodec.Encode(get);
             Assert.Equal(get, RequestCodec.Decode(bytes));
             Assert.Equal(bytes, RequestMessage.Parser.ParseFrom(bytes).ToByteArray());
+
+            var many = new GetMany([Key.FromText("k"), Key.FromText("l")]) { Tier = tier, ShardBytesMax = 300 };
+            bytes = RequestCodec.Encode(many);
+            var decoded = Assert.IsType<GetMany>(RequestCodec.Decode(bytes));
+            Assert.Equal(many, decoded with { Keys = many.Keys });
+            Assert.Equal(many.Keys.AsEnumerable(), decoded.Keys);
+            Assert.Equal(bytes, RequestMessage.Parser.ParseFrom(bytes).ToByteArray());
         });
     }
 
@@ -216,6 +224,7 @@ public sealed class CodecTests
         Assert.False(new Replaced(default, default).MaySendAgain);
         Assert.False(new Counted(default, 1).MaySendAgain);
         Assert.False(new BatchDone([]).MaySendAgain);
+        Assert.False(new ManyAnswered([new Unavailable("")]).MaySendAgain);
         Assert.False(new Rejected(RejectReason.Malformed, "").MaySendAgain);
     }
 

@@ -3,6 +3,8 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Store;
+using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Groups.GroupUnderTest;
 
 namespace ShardedKv.Engine.Tests.Groups;
@@ -147,6 +149,42 @@ public sealed class ExpiryTests
         Assert.Equal([("k", 600), ("over", 1)], rows.Select(row => (row.Key.ToString(), row.ExpiresIn!.Value.TotalMilliseconds)));
         Assert.Equal(TimeSpan.FromMilliseconds(600), Assert.IsType<Found>(target.Get("k")).ExpiresIn);
         Assert.Equal(FeatureLevels.Expiry, CommandLevel.Of(RestoreTests.Part(0, 40) with { Rows = [.. rows] }));
+    }
+
+    /// <summary>A store passes deleted rows one by one until it has cleared up after them: with fifty thousand of them, each look for the next thousand would.</summary>
+    [Fact]
+    public void Who_looks_for_keys_that_are_over_begins_behind_those_that_are_gone()
+    {
+        for (var key = 0; key < 30; key++)
+        {
+            Do(Of($"k{key:00}", "v", 100));
+        }
+
+        Pass(100);
+        Assert.Equal(10, Removed(_group.Machine.FindExpired(_group.Store.Snapshot(), _group.Now, keysMax: 10)!).Length);
+        var store = new ScannedStore(_group.Store.Snapshot());
+
+        Assert.NotNull(_group.Machine.FindExpired(store, _group.Now, keysMax: 10));
+
+        var from = Assert.Single(store.Scans);
+        Assert.Equal("k10", System.Text.Encoding.UTF8.GetString(from.Span[^3..]));
+    }
+
+    private sealed class ScannedStore(IStoreSnapshot store) : IStoreSnapshot
+    {
+        public List<ReadOnlyMemory<byte>> Scans { get; } = [];
+
+        public LogPosition Applied => store.Applied;
+
+        public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value) => store.TryGet(key, out value);
+
+        public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Scan(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end)
+        {
+            Scans.Add(first);
+            return store.Scan(first, end);
+        }
+
+        public void Dispose() => store.Dispose();
     }
 
     private static Put Of(string key, string value, long milliseconds) =>

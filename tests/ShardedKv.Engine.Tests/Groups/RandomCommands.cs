@@ -51,10 +51,34 @@ internal sealed class RandomCommands(SeededRandom random)
             request = new Batch([new Get(key), request, new Increment(Key.FromText($"k{random.Next(12)}")), new CompareAndSet(key, condition, value)]);
         }
 
+        if (random.Chance(15))
+        {
+            return new Command(stamp, Lock(key, new LockHolder(new Guid(1 + random.Next(5), 0, 0, new byte[8]))));
+        }
+
+        if (random.Chance(15))
+        {
+            request = request with { Holding = new LockToken(Key.FromText($"k{random.Next(12)}"), 1 + random.Next(40)) };
+        }
+
+        if (random.Chance(20))
+        {
+            // A client that numbers its writes, and comes from a node that opened its session otherwise now and then.
+            var (id, number) = (new RequestId(new Guid(sequence, 1, 0, new byte[8])), new WriteNumber(new Guid(random.Next(2), 1, 1, new byte[8]), sequence, random.Next(sequence)));
+            return new Command(SessionStamp.Of(id, number, request, openedAt), request);
+        }
+
         return random.Chance(25)
-            ? new Command(SessionStamp.Of(new RequestId(new Guid(random.Next(20), 0, 0, new byte[8])), request, openedAt), request)
+            ? new Command(SessionStamp.Of(new RequestId(new Guid(random.Next(20), 0, 0, new byte[8])), null, request, openedAt), request)
             : new Command(stamp, request);
     }
+
+    private KvRequest Lock(Key name, LockHolder holder) => random.Next(4) switch
+    {
+        0 => new ReleaseLock(name, holder),
+        1 => new RenewLock(name, holder, Time()),
+        _ => new AcquireLock(name, holder, Time()) { Waits = random.Chance(80) },
+    };
 
     private TimeSpan Time() => TimeSpan.FromMilliseconds(1 + random.Next(600_000));
 }

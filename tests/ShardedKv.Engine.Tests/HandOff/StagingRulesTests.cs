@@ -55,7 +55,7 @@ public sealed class StagingRulesTests
     public void Rows_that_are_none_of_a_shards_are_refused()
     {
         var (_, target) = Moving();
-        byte[][] keys = [[0, 1], [3, 1], [2], [1, 1, 2, 3], [2, .. new byte[4097]]];
+        byte[][] keys = [[9, 1], [3, 1], [2], [1, 1, 2, 3], [2, .. new byte[4097]]];
 
         Assert.All(keys, key => Assert.Equal(
             "Malformed", target.Apply(new Stage(Shard, Two, null, Whole, [new(key, new byte[] { 1 })], null))));

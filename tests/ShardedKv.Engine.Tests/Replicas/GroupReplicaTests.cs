@@ -3,6 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Life.LifeUnderTest;
 
@@ -43,6 +44,25 @@ public sealed class GroupReplicaTests
         Assert.Equal(
             [("buffered", new NotLeader(n2) { NothingDone = true }), ("in the log", new NotLeader(n2)), ("late", new NotLeader(n2) { NothingDone = true })],
             answers.OrderBy(answer => answer.origin, StringComparer.Ordinal));
+    }
+
+    /// <summary>A group that lags behind would else be asked to finish the same ones ever more often, and lag more.</summary>
+    [Fact]
+    public void Transactions_that_stay_unfinished_are_looked_for_more_and_more_seldom()
+    {
+        var under = new ReplicaUnderTest();
+        var seconds = new List<int>();
+        for (var second = 1; second <= 40; second++)
+        {
+            under.Pass(1_000);
+            under.Replica.FinishTransactions(second == 32 ? null : new LogTime(1));
+            if (under.Effects().OfType<FindUnfinished>().Any())
+            {
+                seconds.Add(second);
+            }
+        }
+
+        Assert.Equal([1, 3, 7, 15, 23, 31, 33, 35, 39], seconds);
     }
 
     [Fact]

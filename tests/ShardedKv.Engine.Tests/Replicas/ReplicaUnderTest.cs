@@ -45,6 +45,12 @@ internal sealed class ReplicaUnderTest
         return Replica.Tick(new LogTime(_now), firstExpiry is { } first ? new LogTime(first) : null);
     }
 
+    public void Pass(long milliseconds)
+    {
+        _now += milliseconds;
+        Replica.TimeIs(new MonotonicTime(_now));
+    }
+
     /// <summary>All that there are. What is written is durable at once, and at a majority.</summary>
     public List<LifeEffect> Effects()
     {

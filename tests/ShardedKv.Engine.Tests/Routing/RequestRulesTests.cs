@@ -36,6 +36,8 @@ public sealed class RequestRulesTests
             ("the batch has 1001 operations, at most 1000", RejectReason.BatchBounds, [.. Enumerable.Repeat(new Get(key), 1001)]),
             ("the batch has 2100", RejectReason.BatchBounds, [.. Enumerable.Repeat(new Put(key, new byte[700_000]), 3)]),
             ("operation 2 of the batch is a Batch", RejectReason.Malformed, [new Get(key), new Batch([new Get(key)])]),
+            ("operation 1 of the batch is a Transaction", RejectReason.Malformed, [new Transaction([], [new Get(key)], [])]),
+            ("operation 1 of the batch is a PutMany", RejectReason.Malformed, [new PutMany([new Put(key, default)])]),
             ("operation 1 of the batch is a Scan", RejectReason.Malformed, [new Scan(KeyRange.All)]),
             ("operation 1 of the batch has an id", RejectReason.Malformed, [new Delete(key) { Id = RequestId.FromText("a") }]),
             ("the value has 1048577 bytes", RejectReason.ValueBounds, [new Get(key), new Put(key, new byte[1_048_577])]),

@@ -339,7 +339,7 @@ public sealed class RouterTests
     [InlineData(false, new long[] { 20, 60, 140, 300 })]
     public void While_a_shard_moves_it_is_asked_for_often_and_who_is_busy_seldom(bool moves, long[] times)
     {
-        KvReply refusal = moves ? new WrongShard(new ConfigNumber(1)) : new Busy(TimeSpan.Zero);
+        KvReply refusal = moves ? new WrongShard(new ConfigNumber(1)) : new Busy(TimeSpan.FromSeconds(1));
         _bench.Configure();
         var sent = _bench.AcceptOne("a", PutOf("1"), Deadline);
         _bench.Reply(sent, refusal);

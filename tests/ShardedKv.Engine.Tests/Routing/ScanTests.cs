@@ -21,6 +21,7 @@ public sealed class ScanTests
     private readonly Router<string> _router = new(new RouterOptions(), () => new SessionId(Guid.NewGuid()), new NodeName("n1"));
     private readonly SortedDictionary<Key, string> _expected = [];
     private long _sequence;
+    private int _answers;
 
     public ScanTests()
         : this(shards: 8)
@@ -77,6 +78,29 @@ public sealed class ScanTests
         Assert.InRange(first.Rows.Length, 1, 1 + (Scan.BytesMax / StoreLimits.ValueBytesCeiling));
         Assert.Equal(first.Rows[^1].Key, first.Next);
         Assert.Equal(12, Whole(new Scan(KeyRange.All)).Count);
+    }
+
+    /// <summary>The first answer may come after as many as one step passes over, and so on, but no key among them is left out.</summary>
+    [Theory]
+    [InlineData(ScanContent.Values, false, 10_000), InlineData(ScanContent.Keys, true, 10_000), InlineData(ScanContent.Values, false, 3)]
+    public void Thousands_of_keys_that_have_expired_are_passed_over_in_several_steps(ScanContent content, bool descending, int limit)
+    {
+        var tests = new ScanTests(shards: 1);
+        tests.Put("a", "1");
+        tests.PutExpiring(ShardScan.HiddenMax + 5, "b");
+        tests.Put("b00007x", "2");
+        tests.PutExpiring(ShardScan.HiddenMax, "c");
+        tests.Put("d", "3");
+        tests._group.Now = tests._group.Now.After(2);
+        tests.Put("e", "4");
+        var scan = new Scan(KeyRange.All) { Content = content, Descending = descending, Limit = limit };
+
+        var whole = tests.Whole(scan);
+
+        string[] keys = ["a", "b00007x", "d", "e"];
+        Assert.Equal(descending ? keys.Reverse() : keys, whole.Select(row => row.Key.ToString()));
+        Assert.True(tests._answers >= 3, $"{tests._answers} answers");
+        Assert.Equal(4, tests.Ask(scan with { Content = ScanContent.Count }).Count);
     }
 
     [Fact]
@@ -176,7 +200,10 @@ public sealed class ScanTests
         while (true)
         {
             var part = Ask(scan);
-            Assert.InRange(part.Rows.Length, part.Next is null ? 0 : 1, scan.Limit);
+            _answers++;
+            Assert.InRange(part.Rows.Length, 0, scan.Limit);
+            Assert.NotEqual(scan.After, part.Next ?? Key.FromText("another"));
+            Assert.Equal(part.Rows.Length, part.Count);
             rows.AddRange(part.Rows.Select(row => (row.Key, Encoding.UTF8.GetString(row.Value.Span))));
             if (part.Next is null)
             {
@@ -191,6 +218,15 @@ public sealed class ScanTests
     {
         Assert.IsType<Done>(_group.Apply(GroupUnderTest.Put(++_sequence, key, value, lowWater: _sequence - 1)));
         _expected[Key.FromText(key)] = value;
+    }
+
+    private void PutExpiring(int count, string prefix)
+    {
+        foreach (var part in Enumerable.Range(0, count).Chunk(1000))
+        {
+            _group.ApplyAll([.. part.Select(number => GroupUnderTest.Of(
+                ++_sequence, new Put(Key.FromText($"{prefix}{number:00000}"), default) { ExpiresAfter = TimeSpan.FromMilliseconds(1) }, lowWater: _sequence - 1))]);
+        }
     }
 
     /// <summary>As it comes over the wire.</summary>

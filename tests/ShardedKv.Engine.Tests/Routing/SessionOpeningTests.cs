@@ -1,3 +1,4 @@
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
@@ -95,6 +96,51 @@ public sealed class SessionOpeningTests
 
         Assert.IsType<Unavailable>(_bench.Effects()[^1].Reply);
     }
+
+    /// <summary>Another node has opened it. From then on this one knows, too.</summary>
+    [Fact]
+    public void A_clients_session_has_the_time_that_the_shard_knows_it_by()
+    {
+        _bench.KnowsTime();
+        var first = _bench.AcceptOne("a", Numbered(1), Deadline);
+        var guessed = CommandOf(first).Stamp.OpenedAt;
+        _bench.Reply(first, FromTheFuture(1234));
+        var again = Assert.Single(_bench.Effects());
+        _bench.Reply(again, new Done(new Revision(1)) { ShardTime = _bench.ShardTime });
+
+        var next = _bench.AcceptOne("b", Numbered(2), Deadline);
+
+        Assert.Equal(_bench.ShardTime, guessed);
+        Assert.Equal([new LogTime(1234), new LogTime(1234)], [CommandOf(again).Stamp.OpenedAt, CommandOf(next).Stamp.OpenedAt]);
+        Assert.Equal((2, 1), StampOf(next));
+        Assert.Equal(_bench.ShardTime, CommandOf(_bench.AcceptOne("c", PutOf("3"), Deadline)).Stamp.OpenedAt);
+    }
+
+    /// <summary>It lives as long as the cluster says, which its client does not know.</summary>
+    [Fact]
+    public void A_clients_session_that_is_over_is_opened_again_by_the_time_that_was_told()
+    {
+        _bench.KnowsTime();
+        var first = _bench.AcceptOne("a", Numbered(1), Deadline);
+        _bench.Reply(first, new Rejected(RejectReason.SessionExpired, "over") { ShardTime = new LogTime(9_000_000) });
+
+        Assert.Equal(new LogTime(9_000_000), CommandOf(Assert.Single(_bench.Effects())).Stamp.OpenedAt);
+    }
+
+    /// <summary>Its nodes do not all know the numbers; the id alone says the same.</summary>
+    [Fact]
+    public void Below_their_level_numbers_are_left_out()
+    {
+        var bench = new RoutingBench();
+        bench.Configure(FeatureLevels.WriteNumbers - 1);
+
+        var stamp = CommandOf(bench.AcceptOne("a", Numbered(7), Deadline)).Stamp;
+
+        Assert.Equal((1, default(SessionId?)), (stamp.Sequence, stamp.Name));
+    }
+
+    private static Put Numbered(int number) =>
+        PutOf("1") with { Id = RequestId.FromText($"{number}"), Number = new WriteNumber(new Guid(1, 2, 3, new byte[8]), number, number - 1) };
 
     private static Rejected FromTheFuture(long now) => new(RejectReason.SessionInFuture, "from the future") { ShardTime = new LogTime(now) };
 }

@@ -12,7 +12,8 @@ public readonly record struct KvState(string? Value, long Revision = 0, bool IsO
 
 /// <summary>The specification of a store of keys, each a part of its own. Revisions are judged where answers tell them: a write's is
 /// above all before it, and what is read has the revision it was written at.</summary>
-public sealed class KvModel : IModel<KvState, KvInput, KvOutput>
+/// <param name="ends">Of keys that are only appended to: what they had at last. On the way there a key is always a beginning of it, and the search looks at nothing else. Null: nothing is known.</param>
+public sealed class KvModel(IReadOnlyDictionary<string, string>? ends = null) : IModel<KvState, KvInput, KvOutput>
 {
     public KvState Initial => default;
 
@@ -22,6 +23,7 @@ public sealed class KvModel : IModel<KvState, KvInput, KvOutput>
     {
         KvInput.Get => Read(state, output, out next),
         KvInput.Put put => Write(state, put.Value, output as KvOutput.Written, output, out next),
+        KvInput.Append append when ends?.TryGetValue(append.Key, out var end) == true && !end.StartsWith(state.Value + append.Suffix, StringComparison.Ordinal) => Never(state, out next),
         KvInput.Append append => Write(state, state.Value + append.Suffix, output as KvOutput.Written, output, out next),
         KvInput.Delete => Write(state, null, output as KvOutput.Written, output, out next),
         KvInput.CompareAndSet set => Set(state, set.Expected == state.Value, set.Value, output, out next),
@@ -42,6 +44,12 @@ public sealed class KvModel : IModel<KvState, KvInput, KvOutput>
         }
 
         return hash.ToString(CultureInfo.InvariantCulture);
+    }
+
+    private static bool Never(KvState state, out KvState next)
+    {
+        next = state;
+        return false;
     }
 
     private static bool Read(KvState state, KvOutput? output, out KvState next)

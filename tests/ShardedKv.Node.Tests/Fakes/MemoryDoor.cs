@@ -21,6 +21,9 @@ internal sealed class MemoryDoor : IStoreDoor
 
     public KvReply? Next { get; set; }
 
+    /// <summary>Answers instead of the store; null: nobody does.</summary>
+    public Func<KvRequest, TimeSpan, CancellationToken, Task<KvReply>>? Instead { get; set; }
+
     public NodeHealth Health { get; set; } = new NodeHealth.Serving();
 
     /// <summary>Null: the node's actor does not answer.</summary>
@@ -34,9 +37,10 @@ internal sealed class MemoryDoor : IStoreDoor
     {
         lock (_gate)
         {
-            LastDeadline = deadline!.Value;
+            // The parts of a large value are asked for without one.
+            LastDeadline = deadline ?? TimeSpan.FromSeconds(10);
             Requests = Requests.Add(request);
-            return Task.FromResult(Next ?? Answer(request));
+            return Instead is { } other ? other(request, LastDeadline, cancellation) : Task.FromResult(Next ?? Answer(request));
         }
     }
 
@@ -96,6 +100,10 @@ internal sealed class MemoryDoor : IStoreDoor
                 return new Replaced(Set(put.Key, [.. previous, .. put.Value.Span]).Revision, previous);
             case Batch batch:
                 return new BatchDone([.. batch.Operations.Select(Answer)]);
+            case GetMany many:
+                return new ManyAnswered([.. many.Keys.Select(key => Answer(new Get(key)))]) { Seen = SessionToken.Empty.With(new ShardMark(default, _last)) };
+            case PutMany many:
+                return new ManyAnswered([.. many.Puts.Select(Answer)]) { Seen = SessionToken.Empty.With(new ShardMark(default, _last)) };
             case Increment increment:
                 var sum = (present ? long.Parse(held.Value, CultureInfo.InvariantCulture) : 0) + increment.By;
                 return new Counted(Set(increment.Key, Encoding.ASCII.GetBytes(sum.ToString(CultureInfo.InvariantCulture))).Revision, sum);

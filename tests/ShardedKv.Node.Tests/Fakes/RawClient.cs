@@ -54,6 +54,18 @@ internal sealed class RawClient : IDisposable
         return new RawResponse(int.Parse(lines[0].Split(' ')[1]), headers, body);
     }
 
+    /// <summary>Reads up to this text, and past it.</summary>
+    public async Task ReadUntilAsync(string text)
+    {
+        int place;
+        while ((place = Encoding.Latin1.GetString([.. _unread]).IndexOf(text, StringComparison.Ordinal)) < 0)
+        {
+            await FillAsync();
+        }
+
+        _unread.RemoveRange(0, place + text.Length);
+    }
+
     public async Task<RawResponse> AskAsync(string text)
     {
         await SendAsync(text);

@@ -15,12 +15,16 @@ internal sealed class ServedDoor : IAsyncDisposable
 
     public Uri Address => _listener.Address;
 
-    public static async Task<ServedDoor> StartAsync()
+    /// <param name="watchSilence">Null: as nodes have it.</param>
+    public static async Task<ServedDoor> StartAsync(TimeSpan? watchSilence = null, params string[] browserHosts)
     {
         var door = new MemoryDoor();
-        var settings = new HttpSettings(new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromSeconds(10));
+        var settings = new HttpSettings(new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromSeconds(10)) { BrowserHosts = [.. browserHosts], OwnNames = ["n1.example"] };
+        settings = watchSilence is { } silence ? settings with { WatchSilenceMax = silence } : settings;
         return new ServedDoor(await StoreListener.StartAsync(settings, door, NullLoggerFactory.Instance), door);
     }
+
+    public void Leave() => _listener.Leave();
 
     public RawClient Connect() => new(Address);
 

@@ -194,7 +194,7 @@ public class KvEndpointTests
     {
         await using var served = await ServedDoor.StartAsync();
 
-        var answer = await served.AskAsync("PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1048577\r\nExpect: 100-continue\r\n\r\n");
+        var answer = await served.AskAsync("POST /v1/kv/k?op=append HTTP/1.1\r\nHost: x\r\nContent-Length: 1048577\r\nExpect: 100-continue\r\n\r\n");
 
         Assert.Equal((413, "close"), (answer.Status, answer.Header("Connection")));
         Assert.Contains("problem:value-too-large", answer.Body, StringComparison.Ordinal);
@@ -206,7 +206,7 @@ public class KvEndpointTests
     {
         await using var served = await ServedDoor.StartAsync();
         using var client = served.Connect();
-        await client.SendAsync("PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
+        await client.SendAsync("POST /v1/kv/k?op=append HTTP/1.1\r\nHost: x\r\nTransfer-Encoding: chunked\r\n\r\n");
         for (var sent = 0; sent < 17; sent++)
         {
             await client.SendAsync($"10000\r\n{new string('v', 0x10000)}\r\n");

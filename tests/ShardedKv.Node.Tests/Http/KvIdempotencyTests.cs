@@ -54,6 +54,26 @@ public class KvIdempotencyTests
     }
 
     [Theory]
+    [InlineData("0f8fad5bd9cb469fa16570867728950e;17;15", 204)]
+    [InlineData("0f8fad5bd9cb469fa16570867728950e;1;0", 204)]
+    [InlineData("0f8fad5bd9cb469fa16570867728950e;17;17", 400)]
+    [InlineData("0f8fad5bd9cb469fa16570867728950e;0;-1", 400)]
+    [InlineData("0f8fad5bd9cb469fa16570867728950e;17", 400)]
+    [InlineData("0f8fad5bd9cb469fa16570867728950e;17;15;1", 400)]
+    [InlineData("me;17;15", 400)]
+    [InlineData("", 400)]
+    public async Task A_clients_number_goes_with_its_key_or_is_refused(string number, int status)
+    {
+        await using var served = await ServedDoor.StartAsync();
+        served.Door.Next = new Done(new Revision(1));
+
+        var answer = await served.AskAsync($"PUT /v1/kv/k HTTP/1.1\r\n{Header}Write-Number: {number}\r\nContent-Length: 1\r\n\r\nv");
+
+        Assert.Equal(status, answer.Status);
+        Assert.Equal(status == 400, answer.Body.Contains("urn:sharded-kv:problem:malformed-write-number\"", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [InlineData("\"a-1\"", "a-1")]
     [InlineData("\"a-1\";v=2", "a-1")]
     [InlineData("\"a b\"", "a b")]

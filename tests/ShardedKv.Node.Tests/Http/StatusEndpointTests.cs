@@ -55,12 +55,15 @@ public class StatusEndpointTests
     }
 
     [Fact]
-    public async Task A_query_is_refused()
+    public async Task A_query_other_than_the_time_for_silent_nodes_is_refused()
     {
         await using var served = await ServedDoor.StartAsync();
 
-        var answer = await served.AskAsync("GET /v1/status?all=1 HTTP/1.1\r\nHost: x\r\n\r\n");
+        var unknown = await served.AskAsync("GET /v1/status?all=1 HTTP/1.1\r\nHost: x\r\n\r\n");
+        var misplaced = await served.AskAsync("GET /v1/status?read=eventual HTTP/1.1\r\nHost: x\r\n\r\n");
+        var known = await served.AskAsync("GET /v1/status?timeout=700ms HTTP/1.1\r\nHost: x\r\n\r\n");
 
-        Assert.Equal(400, answer.Status);
+        Assert.Equal((400, 400, 200), (unknown.Status, misplaced.Status, known.Status));
+        Assert.Contains("takes timeout alone", misplaced.Body, StringComparison.Ordinal);
     }
 }

@@ -35,6 +35,18 @@ public sealed class NodeFileTests : IDisposable
         Assert.Equal(["n1@127.0.0.1:9101"], settings.Akka.GetStringList("sharded-kv.bootstrap.nodes"));
     }
 
+    /// <summary>As in a container.</summary>
+    [Fact]
+    public void A_node_that_listens_on_all_addresses_is_shown_under_its_public_name()
+    {
+        var file = Write("node.conf", """
+            sharded-kv { node { name = n1, data-directory = data }, http.host = "0.0.0.0" }
+            akka.remote.dot-netty.tcp { hostname = "0.0.0.0", public-hostname = n1.example }
+            """);
+
+        Assert.Equal("n1.example:8080", NodeSettingsReader.Read(NodeFile.Read(file, [])).Akka.GetString("sharded-kv.node.http-address"));
+    }
+
     /// <summary>Else a node is cut off for about as long again once its network is back.</summary>
     [Fact]
     public void Connections_are_given_up_after_ten_silent_seconds_and_idle_ones_say_something_every_second()

@@ -11,16 +11,18 @@ namespace ShardedKv.Simulation.Checks;
 
 /// <summary>Each stamped write takes effect once, whatever its bytes go through the log, and is answered the same again; and its effect
 /// is what the <see cref="ReferenceStore"/> says.</summary>
-internal sealed class AtMostOnceCheck(ReferenceStore reference, Configuration configuration)
+internal sealed class AtMostOnceCheck(ReferenceStore reference, Configuration configuration, int fastestPerMille = 1000)
 {
-    private readonly Dictionary<(SessionId, long Sequence), (LogIndex At, KvReply Reply)> _done = [];
-    private readonly Dictionary<(SessionId, long Sequence), TimeSpan> _asked = [];
+    private readonly Dictionary<(SessionId, long Sequence, SessionId? Name), (LogIndex At, KvReply Reply)> _done = [];
+    private readonly Dictionary<(SessionId, long Sequence, SessionId? Name), TimeSpan> _asked = [];
+    private readonly TransactionCheck _transactions = new(reference);
+    private readonly LockCheck _locks = new(reference, configuration, fastestPerMille);
 
     /// <summary>A region sends the write, for the first time or again.</summary>
-    public void Asked(SessionStamp stamp, TimeSpan now) => _asked.TryAdd((stamp.Session, stamp.Sequence), now);
+    public void Asked(SessionStamp stamp, TimeSpan now) => _asked.TryAdd(IdOf(stamp), now);
 
     /// <summary>Null: the write was never applied.</summary>
-    public KvReply? ReplyOf(SessionStamp stamp) => _done.TryGetValue((stamp.Session, stamp.Sequence), out var first) ? first.Reply : null;
+    public KvReply? ReplyOf(SessionStamp stamp) => _done.TryGetValue(IdOf(stamp), out var first) ? first.Reply : null;
 
     /// <summary>Once for each entry, in order, with what the first replica to apply it answered.</summary>
     public void Applied(Entry entry, ImmutableArray<ApplyResult> results, TimeSpan now)
@@ -42,6 +44,11 @@ internal sealed class AtMostOnceCheck(ReferenceStore reference, Configuration co
                 foreach (var key in removed.Keys)
                 {
                     Applied(key, entry.Index, now);
+                }
+
+                foreach (var shard in removed.PassedLocks)
+                {
+                    reference.SkipTo(shard, reference.Revision(shard) + 1, now);
                 }
             }
         }
@@ -71,16 +78,39 @@ internal sealed class AtMostOnceCheck(ReferenceStore reference, Configuration co
 
     private void Applied(Command command, KvReply reply, LogIndex index, TimeSpan now)
     {
-        var id = (command.Stamp.Session, command.Stamp.Sequence);
+        var id = IdOf(command.Stamp);
         if (_done.TryGetValue(id, out var first))
         {
-            var unopened = command.Stamp.OpenedAt == SessionStamp.Unknown;
+            var unopened = command.Stamp.OpenedAt == SessionStamp.Unknown || command.Stamp.Name is not null;
             var refusedNow = (unopened && reply is Rejected { Reason: RejectReason.SessionInFuture }) || reply is Busy or WrongShard or Rejected { Reason: RejectReason.SessionWindow or RejectReason.SessionExpired };
-            Must(refusedNow || reply == first.Reply, command, $"is answered {first.Reply} at {first.At} and {reply} at {index}");
+
+            // Whoever finishes a transaction does so under its sender's id, also after that is forgotten. There is nothing left to do then.
+            var isOver = command.Request is TransactionStep { Kind: StepKind.Resolve } && reply is StepDone { Number: (long)Decision.None };
+            Must(refusedNow || isOver || reply == first.Reply, command, $"is answered {first.Reply} at {first.At} and {reply} at {index}");
             return;
         }
 
-        if (reply is Done or NotFound or Replaced or ConditionFailed or Counted or BatchDone or Rejected { Reason: RejectReason.NotANumber or RejectReason.NumberRange })
+        if (command.Request.Holding is { } holding && reply is Done or NotFound or BatchDone)
+        {
+            _locks.Done(command.Request, holding, index);
+        }
+
+        if (reply is LockHeld or LockTaken or LockLost or LockReleased)
+        {
+            _locks.Applied(command.Request, reply, _asked.TryGetValue(id, out var sent) ? sent : now, now);
+            _done.Add(id, (index, reply));
+        }
+        else if (reply is StepDone step)
+        {
+            _transactions.Applied((KvWrite)command.Request, step, configuration.Find(command.Request.Key.RoutingKey)!.Shard, index, now);
+            _done.Add(id, (index, reply));
+        }
+        else if (command.Request is TransactionStep refused && reply.Mark is { } mark && mark.Revision.Value > reference.Revision(mark.Shard))
+        {
+            // Refused as it is, it has found that the time of its key had passed.
+            reference.End(mark.Shard, refused.Key, now);
+        }
+        else if (reply is Done or NotFound or Replaced or ConditionFailed or Counted or BatchDone or Rejected { Reason: RejectReason.NotANumber or RejectReason.NumberRange })
         {
             var shard = configuration.Find(command.Request.Key.RoutingKey)!.Shard;
             var expected = reference.Write(shard, command.Request, now, _asked.TryGetValue(id, out var asked) ? asked : null, reply);
@@ -88,6 +118,9 @@ internal sealed class AtMostOnceCheck(ReferenceStore reference, Configuration co
             _done.Add(id, (index, reply));
         }
     }
+
+    /// <summary>A client's request for many keys has one number in all of their shards.</summary>
+    private static (SessionId, long, SessionId?) IdOf(SessionStamp stamp) => (stamp.Session, stamp.Sequence, stamp.Name);
 
     private static void Must(bool condition, Command command, string sentence)
     {

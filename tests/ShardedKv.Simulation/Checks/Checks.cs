@@ -43,18 +43,21 @@ internal sealed class Checks
         _committed = groups.ToDictionary(group => group, _ => new CommittedLog());
         _durability = new DurabilityCheck(disks);
         _sleep = new SleepCheck(disks);
-        _once = new AtMostOnceCheck(_reference, configuration);
+        _once = new AtMostOnceCheck(_reference, configuration, fastestPerMille);
         _reads = new CommittedReadCheck(_reference, configuration);
         _staleness = new BoundedStalenessCheck(_reference, configuration);
         _sessions = new SessionMonotonicityCheck(configuration);
         _memberships = new MembershipCheck(disks);
         HandOffs = new HandOffCheck(disks);
         Scans = new ScanCheck(_reference, configuration, time);
+        Watches = new WatchCheck(_reference, configuration);
     }
 
     public HandOffCheck HandOffs { get; }
 
     public ScanCheck Scans { get; }
+
+    public WatchCheck Watches { get; }
 
     /// <summary>Entries that were committed.</summary>
     public long Committed => _committed.Values.Sum(log => log.Last.Value);
@@ -190,5 +193,7 @@ internal sealed class Checks
     }
 
     /// <returns>Null: no replica ever applied the write.</returns>
-    private KvReply? AppliedReply(Call call) => call.Stamp is { } stamp ? _once.ReplyOf(stamp) : null;
+    private KvReply? AppliedReply(Call call) => call.Stamp is not { } stamp ? null
+        : _once.ReplyOf(stamp) is BatchDone batch && call.Place is { } place ? batch.Replies[place]
+        : _once.ReplyOf(stamp);
 }

@@ -33,6 +33,10 @@ internal static class Property
     public const string FullDisks = "full disks";
     public const string CatchUp = "catching up";
     public const string Scan = "scan";
+    public const string Watch = "watch";
+    public const string Transaction = "transaction";
+    public const string Lock = "lock";
+    public const string ManyKeys = "many keys";
 
     /// <summary>A core threw: an invariant of its own is broken, or it cannot read what it wrote.</summary>
     public const string Invariant = "invariant";

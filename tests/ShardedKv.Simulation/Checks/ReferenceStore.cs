@@ -17,6 +17,7 @@ internal sealed class ReferenceStore(int fastestPerMille = 1000)
 
     // When each revision of a shard was made.
     private readonly Dictionary<ShardId, List<TimeSpan>> _revisions = [];
+    private readonly Dictionary<ShardId, List<(Key Key, string? Value)>> _changes = [];
     private readonly List<(Key Key, Revision Revision)> _expired = [];
 
     /// <summary>So much time has passed for one machine that did not for the others.</summary>
@@ -33,6 +34,10 @@ internal sealed class ReferenceStore(int fastestPerMille = 1000)
     /// <summary>As the shard's <paramref name="revision"/> left it.</summary>
     /// <returns>Null: absent.</returns>
     public string? Value(Key key, long revision) => At(key, revision).Value;
+
+    /// <summary>What a shard's revisions behind one and up to another have made of their keys; null: gone.</summary>
+    public IEnumerable<(long Revision, Key Key, string? Value)> Changes(ShardId shard, long behind, long upTo) =>
+        _changes.GetValueOrDefault(shard, []).Select((change, place) => (Revision: place + 1L, change.Key, change.Value)).Skip((int)behind).TakeWhile(change => change.Revision <= upTo).Where(change => !change.Key.Memory.IsEmpty);
 
     /// <summary>Whether the key, as that revision left it, expires some time.</summary>
     public bool Expires(Key key, long revision) => At(key, revision).Over is not null;
@@ -72,6 +77,15 @@ internal sealed class ReferenceStore(int fastestPerMille = 1000)
         }
 
         return reply;
+    }
+
+    /// <summary>Revisions up to this one were taken by locks, which changes no key.</summary>
+    public void SkipTo(ShardId shard, long revision, TimeSpan now)
+    {
+        while (Revision(shard) < revision)
+        {
+            Made(shard, now, default, null);
+        }
     }
 
     /// <summary>The key's time has passed, and the log says so.</summary>
@@ -140,14 +154,21 @@ internal sealed class ReferenceStore(int fastestPerMille = 1000)
         TimeSpan? Over(TimeSpan? after) => after is { } time ? asked + (time * (1000.0 / fastestPerMille)) - TimeSpan.FromMilliseconds(2) : null;
     }
 
-    private void Make(ShardId shard, Key key, Version next, TimeSpan now)
+    private void Made(ShardId shard, TimeSpan now, Key key, string? value)
     {
         if (!_revisions.TryGetValue(shard, out var times))
         {
             _revisions.Add(shard, times = []);
+            _changes.Add(shard, []);
         }
 
         times.Add(now);
+        _changes[shard].Add((key, value));
+    }
+
+    private void Make(ShardId shard, Key key, Version next, TimeSpan now)
+    {
+        Made(shard, now, key, next.Value);
         if (!_keys.TryGetValue(key, out var versions))
         {
             _keys.Add(key, versions = []);

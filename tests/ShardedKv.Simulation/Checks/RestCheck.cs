@@ -4,9 +4,13 @@ namespace ShardedKv.Simulation.Checks;
 /// answers or, where groups sleep, nothing at all: nothing keeps itself going.</summary>
 internal static class RestCheck
 {
+    /// <summary>So long regions follow shards that nobody watches any more.</summary>
+    private static readonly TimeSpan WatchedMax = TimeSpan.FromMinutes(3);
+
     public static void Run(World world)
     {
         // What was sent long ago, or asked for last by an operator, may still be under way.
+        world.Time.RunUntil(world.Time.Now + WatchedMax, () => world.Regions.All(region => region.IsAtRest));
         world.Time.RunUntil(world.Time.Now + world.Scenario.Network.LateMax, () => false);
         Pass(world);
         var (elections, terms, committed, packets) = (world.Checks.Elections, Terms(world), world.Checks.Committed, world.Network.Sent);

@@ -31,6 +31,9 @@ internal sealed class Call(int client, KvRequest request, long order, TimeSpan a
     /// <summary>Of a write that was sent; tells whether it was applied when its client was not told.</summary>
     public SessionStamp? Stamp { get; set; }
 
+    /// <summary>Its place in the batch that was sent for it; null: it was sent by itself.</summary>
+    public int? Place { get; set; }
+
     /// <param name="told">Null: nothing came.</param>
     public void End(KvReply? told, long order)
     {

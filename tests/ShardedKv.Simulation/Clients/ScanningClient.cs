@@ -20,7 +20,7 @@ internal sealed class ScanningClient(World world, SimulatedRegion region, int nu
     public void Ask(Action<IEnumerable<(KvRequest Request, KvReply Reply)>> told)
     {
         var keys = Enumerable.Range(0, world.Scenario.Load.Keys).Select(key => Key.FromText($"k{key}")).Append(SimulatedClient.Counter).ToArray();
-        var scan = new Scan(_random.Chance(50) ? KeyRange.All : new KeyRange(_random.Pick(keys), null))
+        var scan = new Scan(_random.Chance(50) ? new KeyRange(SimulatedClient.Counter, null) : new KeyRange(_random.Pick(keys), null))
         {
             Limit = _random.Pick([1, 2, 1000]),
             Descending = _random.Chance(30),

@@ -29,10 +29,13 @@ internal sealed class SimulatedClient(World world, SimulatedRegion region, int n
     private SessionToken _token = SessionToken.Empty;
     private readonly SeededRandom _ids = world.Source($"ids {number}");
     private readonly ScanningClient _scans = new(world, region, number);
+    private readonly ManyKeysClient _many = new(world, region, number);
     private readonly SeededRandom _batches = world.Source($"batches {number}");
     private readonly SeededRandom _counts = world.Source($"counts {number}");
     private readonly SeededRandom _expiries = world.Source($"expiries {number}");
     private int _written;
+    private int _answered;
+    private short _sessions;
 
     public bool IsIdle { get; private set; } = true;
 
@@ -43,6 +46,12 @@ internal sealed class SimulatedClient(World world, SimulatedRegion region, int n
         world.History.Ended(call, reply);
         Saw(call.Request, reply);
         _known[call.Key] = reply;
+        if (reply is OutcomeUnknown)
+        {
+            _sessions++;
+        }
+
+        _answered = _written;
         world.Trace.Line($"c{number}", $"{MessageText.Of(call.Request)} is answered {MessageText.Of(reply)}");
         IsIdle = true;
         Begin();
@@ -64,7 +73,13 @@ internal sealed class SimulatedClient(World world, SimulatedRegion region, int n
         IsIdle = false;
         if (_scans.WantsTo)
         {
-            _scans.Ask(Scanned);
+            _scans.Ask(Told);
+            return;
+        }
+
+        if (_many.WantsTo)
+        {
+            _many.Ask(Told);
             return;
         }
 
@@ -118,8 +133,11 @@ internal sealed class SimulatedClient(World world, SimulatedRegion region, int n
     }
 
     private KvWrite Identified(KvWrite write) => _ids.Chance(world.Scenario.Load.IdentifiedPercent)
-        ? write with { Id = new RequestId(new Guid(number, 0, 0, BitConverter.GetBytes((long)_written))) }
+        ? write with { Id = new RequestId(new Guid(number, 0, 0, BitConverter.GetBytes((long)_written))), Number = Number() }
         : write;
+
+    /// <summary>Half of the clients number their writes.</summary>
+    private WriteNumber? Number() => number % 2 == 0 ? null : new WriteNumber(new Guid(number, _sessions, 1, new byte[8]), _written, _answered);
 
     /// <summary>By way of the region, or straight to some replica.</summary>
     private void Read(Get request)
@@ -151,7 +169,7 @@ internal sealed class SimulatedClient(World world, SimulatedRegion region, int n
         Begin();
     }
 
-    private void Scanned(IEnumerable<(KvRequest Request, KvReply Reply)> seen)
+    private void Told(IEnumerable<(KvRequest Request, KvReply Reply)> seen)
     {
         foreach (var (request, reply) in seen)
         {

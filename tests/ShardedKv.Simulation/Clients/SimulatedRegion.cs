@@ -3,6 +3,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Time;
 
@@ -37,6 +38,9 @@ internal sealed class SimulatedRegion
         Learn(world.Placements.State);
         world.Time.Every(TickInterval, Tick);
     }
+
+    /// <summary>Nobody waits, and nobody has watched a shard lately.</summary>
+    public bool IsAtRest => _router.Waiting == 0;
 
     /// <summary>Beside the router, to replicas that it would not choose.</summary>
     public DirectReads Reads { get; }
@@ -97,10 +101,16 @@ internal sealed class SimulatedRegion
             }
             else
             {
-                if (request.IsWrite)
+                if (request.Request is AcquireLock or RenewLock or ReleaseLock)
                 {
-                    request.Client.Call.Stamp = CommandCodec.Decode(request.Bytes).Stamp;
-                    _world.Checks.Asked(request.Client.Call.Stamp);
+                    _world.Checks.Asked(CommandCodec.Decode(request.Bytes).Stamp);
+                }
+
+                if (request is { Request: KvWrite, Client: not null })
+                {
+                    var stamp = CommandCodec.Decode(request.Bytes).Stamp;
+                    request.Client.Sent(request.Request, stamp);
+                    _world.Checks.Asked(stamp);
                 }
 
                 var packet = new RequestPacket(_endpoint, request.Correlation, request.Group, request.IsWrite, request.Bytes);
@@ -112,4 +122,23 @@ internal sealed class SimulatedRegion
 
 /// <summary>Whom a region answers.</summary>
 /// <param name="Answered">Called once.</param>
-internal sealed record ClientCall(Call Call, Action<KvReply> Answered);
+internal sealed record ClientCall(Call Call, Action<KvReply> Answered)
+{
+    /// <summary>One for each put of a request for many.</summary>
+    public IReadOnlyDictionary<KvRequest, Call>? Puts { get; init; }
+
+    public void Sent(KvRequest request, SessionStamp stamp)
+    {
+        if (Puts is null)
+        {
+            Call.Stamp = stamp;
+            return;
+        }
+
+        foreach (var (place, put) in ((Batch)request).Operations.Index())
+        {
+            ManyKeysCheck.Sent(Call, Puts[put], stamp);
+            (Puts[put].Stamp, Puts[put].Place) = (stamp, place);
+        }
+    }
+}

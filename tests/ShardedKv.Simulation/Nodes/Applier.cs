@@ -12,7 +12,8 @@ using ShardedKv.Simulation.Time;
 namespace ShardedKv.Simulation.Nodes;
 
 /// <summary>A shell's applier: entries in their order, after a while; and its store, which syncs when it pleases.</summary>
-internal sealed class Applier(ReplicaContext context)
+/// <param name="reads">Waits for changes.</param>
+internal sealed class Applier(ReplicaContext context, KeyReader reads)
 {
     private readonly Queue<ApplyEntry<Caller>> _waiting = [];
     private bool _isBusy;
@@ -67,6 +68,7 @@ internal sealed class Applier(ReplicaContext context)
         Answer(apply, results);
         if (context.Node.Lives())
         {
+            reads.TellWatches();
             context.Replica.Applied(apply.Entry.Index, context.Machine.HandOffs);
         }
     }

@@ -3,6 +3,7 @@ using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
+using ShardedKv.Simulation.Clients;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Reads;
 using ShardedKv.Simulation.Reports;
@@ -13,6 +14,8 @@ namespace ShardedKv.Simulation.Nodes;
 /// <summary>Brings clients' reads to a replica, and reads the values from its store, at once or later.</summary>
 internal sealed class KeyReader(ReplicaContext context)
 {
+    private readonly HeldReads<Caller> _watches = new();
+
     public void Ask(RequestPacket request) => context.Replica.Read(Read(request, request.Bytes).Origin, request.Bytes);
 
     public void Ask(ReadPacket packet)
@@ -52,7 +55,25 @@ internal sealed class KeyReader(ReplicaContext context)
     public void Serve(ForwardedRead read) => Serve(new ReadKeys<Caller>([read.Read], Lease: null));
 
     public void Find(FindExpired look) =>
-        AtOnceOrLater(TimeSpan.FromMilliseconds(50), () => context.Replica.ExpiredFound(context.Machine.FindExpired(context.Disk.Store, look.Now)));
+        AtOnceOrLater(TimeSpan.FromMilliseconds(50), () => context.Replica.ExpiredFound(context.Machine.FindExpired(context.Disk.Store, look.Now, look.KeysMax)));
+
+    /// <summary>A region goes on with what is found.</summary>
+    public void Find(FindUnfinished look) => AtOnceOrLater(TimeSpan.FromMilliseconds(50), () =>
+    {
+        foreach (var left in context.Machine.FindUnfinished(context.Disk.Store, look.Now))
+        {
+            context.Random.Pick(context.World.Regions).Accept(new ClientCall(new Call(0, left, 0, context.World.Time.Now), _ => { }), context.World.Scenario.Load.Deadline);
+        }
+    });
+
+    /// <summary>Whenever the store has changed.</summary>
+    public void TellWatches()
+    {
+        if (_watches.Ready(context.Machine, context.Node.Clock.Now) is { IsEmpty: false } ready)
+        {
+            Serve(new ReadKeys<Caller>(ready, Lease: null));
+        }
+    }
 
     /// <summary>A read that was refused is not asked again by who asks any one replica.</summary>
     public void Refuse(Caller caller, KvReply reply) => Send(caller.Packet, reply, isRefusal: true);
@@ -80,6 +101,12 @@ internal sealed class KeyReader(ReplicaContext context)
     {
         foreach (var (read, value) in reads.Reads.Zip(values))
         {
+            if (HeldReads<Caller>.IsNothing(read.Request, value.Reply))
+            {
+                _watches.Hold(read.Origin, read.Request, context.Node.Clock.Now);
+                continue;
+            }
+
             CurrentReadCheck.Served(context.Disk, read.Origin.Known, state);
             context.Trace.Line(context.Who, $"shows {MessageText.Of(read.Request)}, {read.Request.ReadAt}: {MessageText.Of(value.Reply)} at v{value.Revision}");
             if (read.Request is Get)
@@ -89,6 +116,9 @@ internal sealed class KeyReader(ReplicaContext context)
 
             Send(read.Origin.Packet, value.Reply, isRefusal: false);
         }
+
+        // Entries may have been applied since the values were read.
+        TellWatches();
     }
 
     private ServedValue[] Values(ReadKeys<Caller> reads) =>

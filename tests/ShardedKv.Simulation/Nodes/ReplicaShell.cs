@@ -34,9 +34,9 @@ internal sealed class ReplicaShell
         _context = new ReplicaContext(world, node, disk, seed, CarryOut);
         _journal = new JournalWriter(_context);
         _handOffs = new HandOffPeers(_context);
-        _applier = new Applier(_context);
         _reads = new KeyReader(_context);
-        _snapshots = new SnapshotTransfers(_context);
+        _applier = new Applier(_context, _reads);
+        _snapshots = new SnapshotTransfers(_context, _reads);
         _operator = new OperatorOrders(_context);
         _witness = new ReplicaWitness(_context);
         _peers = new RaftPeers(_context, _witness, _operator);
@@ -88,6 +88,8 @@ internal sealed class ReplicaShell
             {
                 _witness.Ticked();
             }
+
+            _context.Replica.FinishTransactions(_context.Machine.FirstUnfinished);
         });
     }
 
@@ -240,6 +242,9 @@ internal sealed class ReplicaShell
                 _reads.Serve(reads);
                 break;
             case FindExpired look:
+                _reads.Find(look);
+                break;
+            case FindUnfinished look:
                 _reads.Find(look);
                 break;
             case StateConfirmed confirmed:

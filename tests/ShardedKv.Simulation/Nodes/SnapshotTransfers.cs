@@ -7,7 +7,7 @@ using ShardedKv.Simulation.Time;
 namespace ShardedKv.Simulation.Nodes;
 
 /// <summary>Pins and serves a replica's snapshots, fetches, stages and swaps in others': all that <see cref="SnapshotServer{TOrigin}"/> and <see cref="SnapshotFetch"/> need done.</summary>
-internal sealed class SnapshotTransfers(ReplicaContext context)
+internal sealed class SnapshotTransfers(ReplicaContext context, KeyReader reads)
 {
     private static readonly FetchOptions Options = new() { WindowChunks = 3, Retry = TimeSpan.FromMilliseconds(500), TriesMax = 6, DamagedMax = 8 };
 
@@ -77,6 +77,7 @@ internal sealed class SnapshotTransfers(ReplicaContext context)
         if (context.Node.Lives())
         {
             context.ReloadMachine();
+            reads.TellWatches();
             context.Replica.StoreSwapped(snapshot.Id, context.Machine.HandOffs);
         }
     });

@@ -29,10 +29,19 @@ public sealed class RunningCluster : IAsyncDisposable
     public string Output => string.Join(Environment.NewLine, _lines);
 
     /// <summary>Starts over <paramref name="directory"/> and waits for the line that says ready.</summary>
-    public static async Task<RunningCluster> StartAsync(string directory, (int Http, int Remote) ports, params string[] more)
+    public static Task<RunningCluster> StartAsync(string directory, (int Http, int Remote) ports, params string[] more) =>
+        StartAsync(directory, ports, new Dictionary<string, string>(), more);
+
+    /// <summary>The same, with more in the nodes' environment.</summary>
+    public static async Task<RunningCluster> StartAsync(string directory, (int Http, int Remote) ports, IReadOnlyDictionary<string, string> environment, params string[] more)
     {
         var process = SkvProcess.Create(
             ["up", "--data", directory, "--http-port", $"{ports.Http}", "--remote-port", $"{ports.Remote}", .. more]);
+        foreach (var (name, value) in environment)
+        {
+            process.StartInfo.Environment[name] = value;
+        }
+
         var cluster = new RunningCluster(process, directory);
         process.OutputDataReceived += (_, line) => cluster.Take(line.Data);
         process.ErrorDataReceived += (_, line) => cluster.Take(line.Data);

@@ -49,6 +49,9 @@ public sealed class StoreInProcess : IStoreDoor, IAsyncDisposable
     /// <summary>Answers instead of the store where it says something.</summary>
     public Func<KvRequest, KvReply?> Instead { get; set; } = _ => null;
 
+    /// <summary>Answers all requests in place of this store: one that can be watched, such as a KvTestRegion. Null: this store does.</summary>
+    public IKvStore? Region { get; set; }
+
     /// <summary>Answers instead of the store where it says something.</summary>
     public Func<ShardId, ExportAnswer?> ExportInstead { get; set; } = _ => null;
 
@@ -84,12 +87,17 @@ public sealed class StoreInProcess : IStoreDoor, IAsyncDisposable
                 return Task.FromResult(reply);
             }
 
+            if (Region is { } region)
+            {
+                return region.AskAsync(request, deadline, cancellation);
+            }
+
             Parts += request is Restore ? 1 : 0;
             return Task.FromResult(request switch
             {
                 Restore restore => Apply(GroupCommandCodec.Encode(restore)),
                 Get get => Read(get),
-                Scan scan => Read(scan),
+                Scan or GetMany or PutMany => Gather(request),
                 _ => Write(request),
             });
         }
@@ -125,21 +133,21 @@ public sealed class StoreInProcess : IStoreDoor, IAsyncDisposable
         Directory.Delete(_directory, true);
     }
 
-    private KvReply Read(Get get)
+    private KvReply Read(KvRequest request)
     {
         using var snapshot = _store.Snapshot();
-        return _machine.Read(get, snapshot);
+        return _machine.Read(request, snapshot);
     }
 
-    private KvReply Read(Scan scan)
+    private KvReply Gather(KvRequest request)
     {
-        using var snapshot = _store.Snapshot();
-        var gathering = Gathering.Of(scan)!;
-        foreach (var (place, part) in gathering.Begin(_record.LastConfiguration(), _record.Limits.Hashing).Index())
+        var gathering = Gathering.Of(request, static () => new SessionId(Guid.NewGuid()), FeatureLevels.Known)!;
+        var parts = new Queue<(int Place, KvRequest Asked)>(gathering.Begin(_record.LastConfiguration(), _record.Limits.Hashing).Index());
+        while (parts.TryDequeue(out var part) || gathering.Asks.TryDequeue(out part))
         {
-            for (var asked = part; asked is not null;)
+            if (gathering.Take(part.Place, part.Asked.IsWrite ? Write(part.Asked) : Read(part.Asked)) is { } next)
             {
-                asked = gathering.Take(place, _machine.Read(asked, snapshot));
+                parts.Enqueue((part.Place, next));
             }
         }
 
@@ -150,7 +158,9 @@ public sealed class StoreInProcess : IStoreDoor, IAsyncDisposable
     {
         lock (_gate)
         {
-            return Apply(CommandCodec.Encode(new Command(new SessionStamp(_session, new LogTime(1_000_000), ++_sequence, 0), request)));
+            var now = new LogTime(1_000_000);
+            return Apply(CommandCodec.Encode(new Command(
+                request is KvWrite { Id: { } id } write ? SessionStamp.Of(id, write.Number, write, now) : new SessionStamp(_session, now, ++_sequence, 0), request)));
         }
     }
 

@@ -2,6 +2,7 @@ using System.Globalization;
 using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
@@ -15,6 +16,7 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
     private const string Methods = "GET, HEAD, PUT, POST, DELETE";
     private const string ValueMediaType = "application/octet-stream";
 
+    private readonly ObjectTransfer _objects = new(store);
     private readonly Problem _valueTooLong = RequestProblems.BodyTooLong(settings.ValueBytesMax);
     private readonly Problem _keyTooLong = RequestProblems.KeyTooLong(settings.KeyBytesMax);
 
@@ -39,6 +41,7 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
 
     private static Problem? Check(string method, in RequestTarget target) => CheckOp(method, target) ?? (method, target.Op, target.ExpiresAfter) switch
     {
+        not ("PUT", _, _) when target.Offset is not null => RequestProblems.MisplacedOffset,
         ("PUT", _, _) or ("POST", "expire", not null) => null,
         ("POST", "expire", null) or (_, _, not null) => RequestProblems.MisplacedExpiry,
         _ => null,
@@ -48,7 +51,7 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
     {
         ("GET", null) => target.IfValue is null ? null : RequestProblems.ConditionNotTaken,
         ("PUT" or "DELETE", null) => null,
-        ("POST", "append" or "puthash" or "increment" or "expire") => null,
+        ("POST", "append" or "puthash" or "increment" or "expire" or "offset") => null,
         ("POST", null) => RequestProblems.MissingOp,
         ("GET" or "PUT" or "DELETE" or "POST", { } op) => RequestProblems.UnknownOp(method, op),
         _ => RequestProblems.MethodNotAllowed(method, Methods),
@@ -72,6 +75,9 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
 
         switch (condition?.Of(found.Revision) ?? ReadVerdict.Send)
         {
+            case ReadVerdict.Send when ObjectHead.Of(found.Value) is { } head && !exchange.WantsObjectHead:
+                await _objects.SendAsync(exchange, head, found).ConfigureAwait(false);
+                break;
             case ReadVerdict.Send:
                 await exchange.ValueAsync(found.Value, ValueMediaType, found.Revision, found.ExpiresIn).ConfigureAwait(false);
                 break;
@@ -88,46 +94,43 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
     {
         Condition? condition = null;
         RequestId? id = null;
-        if ((Precondition.Read(exchange, target.IfValue, out condition) ?? IdempotencyKey.Read(exchange.IdempotencyKey, out id)) is { } fault)
+        WriteNumber? number = null;
+        if ((Precondition.Read(exchange, target.IfValue, out condition) ?? IdempotencyKey.Read(exchange.IdempotencyKey, out id)
+            ?? WriteNumberHeader.Read(exchange.WriteNumber, id is not null, out number)) is { } fault)
         {
             await exchange.ProblemAsync(fault).ConfigureAwait(false);
             return;
         }
 
-        KvWrite write;
-        if (exchange.Method == "DELETE")
+        if ((target.Offset is not null || target.Op == "offset") && id is null)
         {
-            write = condition is null or IfPresent ? new Delete(key) { Id = id } : new CompareAndDelete(key, condition) { Id = id };
-        }
-        else if (target.Op == "expire")
-        {
-            write = new Expire(key, target.ExpiresAfter!.Value.After) { Id = id };
-        }
-        else if (await RequestBody.ReadAsync(exchange, settings.ValueBytesMax).ConfigureAwait(false) is { } value)
-        {
-            var by = 1L;
-            if (target.Op == "increment" && value.Length > 0 && !long.TryParse(value, NumberStyles.Integer, CultureInfo.InvariantCulture, out by))
-            {
-                await exchange.ProblemAsync(RequestProblems.MalformedNumber).ConfigureAwait(false);
-                return;
-            }
-
-            write = (target.Op, condition) switch
-            {
-                ("append", _) => new Append(key, value) { Id = id },
-                ("puthash", _) => new PutHash(key, value) { Id = id },
-                ("increment", _) => new Increment(key, by) { Id = id },
-                (_, null) => new Put(key, value) { Id = id, ExpiresAfter = target.ExpiresAfter?.After },
-                _ => new CompareAndSet(key, condition, value) { Id = id, ExpiresAfter = target.ExpiresAfter?.After },
-            };
-        }
-        else
-        {
-            await exchange.ProblemAsync(_valueTooLong).ConfigureAwait(false);
+            await exchange.ProblemAsync(RequestProblems.MisplacedOffset).ConfigureAwait(false);
             return;
         }
 
-        switch (await AskAsync(exchange, write, seen, target).ConfigureAwait(false))
+        if (target.Op == "offset")
+        {
+            await _objects.TellOffsetAsync(exchange, key, id!.Value.ToString()).ConfigureAwait(false);
+            return;
+        }
+
+        var (value, isWhole) = !KvWrites.HasBody(exchange.Method, target.Op) ? ([], true)
+            : target.Offset is null ? await RequestBody.BeginAsync(exchange, settings.ValueBytesMax).ConfigureAwait(false)
+            : ([], false);
+        if (!isWhole && target.Op is null)
+        {
+            var with = new ObjectPut { Upload = id?.ToString(), Id = id, Offset = target.Offset ?? 0, Condition = condition, ExpiresAfter = target.ExpiresAfter?.After };
+            await _objects.TakeAsync(exchange, key, value, with).ConfigureAwait(false);
+            return;
+        }
+
+        if (!isWhole || KvWrites.Of(exchange.Method, target, key, condition, value) is not { } write)
+        {
+            await exchange.ProblemAsync(isWhole ? RequestProblems.MalformedNumber : _valueTooLong).ConfigureAwait(false);
+            return;
+        }
+
+        switch (await AskAsync(exchange, write with { Id = id, Number = number }, seen, target).ConfigureAwait(false))
         {
             case Done done:
                 exchange.NoContent(done.Revision);
@@ -147,8 +150,13 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
     /// <param name="seen">By the client before.</param>
     public async Task<KvReply> AskAsync(Exchange exchange, KvRequest request, SessionToken seen, RequestTarget target)
     {
-        var reply = await store.AskAsync(request, target.Timeout ?? settings.Deadline).ConfigureAwait(false);
-        if (seen.With(reply.Mark) is { IsEmpty: false } sees)
+        if (LockTokenHeader.Read(exchange.LockToken, out var holding) is { } refused)
+        {
+            return refused;
+        }
+
+        var reply = await store.AskAsync(holding is null ? request : request with { Holding = holding }, target.Timeout ?? settings.Deadline).ConfigureAwait(false);
+        if (SeenStates.With(seen, reply) is { IsEmpty: false } sees)
         {
             exchange.SessionToken = sees.ToText();
         }

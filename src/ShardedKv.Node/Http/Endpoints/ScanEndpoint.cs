@@ -33,9 +33,7 @@ internal sealed class ScanEndpoint(IKvStore store, HttpSettings settings)
         }
 
         var reply = await store.AskAsync(query.Scan with { Tier = tier }, query.Timeout ?? settings.Deadline).ConfigureAwait(false);
-        seen = reply is Scanned { Seen: var shown }
-            ? shown.Marks.Aggregate(seen, (token, mark) => token.With(mark with { Cluster = shown.Cluster }))
-            : seen.With(reply.Mark);
+        seen = SeenStates.With(seen, reply);
         if (!seen.IsEmpty)
         {
             exchange.SessionToken = seen.ToText();

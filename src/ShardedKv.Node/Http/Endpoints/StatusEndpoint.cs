@@ -18,15 +18,18 @@ internal sealed class StatusEndpoint(IStoreDoor door)
     private static readonly byte[] LiveText = Encoding.UTF8.GetBytes("live\n");
     private static readonly byte[] ReadyText = Encoding.UTF8.GetBytes("ready\n");
 
-    public async Task HandleAsync(Exchange exchange, Resource resource)
+    public async Task HandleAsync(Exchange exchange, RequestTarget target)
     {
-        switch (resource)
+        switch (target.Resource)
         {
             case Resource.Status:
-                await StatusAsync(exchange).ConfigureAwait(false);
+                await StatusAsync(exchange, target.Timeout ?? StatusDeadline).ConfigureAwait(false);
                 break;
             case Resource.Metrics:
                 await exchange.ContentAsync(door.Metrics(), PrometheusText.MediaType).ConfigureAwait(false);
+                break;
+            case Resource.OpenApi:
+                await exchange.ContentAsync(OpenApiText.Utf8, "application/json").ConfigureAwait(false);
                 break;
             case Resource.Live:
                 await exchange.ContentAsync(LiveText, TextMediaType).ConfigureAwait(false);
@@ -37,12 +40,12 @@ internal sealed class StatusEndpoint(IStoreDoor door)
         }
     }
 
-    private async Task StatusAsync(Exchange exchange)
+    private async Task StatusAsync(Exchange exchange, TimeSpan wait)
     {
         ClusterStatus status;
         try
         {
-            status = await door.StatusAsync(StatusDeadline).ConfigureAwait(false);
+            status = await door.StatusAsync(wait).ConfigureAwait(false);
         }
         catch (TimeoutException silence)
         {

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Text.Json;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Node.Http.Problems;
@@ -12,6 +13,9 @@ internal sealed record Problem(int Status, string Name, string Title, string Det
 {
     public const string MediaType = "application/problem+json";
 
+    private static readonly JsonEncodedText KeyName = JsonEncodedText.Encode("key");
+    private static readonly JsonEncodedText Key64Name = JsonEncodedText.Encode("key64");
+
     private ReadOnlyMemory<byte>? _body;
 
     /// <summary>Set with 405 only: the methods that the resource takes.</summary>
@@ -23,6 +27,9 @@ internal sealed record Problem(int Status, string Name, string Title, string Det
     /// <summary>Set with 412 only, when the key is there: its revision, as an ETag and as the member <c>revision</c>, and its value
     /// as the member <c>value64</c> when it is short.</summary>
     public PresentValue? Current { get; init; }
+
+    /// <summary>Set when one operation of a transaction stands in the way of all: its key, as the member <c>key</c>, or <c>key64</c> if it is no text.</summary>
+    public Key? Key { get; private init; }
 
     /// <summary>Set with 415 only, when the body's coding is what is not taken: the codings that are.</summary>
     public string? AcceptEncoding { get; init; }
@@ -38,6 +45,9 @@ internal sealed record Problem(int Status, string Name, string Title, string Det
     /// <summary>The JSON text. Made once: problems that name no particular of the request are shared.</summary>
     public ReadOnlyMemory<byte> Body => _body ??= Write();
 
+    /// <returns>The same about this key.</returns>
+    public Problem Concerning(Key key) => this with { Key = key, _body = null };
+
     private ReadOnlyMemory<byte> Write()
     {
         using var text = new MemoryStream();
@@ -48,6 +58,11 @@ internal sealed record Problem(int Status, string Name, string Title, string Det
             json.WriteString("title", Title);
             json.WriteNumber("status", Status);
             json.WriteString("detail", Detail);
+            if (Key is { } key)
+            {
+                BytesJson.Write(json, KeyName, Key64Name, key.Span);
+            }
+
             if (Current is { } current)
             {
                 json.WriteNumber("revision", current.Revision.Value);

@@ -12,6 +12,10 @@ internal static class ReplyProblems
 
     public static Problem KeyAbsent { get; } = new(404, "not-found", "Not found", "The key is absent.");
 
+    public static Problem Compacted { get; } = new(
+        410, "compacted", "Changes are missing",
+        "The store does not keep all changes any more that were to come next. List anew what you watch (GET /v1/kv?prefix=...), and go on with since={the Session-Token of its first answer}.");
+
     private static Problem ConditionOnAbsent { get; } = new(
         412, "condition-failed", "The condition failed", "The key is absent; nothing was changed.");
 
@@ -19,6 +23,7 @@ internal static class ReplyProblems
     public static Problem Of(KvReply reply, bool isIdentified = false) => reply switch
     {
         NotFound => KeyAbsent,
+        Core.Requests.Compacted => Compacted,
         Busy busy => new Problem(503, "busy", "Busy", "A bound was reached; nothing was done.") { RetryAfter = busy.RetryAfter },
         NotLeader => Later("no-leader", "No leader", "The key's group has no leader that could be reached; nothing was done."),
         WrongShard wrong => Later(
@@ -30,13 +35,18 @@ internal static class ReplyProblems
         ConditionFailed { Current: null } => ConditionOnAbsent,
         ConditionFailed { Current: { } current } => new Problem(
             412, "condition-failed", "The condition failed",
-            $"The key is at revision {current.Revision.Value}; nothing was changed.") { Current = current },
+            $"The key is at revision {current.Revision.Value}; nothing was changed.")
+        { Current = current },
+        TransactionRefused refused => Of(refused.Why, isIdentified).Concerning(refused.Key),
         Rejected { Reason: RejectReason.FeatureLevel } rejected => new Problem(501, "feature-level", "Not known everywhere yet", rejected.Detail),
         Rejected { Reason: RejectReason.KeyBounds } rejected => new Problem(413, "key-too-large", "The key is too large", rejected.Detail),
         Rejected { Reason: RejectReason.ValueBounds } rejected => new Problem(
             413, "value-too-large", "The value is too large", rejected.Detail),
         Rejected { Reason: RejectReason.ShardWritten } rejected => new Problem(409, "shard-written", "The shard was written to", rejected.Detail),
         Rejected { Reason: RejectReason.NotANumber } rejected => new Problem(409, "not-a-number", "The value is no number", rejected.Detail),
+        Rejected { Reason: RejectReason.LockLost } rejected => new Problem(409, "lock-lost", "The lock is lost", rejected.Detail),
+        Rejected { Reason: RejectReason.IsObject } rejected => new Problem(409, "is-object", "The value is too large for that", rejected.Detail),
+        Rejected { Reason: RejectReason.LockLine } rejected => new Problem(409, "lock-line", "Too many wait for the lock", rejected.Detail),
         Rejected { Reason: RejectReason.SeveralShards } rejected => new Problem(400, "several-shards", "Keys of several shards", rejected.Detail),
         Rejected { Reason: RejectReason.BatchBounds } rejected => new Problem(413, "batch-too-large", "The batch is too large", rejected.Detail),
         Rejected { Reason: RejectReason.NumberRange } rejected => new Problem(409, "number-range", "The sum is beyond 64 bits", rejected.Detail),
@@ -46,6 +56,10 @@ internal static class ReplyProblems
             "Another write of this key was asked for under this Idempotency-Key; a new one needs a new one."),
         Rejected { Reason: RejectReason.ExpiryBounds } => RequestProblems.MalformedExpiry,
         Rejected { Reason: RejectReason.Malformed } rejected => new Problem(400, "malformed", "Not understood", rejected.Detail),
+
+        // Only a client that numbers its writes is told so, and it has said that it has the answer, or the shard had no room for it.
+        Rejected { Reason: RejectReason.SessionWindow } when isIdentified => new Problem(
+            410, "answer-forgotten", "The answer is forgotten", "The write was sent before, and its answer is not kept any more; nothing was done now."),
 
         // The session is the region's own. An earlier try under it may have been applied before it was refused.
         Rejected rejected => Open(rejected.Detail, isIdentified),

@@ -8,8 +8,8 @@ internal static class RequestProblems
 {
     public static Problem NoSuchResource { get; } = new(
         404, "no-such-resource", "No such resource",
-        "The paths are /v1/kv/{key}, /v1/kv?key64={key}, /v1/kv?prefix={keys}, /v1/batch, /v1/status, /v1/configuration, /v1/shards/{n}/export, /v1/shards/{n}/restore, "
-        + "/v1/controller/join, leave, move, query, operations and operations/{id}, /healthz/live and /healthz/ready.");
+        "The paths are /v1/kv/{key}, /v1/kv?key64={key}, /v1/kv?prefix={keys}, /v1/watch, /v1/batch, /v1/get-many, /v1/put-many, /v1/transaction, /v1/lock, /v1/status, /v1/configuration, /v1/shards/{n}/export, /v1/shards/{n}/restore, "
+        + "/v1/controller/join, leave, move, drain, query, operations and operations/{id}, /healthz/live, /healthz/ready, /metrics, /console/, and /openapi.json, which describes them all.");
 
     public static Problem EmptyKey { get; } = new(
         400, "empty-key", "The key is empty", "A key has at least one byte: /v1/kv/{key} or /v1/kv?key64={base64url}. GET /v1/kv shows all keys.");
@@ -31,6 +31,16 @@ internal static class RequestProblems
     public static Problem UnknownOrder { get; } = new(400, "unknown-order", "Unknown order", "order takes ascending or descending.");
 
     public static Problem UnknownContent { get; } = new(400, "unknown-content", "Unknown content", "content takes values, keys or count.");
+
+    public static Problem EmptyWatchedKey { get; } = new(400, "empty-key", "The key is empty", "key names one key and has at least one byte; without key and prefix, all keys are watched.");
+
+    public static Problem NothingToWatch { get; } = new(400, "empty-range", "No key is in the range", "from is the first key that is watched, and to the first behind it that is not; with prefix and key, what lies in all of them.");
+
+    public static Problem UnknownWatchContent { get; } = new(400, "unknown-content", "Unknown content", "content takes values or keys.");
+
+    public static Problem MalformedSince { get; } = new(
+        400, "malformed-since", "The token is not understood",
+        "since (or Last-Event-ID) takes the id of an event, the next of an answer, or the Session-Token of a listing; without it the watch begins now.");
 
     public static Problem MalformedTimeout { get; } = new(
         400, "malformed-timeout", "The timeout is not a duration",
@@ -57,8 +67,22 @@ internal static class RequestProblems
         400, "malformed-idempotency-key", "The Idempotency-Key is not understood",
         $"Idempotency-Key takes 1 to {IdempotencyKey.CharactersMax} visible ASCII characters, once, with or without quotes around them; in quotes also spaces.");
 
+    public static Problem MalformedWriteNumber { get; } = new(
+        400, "malformed-write-number", "The Write-Number is not understood",
+        "Write-Number takes the client's session in 32 hexadecimal digits, the write's number from 1, and the number below it up to which the client has all answers: "
+        + "Write-Number: 0f8fad5bd9cb469fa16570867728950e;17;15. It goes with an Idempotency-Key.");
+
+    public static Problem MisplacedLockToken { get; } = new(
+        400, "misplaced-lock-token", "No lock token is taken here", "Requests for one key, batches and transactions take a Lock-Token.");
+
+    public static Problem MalformedOffset { get; } = new(
+        400, "malformed-offset", "The offset is not understood", "offset takes the number of bytes that POST with op=offset has told.");
+
+    public static Problem MisplacedOffset { get; } = new(
+        400, "misplaced-offset", "The upload has no name", "An upload that broke off goes on with the Idempotency-Key that it had: POST with op=offset tells where, and PUT takes that as offset.");
+
     public static Problem MissingOp { get; } = new(
-        400, "unknown-op", "Unknown operation", "POST takes ?op=append, ?op=expire, ?op=increment and ?op=puthash.");
+        400, "unknown-op", "Unknown operation", "POST takes ?op=append, ?op=expire, ?op=increment, ?op=offset and ?op=puthash.");
 
     public static Problem MalformedNumber { get; } = new(
         400, "malformed-number", "The number to add is not understood",
@@ -87,7 +111,8 @@ internal static class RequestProblems
     public static Problem PartialContent { get; } = new(
         400, "partial-content", "A part of a value is not taken",
         "Content-Range says that the body is a part, and a body always replaces the whole value (or, with ?op=append, is added to its end). Nothing was changed; "
-        + "send the whole value without Content-Range (curl: without -C).") { Close = true };
+        + "send the whole value without Content-Range (curl: without -C).")
+    { Close = true };
 
     public static Problem ConditionNotTaken { get; } = new(
         400, "condition-not-taken", "No condition is taken here",
@@ -95,6 +120,20 @@ internal static class RequestProblems
 
     public static Problem TwoConditions { get; } = new(
         400, "two-conditions", "More than one condition", "Give one of If-Match, If-None-Match and if-value, once.");
+
+    /// <param name="origin">The page's; empty where the browser does not say.</param>
+    public static Problem OtherSite(string origin) => new(
+        403, "other-site", "A page of another site asks",
+        $"A browser sends this request for a page of {(origin.Length > 0 ? origin : "another site")}, and such pages can neither read nor change keys. If the page is yours, have its own server ask the store, "
+        + "or serve both under one name and add that to sharded-kv.http.browser-hosts.")
+    { Close = true };
+
+    /// <param name="host">As the request has it.</param>
+    public static Problem UnknownHost(string host) => new(
+        403, "unknown-host", "This node does not know its name",
+        $"A browser asks for '{host}', which could be the name of a site that has been given this node's address. If it is this node's name, add it to sharded-kv.http.browser-hosts, "
+        + "or use the node's IP address.")
+    { Close = true };
 
     /// <param name="tags">As the request has them.</param>
     public static Problem NeverMatches(string tags) => new(
@@ -105,21 +144,25 @@ internal static class RequestProblems
     public static Problem EncodedContent(string codings) => new(
         415, "encoded-content", "An encoded body is not taken",
         $"Content-Encoding: {codings} would be forgotten, and readers get the encoded bytes. Nothing was changed; send the value itself, or without the header if "
-        + "these bytes are the value.") { AcceptEncoding = "identity", Close = true };
+        + "these bytes are the value.")
+    { AcceptEncoding = "identity", Close = true };
 
     /// <param name="type">As the request has it.</param>
     public static Problem ContentInParts(string type) => new(
         415, "content-in-parts", "A body in parts is not taken",
         $"Content-Type: {type} has the value between boundaries, which would be stored with it. Nothing was changed; send the value as the body itself "
-        + "(curl: --data-binary @file or -T file, not -F).") { Close = true };
+        + "(curl: --data-binary @file or -T file, not -F).")
+    { Close = true };
 
     /// <param name="codings">As the request has them.</param>
     public static Problem UnknownTransferEncoding(string codings) => new(
         501, "unknown-transfer-encoding", "Unknown transfer encoding",
-        $"Transfer-Encoding takes chunked alone, not {codings}; nothing was changed.") { Close = true };
+        $"Transfer-Encoding takes chunked alone, not {codings}; nothing was changed.")
+    { Close = true };
 
     public static Problem BodyTooLong(long bytesMax) => new(
-        413, "value-too-large", "The value is too large", $"A value has at most {bytesMax} bytes.") { Close = true };
+        413, "value-too-large", "The value is too large", $"A value has at most {bytesMax} bytes.")
+    { Close = true };
 
     public static Problem KeyTooLong(int bytesMax) => new(
         413, "key-too-large", "The key is too large", $"A key has at most {bytesMax} bytes.");
@@ -130,6 +173,10 @@ internal static class RequestProblems
     public static Problem UnknownScanParameter(string name) => new(
         400, "unknown-parameter", "Unknown query parameter",
         $"'{name}' is not known; without a key, /v1/kv takes prefix, from, to, after (or these with 64, in base64url), limit, order, content, timeout, read and max-staleness.");
+
+    public static Problem UnknownWatchParameter(string name) => new(
+        400, "unknown-parameter", "Unknown query parameter",
+        $"'{name}' is not known; /v1/watch takes key, prefix, from, to (or these with 64, in base64url), since, content and timeout.");
 
     /// <param name="name">With its 64.</param>
     public static Problem MalformedBase64(string name) => new(
@@ -142,5 +189,6 @@ internal static class RequestProblems
         400, "unknown-op", "Unknown operation", $"{method} does not take op={op}; the operations known are POST with op=append, op=increment and op=puthash.");
 
     public static Problem MethodNotAllowed(string method, string allow) => new(
-        405, "method-not-allowed", "Method not allowed", $"{method} is not allowed here; allowed: {allow}.") { Allow = allow };
+        405, "method-not-allowed", "Method not allowed", $"{method} is not allowed here; allowed: {allow}.")
+    { Allow = allow };
 }

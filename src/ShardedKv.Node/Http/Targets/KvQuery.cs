@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using System.Globalization;
 using System.Text;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;
@@ -6,11 +7,14 @@ using ShardedKv.Node.Http.Problems;
 namespace ShardedKv.Node.Http.Targets;
 
 /// <summary>The query of a key: <c>key64</c>, <c>op</c>, <c>if-value</c>, <c>timeout</c>, <c>read</c>, <c>max-staleness</c>,
-/// <c>expires-after</c>, each at most once. Anything else is refused.</summary>
+/// <c>expires-after</c>, <c>offset</c>, each at most once. Anything else is refused.</summary>
 internal readonly record struct KvQuery(byte[]? Key, string? Op, byte[]? IfValue, TimeSpan? Timeout, string? Read, TimeSpan? StalenessMax)
 {
     /// <summary>Absent when the query names none; without a time when that is never.</summary>
     public ExpiryChoice? ExpiresAfter { get; init; }
+
+    /// <summary>Absent when the query names none.</summary>
+    public long? Offset { get; init; }
 
     /// <summary>Without a key in path or query, all keys are meant.</summary>
     public static bool NamesKey(ReadOnlySpan<char> text)
@@ -49,6 +53,7 @@ internal readonly record struct KvQuery(byte[]? Key, string? Op, byte[]? IfValue
                     ? AddStaleness(ref query, value)
                     : RequestProblems.RepeatedParameter("max-staleness"),
                 "expires-after" => query.ExpiresAfter is null ? AddExpiry(ref query, value) : RequestProblems.RepeatedParameter("expires-after"),
+                "offset" => query.Offset is null ? AddOffset(ref query, value) : RequestProblems.RepeatedParameter("offset"),
                 _ => RequestProblems.UnknownParameter(name.ToString()),
             };
             if (fault is not null)
@@ -105,6 +110,18 @@ internal readonly record struct KvQuery(byte[]? Key, string? Op, byte[]? IfValue
         query = query with { StalenessMax = DurationText.Read(value) };
         return query.StalenessMax is { } max && ReadTier.BoundedTier.IsBound(max) ? null : RequestProblems.MalformedStaleness;
     }
+
+    private static Problem? AddOffset(ref KvQuery query, byte[] value)
+    {
+        if (!long.TryParse(value, NumberStyles.None, CultureInfo.InvariantCulture, out var offset))
+        {
+            return RequestProblems.MalformedOffset;
+        }
+
+        query = query with { Offset = offset };
+        return null;
+    }
+
     private static Problem? AddExpiry(ref KvQuery query, byte[] value)
     {
         var after = DurationText.Read(value);

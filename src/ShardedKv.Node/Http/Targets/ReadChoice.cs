@@ -24,7 +24,7 @@ internal static class ReadChoice
             return null;
         }
 
-        if (exchange.Method != "GET")
+        if (exchange.Method != "GET" && target.Resource != Resource.GetMany)
         {
             return RequestProblems.ReadNotTaken;
         }

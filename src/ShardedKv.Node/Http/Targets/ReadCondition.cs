@@ -4,18 +4,6 @@ using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http.Targets;
 
-internal enum ReadVerdict
-{
-    /// <summary>The value is sent.</summary>
-    Send,
-
-    /// <summary>The client has it: 304.</summary>
-    NotModified,
-
-    /// <summary>It is not at a revision that the client asks for: 412.</summary>
-    Failed,
-}
-
 /// <summary>What a GET or HEAD asks of the value's revision: <c>If-Match</c> and <c>If-None-Match</c>, judged in this order (RFC 9110 §13.2.2) and only
 /// where there is a value.</summary>
 /// <param name="match">Null when the request has no such header.</param>

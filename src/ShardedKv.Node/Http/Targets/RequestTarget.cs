@@ -3,23 +3,6 @@ using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http.Targets;
 
-internal enum Resource
-{
-    Kv,
-    Scan,
-    Batch,
-    Status,
-    Live,
-    Ready,
-    Metrics,
-    Configuration,
-    Export,
-    Restore,
-    Change,
-    Operations,
-    Query,
-}
-
 /// <summary>
 /// A request's target, read from the raw text of the request line: Kestrel's decoded path has lost which slash, dot
 /// segment and percent sequence the client sent, and all of these are bytes of a key.
@@ -34,9 +17,13 @@ internal readonly record struct RequestTarget(
     Resource Resource, byte[] Key, string? Op, byte[]? IfValue, TimeSpan? Timeout, string? Read = null, TimeSpan? StalenessMax = null)
 {
     private const string KvPath = "/v1/kv";
+    private const string ConsolePath = "/console/";
 
     /// <summary>As in <see cref="KvQuery"/>.</summary>
     public ExpiryChoice? ExpiresAfter { get; init; }
+
+    /// <summary>As in <see cref="KvQuery"/>.</summary>
+    public long? Offset { get; init; }
 
     /// <summary>Set for <see cref="Resource.Export"/> and <see cref="Resource.Restore"/> alone.</summary>
     public ShardId Shard { get; init; }
@@ -44,8 +31,11 @@ internal readonly record struct RequestTarget(
     /// <summary>Set for <see cref="Resource.Change"/>, <see cref="Resource.Operations"/> and <see cref="Resource.Query"/> alone.</summary>
     public ControllerTarget? Controller { get; init; }
 
-    /// <summary>As it was sent, for <see cref="Resource.Scan"/> alone, whose endpoint reads it.</summary>
+    /// <summary>As it was sent, for <see cref="Resource.Scan"/> and <see cref="Resource.Watch"/> alone, whose endpoints read it.</summary>
     public string? Query { get; init; }
+
+    /// <summary>Set for <see cref="Resource.Console"/> alone: a name in its folder. Null: what leads there.</summary>
+    public string? File { get; init; }
 
     /// <returns>Null when the target is good.</returns>
     public static Problem? Parse(string raw, out RequestTarget target)
@@ -67,11 +57,15 @@ internal readonly record struct RequestTarget(
             return ParseKv(path[Math.Min(path.Length, KvPath.Length + 1)..], query, out target);
         }
 
-        if (path is "/v1/batch")
+        if (path is "/v1/watch")
         {
-            var fault = KvQuery.Parse(query, out var batch);
-            target = new RequestTarget(Resource.Batch, [], null, null, batch.Timeout);
-            return fault ?? (batch == new KvQuery { Timeout = batch.Timeout } ? null : new Problem(400, "unknown-parameter", "Unknown query parameter", "/v1/batch takes timeout alone."));
+            target = new RequestTarget(Resource.Watch, [], null, null, null) { Query = query.ToString() };
+            return null;
+        }
+
+        if (path is "/v1/batch" or "/v1/get-many" or "/v1/put-many" or "/v1/transaction" or "/v1/lock" or "/v1/status")
+        {
+            return ParsePlain(path, query, out target);
         }
 
         if (ControllerTarget.Read(path) is { } controller)
@@ -79,13 +73,19 @@ internal readonly record struct RequestTarget(
             return ParseController(controller, query, out target);
         }
 
+        if (path is "/" or "/console" || path.StartsWith(ConsolePath, StringComparison.Ordinal))
+        {
+            target = new RequestTarget(Resource.Console, [], null, null, null) { File = path.StartsWith(ConsolePath, StringComparison.Ordinal) ? path[ConsolePath.Length..].ToString() : null };
+            return null;
+        }
+
         var shard = default(ShardId);
         Resource? plain = path switch
         {
-            "/v1/status" => Resource.Status,
             "/healthz/live" => Resource.Live,
             "/healthz/ready" => Resource.Ready,
             "/metrics" => Resource.Metrics,
+            "/openapi.json" => Resource.OpenApi,
             "/v1/configuration" => Resource.Configuration,
             _ => ShardPath.Read(path, out shard),
         };
@@ -112,6 +112,25 @@ internal readonly record struct RequestTarget(
         return fault;
     }
 
+    private static Problem? ParsePlain(ReadOnlySpan<char> path, ReadOnlySpan<char> text, out RequestTarget target)
+    {
+        var fault = KvQuery.Parse(text, out var query);
+        var resource = path switch
+        {
+            "/v1/batch" => Resource.Batch,
+            "/v1/get-many" => Resource.GetMany,
+            "/v1/transaction" => Resource.Transaction,
+            "/v1/lock" => Resource.Lock,
+            "/v1/status" => Resource.Status,
+            _ => Resource.PutMany,
+        };
+        target = new RequestTarget(resource, [], null, null, query.Timeout, query.Read, query.StalenessMax);
+        var isRead = resource == Resource.GetMany;
+        var known = new KvQuery { Timeout = query.Timeout, Read = isRead ? query.Read : null, StalenessMax = isRead ? query.StalenessMax : null };
+        return fault ?? (query == known ? null : new Problem(
+            400, "unknown-parameter", "Unknown query parameter", $"{path} takes {(isRead ? "timeout, read and max-staleness" : "timeout alone")}."));
+    }
+
     private static Problem? ParseKv(ReadOnlySpan<char> keyText, ReadOnlySpan<char> queryText, out RequestTarget target)
     {
         target = default;
@@ -132,12 +151,12 @@ internal readonly record struct RequestTarget(
             return RequestProblems.MalformedPercentEncoding;
         }
 
-        target = new RequestTarget(Resource.Kv, key, query.Op, query.IfValue, query.Timeout, query.Read, query.StalenessMax) { ExpiresAfter = query.ExpiresAfter };
+        target = new RequestTarget(Resource.Kv, key, query.Op, query.IfValue, query.Timeout, query.Read, query.StalenessMax) { ExpiresAfter = query.ExpiresAfter, Offset = query.Offset };
         return key.Length == 0 ? RequestProblems.EmptyKey : null;
     }
 
     /// <summary>Takes scheme and authority off the absolute form (RFC 9112 §3.2.2), which every server has to accept.</summary>
-    private static ReadOnlySpan<char> OriginForm(string raw)
+    public static ReadOnlySpan<char> OriginForm(string raw)
     {
         if (raw.StartsWith('/'))
         {

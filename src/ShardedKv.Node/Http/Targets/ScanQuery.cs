@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 using ShardedKv.Core.Keys;
@@ -16,69 +15,26 @@ internal readonly record struct ScanQuery(Scan Scan, TimeSpan? Timeout, string? 
     public static Problem? Parse(ReadOnlySpan<char> text, out ScanQuery query)
     {
         query = Whole;
-        var seen = new HashSet<string>(StringComparer.Ordinal);
-        var pairs = new QueryPairs(text);
-        while (pairs.TryNext(out var name, out var value))
-        {
-            var given = name.ToString();
-            var isKey = given is "prefix" or "from" or "to" or "after" or "prefix64" or "from64" or "to64" or "after64";
-            var word = isKey ? given.TrimEnd('6', '4') : given;
-            if (value is null)
-            {
-                return RequestProblems.MalformedPercentEncoding;
-            }
-
-            if (!seen.Add(word))
-            {
-                return RequestProblems.RepeatedParameter(word);
-            }
-
-            if ((isKey ? AddKey(ref query, given, word, value) : Add(ref query, word, value)) is { } fault)
-            {
-                return fault;
-            }
-        }
-
-        return null;
+        return RangeQuery.Read(text, ref query, Add);
     }
 
-    private static Problem? AddKey(ref ScanQuery query, string given, string word, byte[] value)
+    private static Problem? Add(ref ScanQuery query, RangeParameter parameter) =>
+        parameter is { IsKey: true, Word: not "key" } ? AddKey(ref query, parameter) : AddChoice(ref query, parameter.Word, parameter.Value);
+
+    private static Problem? AddKey(ref ScanQuery query, RangeParameter parameter)
     {
-        if (given != word)
+        var fault = KeyParameter.Read(parameter.Given, parameter.Value, out var read);
+        if (fault is not null || read is not { } key)
         {
-            if (!Base64Url.IsValid(value))
-            {
-                return RequestProblems.MalformedBase64(given);
-            }
-
-            value = Base64Url.DecodeFromUtf8(value);
+            return fault;
         }
 
-        if (value.Length == 0)
-        {
-            return null;
-        }
-
-        if (!Key.TryOf(value, out var key))
-        {
-            return RequestProblems.KeyTooLong(Key.BytesMax);
-        }
-
-        var scan = query.Scan;
-        query = query with
-        {
-            Scan = word switch
-            {
-                "prefix" => scan with { Range = scan.Range.Intersect(KeyRange.Prefix(key)) },
-                "from" => scan with { Range = scan.Range.Intersect(new KeyRange(key, null)) },
-                "to" => scan with { Range = scan.Range.Intersect(new KeyRange(null, key)) },
-                _ => scan with { After = key },
-            },
-        };
+        var (scan, word) = (query.Scan, parameter.Word);
+        query = query with { Scan = word == "after" ? scan with { After = key } : scan with { Range = KeyParameter.Narrow(scan.Range, word, key) } };
         return null;
     }
 
-    private static Problem? Add(ref ScanQuery query, string word, byte[] value)
+    private static Problem? AddChoice(ref ScanQuery query, string word, byte[] value)
     {
         var (scan, text) = (query.Scan, Encoding.UTF8.GetString(value));
         switch (word)

@@ -1,6 +1,5 @@
 using System.Buffers.Binary;
 using ShardedKv.Core.Formats;
-using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Logs.Format;
 
@@ -65,7 +64,3 @@ internal static class RecordFrame
         return Crc32C.Of(place, record[CrcFrom..]);
     }
 }
-
-/// <param name="Stream">The number that a <see cref="RecordKind.Define"/> record of the same segment gives.</param>
-/// <param name="Length">Header included.</param>
-internal readonly record struct Record(RecordKind Kind, int Stream, long Sequence, int Length);

@@ -2,7 +2,7 @@ namespace ShardedKv.Storage.Logs.Format;
 
 internal enum RecordKind : byte
 {
-    /// <summary>Gives a persistence id a number in this segment. The payload is its UTF-8.</summary>
+    /// <summary>Gives a persistence id a number in this segment, which can so be read or dropped without any other. The payload is its UTF-8.</summary>
     Define = 1,
 
     /// <summary>An event, with a sequence number above all earlier ones of its persistence id.</summary>

@@ -1,7 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
 using ShardedKv.Core.Formats;
-using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Logs.Format;
 

@@ -2,10 +2,6 @@ using ShardedKv.Storage.Logs.Format;
 
 namespace ShardedKv.Storage.Logs.Index;
 
-/// <summary>A record that is in the log, or will be once its batch is.</summary>
-/// <param name="Highest">Of a <see cref="RecordKind.State"/>.</param>
-internal readonly record struct Placed(RecordKind Kind, LogStream Stream, long Sequence, EventPlace Place, long Highest);
-
 /// <summary>Where every live event is, and how much of each segment is live. Built at recovery and kept by the writer's thread from the same
 /// records; others read under the lock.</summary>
 internal sealed class StreamIndex

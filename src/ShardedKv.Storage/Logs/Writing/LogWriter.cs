@@ -16,6 +16,7 @@ internal sealed class LogWriter : IDisposable
     private readonly LogAppender appender;
     private readonly LogBatch batch;
     private readonly LogCleaner cleaner;
+    private readonly AppendOrder order;
     private readonly string path;
     private readonly Thread thread;
     private readonly List<LogItem> inBatch = [];
@@ -32,6 +33,7 @@ internal sealed class LogWriter : IDisposable
         appender = new LogAppender(files, options, recovered);
         batch = new LogBatch(index.NewestSegment, recovered.Definitions);
         cleaner = new LogCleaner(files, options, index, appender);
+        order = new AppendOrder(index, path);
         thread = new Thread(Run) { IsBackground = true, Name = "log-writer" };
     }
 
@@ -125,7 +127,7 @@ internal sealed class LogWriter : IDisposable
 
     private void Append(AppendItem item)
     {
-        if (OrderFault(item) is { } fault)
+        if (order.Fault(item) is { } fault)
         {
             item.Fail(fault);
             return;
@@ -142,15 +144,15 @@ internal sealed class LogWriter : IDisposable
             if (!TryMakeRoom(item, SegmentedLog.SizeOf(write), options.DeletionReserve))
             {
                 // What waits behind it must not be stored without it.
-                Refuse(item);
+                order.Refuse(item);
                 return;
             }
 
             if (stream.IsRefused)
             {
                 // An earlier call's, in the batch that just made room.
-                item.Fail(GapFault(write));
-                Refuse(item);
+                item.Fail(order.Gap(write));
+                order.Refuse(item);
                 return;
             }
 
@@ -172,53 +174,6 @@ internal sealed class LogWriter : IDisposable
         else if (TryMakeRoom(item, LogBatch.StateSize(stream), 0))
         {
             batch.State(stream, upTo, stream.PendingHighest);
-        }
-    }
-
-    // Everything is checked before anything is taken: the caller's writes belong together as far as order goes.
-    private LogException? OrderFault(AppendItem item)
-    {
-        var last = new Dictionary<LogStream, long>();
-        foreach (var write in item.Writes)
-        {
-            var stream = index.StreamOf(write.PersistenceId);
-            var highest = last.GetValueOrDefault(stream, stream.PendingHighest);
-            if (stream.IsRefused)
-            {
-                return GapFault(write);
-            }
-
-            foreach (var logEvent in write.Events)
-            {
-                if (logEvent.SequenceNumber <= highest)
-                {
-                    return new LogException(
-                        LogFailure.OutOfOrder,
-                        path,
-                        $"'{write.PersistenceId}' has sequence number {highest} already, and {logEvent.SequenceNumber} came after it",
-                        "Two actors may be writing under one persistence id");
-                }
-
-                highest = logEvent.SequenceNumber;
-            }
-
-            last[stream] = highest;
-        }
-
-        return null;
-    }
-
-    private LogException GapFault(LogWrite write) => new(
-        LogFailure.OutOfOrder,
-        path,
-        $"an earlier write of '{write.PersistenceId}' failed, and this one would leave a gap",
-        "Recover its actor, which reads its highest sequence number anew");
-
-    private void Refuse(AppendItem item)
-    {
-        foreach (var write in item.Writes)
-        {
-            index.StreamOf(write.PersistenceId).IsRefused = true;
         }
     }
 

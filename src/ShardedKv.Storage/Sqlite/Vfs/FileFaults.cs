@@ -3,13 +3,6 @@ using System.Runtime.InteropServices;
 
 namespace ShardedKv.Storage.Sqlite.Vfs;
 
-internal enum FileOperation
-{
-    Read,
-    Write,
-    Sync,
-}
-
 /// <summary>For tests: what a disk would answer that refuses. Holds for files that are opened under the path while this is in force, and
 /// the WAL has a path of its own.</summary>
 internal sealed class FileFaults : IDisposable

@@ -43,6 +43,9 @@ public class CartSpec : KvMultiNodeSpec
         await RunOnAsync(() => AddToAllAsync("2", "pen"), Roles[1]);
         EnterBarrier("filled again");
         Assert.All(await Task.WhenAll(Ids.Select(ProductsAsync)), products => Assert.Equal(["book", "pen"], products));
+
+        // Who is done first would end, and one process alone has no majority.
+        EnterBarrier("read");
     }
 
     /// <summary>Sends the same until it is answered: a message to a cart whose process is gone has no answer.</summary>

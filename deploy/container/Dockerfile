@@ -1,0 +1,23 @@
+# docker build -f deploy/container/Dockerfile -t skv .
+FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+ARG TARGETARCH
+WORKDIR /source
+COPY global.json .
+COPY src src
+RUN dotnet publish -c Release -a $TARGETARCH src/ShardedKv.Cli -o /opt/skv
+
+FROM mcr.microsoft.com/dotnet/aspnet:10.0
+COPY --from=build /opt/skv /opt/skv
+COPY hocon/container.conf /etc/skv/node.conf
+# APP_UID is the user that the base image has for applications. A new volume takes its folder's owner.
+RUN ln -s /opt/skv/skv /usr/local/bin/skv && install -d -o $APP_UID -g $APP_UID /var/lib/skv
+# As in skv@.service, where the reason stands.
+ENV DOTNET_GCgen0size=0x2000000
+USER $APP_UID
+VOLUME /var/lib/skv
+EXPOSE 8080 9080 10080
+# The image has no curl. A node that starts reads its log first.
+HEALTHCHECK --interval=10s --timeout=5s --start-period=5m \
+    CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8080; printf 'GET /healthz/live HTTP/1.0\\r\\n\\r\\n' >&3; read -r _ code _ <&3; [ \"$code\" = 200 ]"]
+ENTRYPOINT ["skv"]
+CMD ["node", "--config", "/etc/skv/node.conf"]

@@ -1,0 +1,111 @@
+using System.Runtime.InteropServices;
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Keys;
+
+namespace ShardedKv.Actors.Metrics;
+
+/// <summary>The requests that a node has answered in the last seconds, as a whole and by shard. From any thread.</summary>
+internal sealed class RequestLoad
+{
+    /// <summary>Shards that a report names: the busiest.</summary>
+    private const int ShardsMax = 256;
+
+    private readonly Lock _gate = new();
+
+    // One more than is told of: the second that runs is not complete.
+    private readonly Second[] _seconds = [.. Enumerable.Range(0, LoadReport.Seconds + 1).Select(_ => new Second())];
+
+    /// <param name="second">Now, by any clock that only goes forward.</param>
+    /// <param name="shard">Null: the request was none of one shard.</param>
+    public void Answered(long second, ShardId? shard, bool isWrite, double milliseconds)
+    {
+        lock (_gate)
+        {
+            var now = _seconds[second % _seconds.Length];
+            if (now.At != second)
+            {
+                now.Begin(second);
+            }
+
+            now.All.Add(isWrite, milliseconds);
+            now.Times[LoadReport.PlaceOf(milliseconds)]++;
+            if (shard is { } one)
+            {
+                CollectionsMarshal.GetValueRefOrAddDefault(now.Shards, one.Value, out _).Add(isWrite, milliseconds);
+            }
+        }
+    }
+
+    /// <param name="second">Now, by the same clock.</param>
+    public LoadReport Report(long second)
+    {
+        lock (_gate)
+        {
+            var told = _seconds.Where(one => one.At < second && one.At >= second - LoadReport.Seconds).ToList();
+            var times = new int[LoadReport.TimesMax];
+            var all = default(Tally);
+            var shards = new Dictionary<int, Tally>();
+            foreach (var one in told)
+            {
+                all.Add(one.All);
+                for (var place = 0; place < times.Length; place++)
+                {
+                    times[place] += one.Times[place];
+                }
+
+                foreach (var (shard, tally) in one.Shards)
+                {
+                    CollectionsMarshal.GetValueRefOrAddDefault(shards, shard, out _).Add(tally);
+                }
+            }
+
+            return new LoadReport(
+                all.Requests, all.Writes, Math.Round(all.Milliseconds, 3), [.. times[..(Array.FindLastIndex(times, count => count > 0) + 1)]],
+                [.. shards.OrderByDescending(shard => shard.Value.Requests).Take(ShardsMax)
+                    .Select(shard => new ShardLoadRow(shard.Key, shard.Value.Requests, shard.Value.Writes, Math.Round(shard.Value.Milliseconds, 3)))]);
+        }
+    }
+
+    private sealed class Second
+    {
+        // Its fields are changed in place.
+        public Tally All;
+
+        public long At { get; private set; } = long.MinValue;
+
+        public int[] Times { get; } = new int[LoadReport.TimesMax];
+
+        public Dictionary<int, Tally> Shards { get; } = [];
+
+        public void Begin(long second)
+        {
+            At = second;
+            All = default;
+            Array.Clear(Times);
+            Shards.Clear();
+        }
+    }
+
+    private struct Tally
+    {
+        public long Requests { get; private set; }
+
+        public long Writes { get; private set; }
+
+        public double Milliseconds { get; private set; }
+
+        public void Add(bool isWrite, double milliseconds)
+        {
+            Requests++;
+            Writes += isWrite ? 1 : 0;
+            Milliseconds += milliseconds;
+        }
+
+        public void Add(in Tally other)
+        {
+            Requests += other.Requests;
+            Writes += other.Writes;
+            Milliseconds += other.Milliseconds;
+        }
+    }
+}

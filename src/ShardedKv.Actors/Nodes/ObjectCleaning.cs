@@ -1,0 +1,46 @@
+using Akka.Event;
+using ShardedKv.Core.Objects;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Actors.Nodes;
+
+/// <summary>Has one node of the cluster at a time delete what large values have left, now and then.</summary>
+internal sealed class ObjectCleaning(IKvStore store, ILoggingAdapter log)
+{
+    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
+
+    /// <param name="ended">The node's end.</param>
+    public async Task RunAsync(Task ended)
+    {
+        while (await Task.WhenAny(ended, Task.Delay(Interval)).ConfigureAwait(false) != ended)
+        {
+            try
+            {
+                await CleanAsync().ConfigureAwait(false);
+            }
+            catch (Exception failure) when (failure is LockException or OperationCanceledException or ObjectDisposedException)
+            {
+                log.Debug("Parts of large values are not looked after now: {0}", failure.Message);
+            }
+        }
+    }
+
+    private async Task CleanAsync()
+    {
+        // Where there are no objects, no group is woken by this.
+        var any = new Scan(ObjectKeys.Records) { Content = ScanContent.Keys, Limit = 1, Tier = ReadTier.Eventual };
+        if (await store.AskAsync(any).ConfigureAwait(false) is not Scanned { Rows.IsEmpty: false }
+            || await store.TryLockAsync(ObjectKeys.CleaningLock).ConfigureAwait(false) is not { } held)
+        {
+            return;
+        }
+
+        await using (held.ConfigureAwait(false))
+        {
+            if (await ObjectCleaner.RunAsync(store, held.Lost).ConfigureAwait(false) is > 0 and var deleted)
+            {
+                log.Info("The parts of {0} large values that no key has any more are deleted", deleted);
+            }
+        }
+    }
+}

@@ -1,0 +1,32 @@
+using Akka;
+using Akka.Actor;
+
+namespace ShardedKv.Actors.Nodes;
+
+/// <summary>What CoordinatedShutdown does for a node or a client of the store: two steps, and requests are served until the second.</summary>
+internal static class OrderlyEnd
+{
+    /// <param name="first">Before the application's services and sharded entities end.</param>
+    /// <param name="last">After them.</param>
+    public static void Register(ActorSystem system, IActorRef region, (string Name, Func<Task> Run) first, (string Name, Func<Task> Run) last)
+    {
+        var shutdown = CoordinatedShutdown.Get(system);
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeServiceUnbind, first.Name, () =>
+        {
+            // Entities here have most of a shutdown left to write in, and run elsewhere already.
+            if (shutdown.ShutdownReason is CoordinatedShutdown.ClusterDowningReason)
+            {
+                region.Tell(NodeDowned.Instance);
+            }
+
+            return DoneAfter(first.Run());
+        });
+        shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, last.Name, () => DoneAfter(last.Run()));
+    }
+
+    private static async Task<Done> DoneAfter(Task task)
+    {
+        await task.ConfigureAwait(false);
+        return Done.Instance;
+    }
+}

@@ -1,0 +1,21 @@
+using ShardedKv.Core.Configurations;
+
+namespace ShardedKv.Actors.Peers;
+
+/// <summary>What a node says of itself to its peers.</summary>
+/// <param name="Cluster">Null while the node belongs to no cluster.</param>
+internal sealed record PeerIdentity(
+    NodeName Node, IncarnationId Incarnation, ClusterId? Cluster, string Address, string HttpAddress)
+{
+    /// <summary>As in <see cref="NodeRecord.Zone"/>.</summary>
+    public string Zone { get; init; } = "";
+
+    /// <summary>As in <see cref="NodeRecord.LinkAddress"/>; empty: only Akka.Remote reaches it.</summary>
+    public string LinkAddress { get; init; } = "";
+
+    /// <summary>The sender is a client: it asks, and holds nothing.</summary>
+    public bool IsClient { get; init; }
+
+    /// <summary>The node's record as g0 keeps it.</summary>
+    public NodeRecord Record() => new(Node, Incarnation, Address, HttpAddress) { Zone = Zone, LinkAddress = LinkAddress };
+}

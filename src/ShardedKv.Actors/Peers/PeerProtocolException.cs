@@ -1,0 +1,4 @@
+namespace ShardedKv.Actors.Peers;
+
+/// <summary>A peer has sent what no peer of this version sends.</summary>
+public sealed class PeerProtocolException(string message) : Exception(message);

@@ -1,0 +1,17 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Life;
+using ShardedKv.Core.Routing;
+
+namespace ShardedKv.Actors.Peers;
+
+/// <summary>To the node actor: the peer has said hello.</summary>
+internal sealed record PeerSeen(PeerIdentity Peer)
+{
+    public DiskReport Disk { get; init; } = DiskReport.Fine;
+
+    /// <summary>Groups that it leads.</summary>
+    public ImmutableArray<GroupLeader> Leads { get; init; } = [];
+
+    /// <summary>Why its traffic goes through Akka.Remote; null: it does not, or the peer has no links.</summary>
+    public string? Detour { get; init; }
+}

@@ -1,0 +1,80 @@
+using ShardedKv.Core.HandOff;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Life;
+using ShardedKv.Raft;
+using ShardedKv.Storage;
+
+namespace ShardedKv.Actors.Settings;
+
+/// <summary>The options of a replica's parts, which know of no settings.</summary>
+internal static class PartOptions
+{
+    public static StoreLimits Limits(SettingsReader read) => new(
+        (int)read.Bytes("limits.key-bytes-max", 1, 4_096), (int)read.Bytes("limits.value-bytes-max", 0, 1_048_576))
+    {
+        Hashing = Hashing(read),
+    };
+
+    public static ReplicaOptions Raft(SettingsReader read) => new()
+    {
+        Self = new ReplicaId(0),
+        HeartbeatTicks = read.Int("raft.heartbeat-ticks", 1, 1_000),
+        ElectionTicksMin = read.Int("raft.election-ticks-min", 2, 100_000),
+        ElectionTicksMax = read.Int("raft.election-ticks-max", 2, 100_000),
+        Lease = Lease(read),
+    };
+
+    public static HandOffOptions HandOff(SettingsReader read) => new()
+    {
+        CopiesMax = read.Int("hand-off.copies-max", 1, 1_000),
+        AnnouncedBytesPerSecond = read.Bytes("hand-off.ahead-bytes-per-second", 64 * 1_024, 1L << 40),
+        AnnouncedRest = read.Int("hand-off.ahead-rest", 0, 1_000),
+        CloseEntriesMax = read.Int("hand-off.close-entries-max", 1, 1_000_000),
+    };
+
+    public static CompactionOptions Compaction(SettingsReader read) => new()
+    {
+        EntriesMin = read.Int("replica.compaction.entries-min", 1, 100_000_000),
+        BytesMin = read.Bytes("replica.compaction.bytes-min", 1_024, 1L << 34),
+        TailEntriesMax = read.Int("replica.compaction.tail-entries-max", 0, 100_000_000),
+        TailBytesMax = read.Bytes("replica.compaction.tail-bytes-max", 0, 1L << 34),
+        HeldBytesMax = read.Bytes("replica.compaction.held-bytes-max", 0, 1L << 40),
+    };
+
+    /// <summary>With one memory for all replicas: they share these options.</summary>
+    public static OrderedStoreOptions Store(SettingsReader read)
+    {
+        var tableBytes = read.Bytes("store.memtable-bytes-max", 64 * 1024, 1L << 32);
+        var nodeBytes = read.Bytes("store.node-memtable-bytes-max", 64 * 1024, 1L << 40);
+        if (nodeBytes < tableBytes)
+        {
+            throw new SettingsException(
+                read.Path("store.node-memtable-bytes-max"), $"({nodeBytes}) must not be below store.memtable-bytes-max ({tableBytes})");
+        }
+
+        return new OrderedStoreOptions
+        {
+            MemtableBytesMax = tableBytes,
+            MemtableAgeMax = read.Duration("store.memtable-age"),
+            LongSnapshotWalBytesMax = read.Bytes("store.long-snapshot-wal-bytes-max", 1 << 20, 1L << 40),
+            Memory = new StoreMemory(nodeBytes, read.Bytes("store.node-cache-bytes-max", 1 << 20, 1L << 40)),
+        };
+    }
+
+    private static KeyHashing Hashing(SettingsReader read) => read.Text("limits.hashing").ToLowerInvariant() switch
+    {
+        "tag" => KeyHashing.Tag,
+        "whole-key" => KeyHashing.WholeKey,
+        var other => throw new SettingsException(read.Path("limits.hashing"), $"must be tag or whole-key, is '{other}'"),
+    };
+
+    /// <summary>A promise is as long as the shortest election timeout.</summary>
+    private static LeaseOptions? Lease(SettingsReader read)
+    {
+        const string drift = "raft.lease-clock-drift-percent-max";
+        return read.Text(drift) == "off"
+            ? null
+            : new LeaseOptions(
+                (long)(read.Int("raft.election-ticks-min", 2, 100_000) * read.Duration("raft.tick").TotalMilliseconds), read.Int(drift, 0, 50));
+    }
+}

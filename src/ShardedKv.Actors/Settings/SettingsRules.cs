@@ -1,0 +1,50 @@
+using Akka.Configuration;
+
+namespace ShardedKv.Actors.Settings;
+
+/// <summary>What settings have to be to each other, each of them being right by itself.</summary>
+internal static class SettingsRules
+{
+    /// <exception cref="SettingsException">A value does not fit with another; names the full path.</exception>
+    public static void Check(ShardedKvSettings settings, Config config, SettingsReader read, bool mayNameNoNode)
+    {
+        if (settings.BootstrapNodes.IsEmpty && !mayNameNoNode)
+        {
+            throw new SettingsException(read.Path("bootstrap.nodes"), "names no node; give \"name@host:port\" of each first node");
+        }
+
+        if (settings.BootstrapNodes.Select(n => n.Name).Distinct().Count() != settings.BootstrapNodes.Length)
+        {
+            throw new SettingsException(read.Path("bootstrap.nodes"), "names a node twice");
+        }
+
+        if (settings.ReplaceAfter < settings.Peer.SilenceMax)
+        {
+            throw new SettingsException(
+                read.Path("replace-after"), $"({settings.ReplaceAfter}) must not be below peer.silence-max ({settings.Peer.SilenceMax}), after which a node counts as away");
+        }
+
+        if (settings.Raft.ElectionTicksMin <= settings.Raft.HeartbeatTicks || settings.Raft.ElectionTicksMax < settings.Raft.ElectionTicksMin)
+        {
+            throw new SettingsException(
+                read.Path("raft.election-ticks-min"), "must be above raft.heartbeat-ticks and not above raft.election-ticks-max");
+        }
+
+        // What does not fit is dropped and asked for again, every time.
+        if ((long)settings.Snapshot.WindowChunks * (settings.Snapshot.ChunkBytes + 1_024) > settings.Peer.BulkQueueBytesMax)
+        {
+            throw new SettingsException(
+                read.Path("replica.snapshot.window-chunks"),
+                $"({settings.Snapshot.WindowChunks} chunks of {settings.Snapshot.ChunkBytes} bytes) must fit into peer.bulk-queue-bytes-max ({settings.Peer.BulkQueueBytesMax})");
+        }
+
+        // Genuine Akka.Remote drops a payload over its frame size with a log line only.
+        const string frame = "akka.remote.dot-netty.tcp.maximum-frame-size";
+        if (settings.BootstrapNodes.Length > 1 && config.HasPath(frame) && config.GetByteSize(frame) is { } size
+            && size < settings.Peer.FragmentBytesMax + 4_096)
+        {
+            throw new SettingsException(
+                read.Path("peer.fragment-bytes-max"), $"({settings.Peer.FragmentBytesMax}) does not fit into {frame} ({size}) with 4 KiB to spare");
+        }
+    }
+}

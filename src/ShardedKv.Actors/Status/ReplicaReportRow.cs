@@ -1,0 +1,25 @@
+using System.Collections.Immutable;
+
+namespace ShardedKv.Actors.Status;
+
+/// <param name="Leader">The node that this replica knows as its leader's; null when it knows none.</param>
+/// <param name="Configuration">The configuration number that the group has applied here.</param>
+/// <param name="Serving">The shards that the group serves by this replica's store.</param>
+internal sealed record ReplicaReportRow(
+    int Group, long Replica, string Role, long Term, string? Leader, long Commit, long Applied, long Configuration, ImmutableArray<int> Serving)
+{
+    /// <summary>Shards that come here: announced, or the group's already. None in reports of programs that do not know hand-off.</summary>
+    public ImmutableArray<CopyRow> Copies { get; init; } = [];
+
+    /// <summary>Shards that were given away and are not collected yet.</summary>
+    public ImmutableArray<int> Frozen { get; init; } = [];
+
+    /// <summary>The group fetches no shard, has none of another group's yet, and owes no group a word.</summary>
+    public bool IsClear { get; init; }
+
+    /// <summary>About, of the leader; none before it has looked, and in reports of programs that do not.</summary>
+    public ImmutableArray<SizeRow> Sizes { get; init; } = [];
+
+    /// <summary>The group's members, from its leader; null elsewhere, and in reports of programs that do not know how members change.</summary>
+    public MembersRow? Members { get; init; }
+}

@@ -1,0 +1,37 @@
+using System.Diagnostics;
+using ShardedKv.Actors.Metrics;
+using ShardedKv.Actors.Regions;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+
+namespace ShardedKv.Actors.Traces;
+
+/// <summary>The span of a request in the region: from its arrival to its answer, named by its kind.</summary>
+internal static class RequestSpan
+{
+    public static RegionClient Traced(this in RegionClient client, KvRequest request, string? parent) =>
+        Spans.AreWanted ? client with { Span = Spans.Begin(RequestWords.KindOf(request), parent, client.Door == RequestDoor.Http ? ActivityKind.Internal : ActivityKind.Server) } : client;
+
+    /// <param name="way">Null: the request was refused before it went anywhere.</param>
+    public static void End(in RegionClient client, KvReply reply, PendingRequest<RegionClient>? way)
+    {
+        if (client.Span is not { } span)
+        {
+            return;
+        }
+
+        var outcome = RequestWords.OutcomeOf(reply);
+        span.SetTag("shardedkv.outcome", outcome);
+        if (way is { Attempts: > 0 })
+        {
+            span.SetTag("shardedkv.shard", way.Shard.Value).SetTag("shardedkv.group", way.Group.ToString()).SetTag("shardedkv.attempts", way.Attempts);
+        }
+
+        if (RequestWords.IsFailure(outcome))
+        {
+            span.SetStatus(ActivityStatusCode.Error, outcome);
+        }
+
+        span.End();
+    }
+}

@@ -1,0 +1,8 @@
+namespace ShardedKv.Cli.Bench;
+
+internal enum BenchPhase
+{
+    Warmup,
+    Measured,
+    Over,
+}

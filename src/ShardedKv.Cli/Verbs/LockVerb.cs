@@ -1,0 +1,127 @@
+using System.CommandLine;
+using ShardedKv.Cli.Hosting;
+using ShardedKv.Client;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Cli.Verbs;
+
+/// <summary><c>skv lock NAME -- COMMAND</c>: runs a command while it holds a lock; without a command, says who has it.</summary>
+internal sealed class LockVerb
+{
+    private readonly Argument<string> _name = new("name") { Description = "The lock's name, as UTF-8 text. A key of the same name is something else." };
+    private readonly Argument<string[]> _command = new("command")
+    {
+        Description = "After --: what to run, with its arguments. It finds the lock's token in SKV_LOCK_TOKEN. Without it: print who has the lock.",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
+
+    private readonly Option<string> _for = new("--for")
+    {
+        Description = "How long the lock outlasts this machine, if it fails. It is renewed in a third of that.",
+        DefaultValueFactory = _ => "15s",
+        HelpName = "duration",
+    };
+
+    private readonly Option<string?> _wait = new("--wait") { Description = "Give up when the lock does not come within this time, with exit code 14. Without it: wait for as long as it takes.", HelpName = "duration" };
+    private readonly Option<bool> _try = new("--no-wait") { Description = "Do not wait at all." };
+    private readonly Option<string> _timeout = SharedOptions.Timeout("How long to ask one node after the other who has the lock, before it waits.");
+    private readonly ConnectionOptions _connection = new();
+
+    public static Command Create() => new LockVerb().Command();
+
+    private Command Command()
+    {
+        var command = new Command(
+            "lock",
+            "Run a command while holding a lock, as in: skv lock nightly -- ./report.sh. Whoever waits gets it in the order of arrival. Exits with the command's code; 14: the lock was not to be had, "
+            + "or was lost, and the command ended.")
+        {
+            _name, _command, _for, _wait, _try, _timeout,
+        };
+        _connection.AddTo(command);
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
+    {
+        var name = SharedOptions.KeyOf(arguments.GetValue(_name)!, base64: false);
+        var lasts = DurationOption.Read("--for", arguments.GetValue(_for)!);
+        TimeSpan? patience = arguments.GetValue(_try) ? TimeSpan.Zero : arguments.GetValue(_wait) is { } wait ? DurationOption.Read("--wait", wait) : null;
+        using var client = new KvClient(_connection.Read(arguments) with { Timeout = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!) });
+        if (arguments.GetValue(_command) is not { Length: > 0 } command)
+        {
+            return await ShowAsync(client, name, cancellation).ConfigureAwait(false);
+        }
+
+        using var signals = new CommandSignals();
+        try
+        {
+            var held = await GetAsync(client, name, lasts, patience, signals.Interrupted).ConfigureAwait(false);
+            if (held is null)
+            {
+                await Console.Error.WriteLineAsync($"skv: Somebody else has the lock {name}.").ConfigureAwait(false);
+                return (int)ExitCode.LockTaken;
+            }
+
+            await using (held.ConfigureAwait(false))
+            {
+                return await new LockedCommand(command, signals).RunAsync(held, lasts / 10).ConfigureAwait(false);
+            }
+        }
+        catch (LockException refused)
+        {
+            await Console.Error.WriteLineAsync("skv: " + refused.Message).ConfigureAwait(false);
+            return (int)StoreVerb.Code(refused.Reply);
+        }
+        catch (OperationCanceledException) when (signals.Code is not null)
+        {
+            return signals.Code.Value;
+        }
+    }
+
+    /// <param name="patience">Null: without end.</param>
+    /// <returns>Null: the time is over.</returns>
+    private static async Task<HeldLock?> GetAsync(KvClient client, Key name, TimeSpan lasts, TimeSpan? patience, CancellationToken interrupted)
+    {
+        if (await client.TryLockAsync(name, lasts, interrupted).ConfigureAwait(false) is { } free)
+        {
+            return free;
+        }
+
+        if (patience == TimeSpan.Zero)
+        {
+            return null;
+        }
+
+        await Console.Error.WriteLineAsync($"skv: Waiting for the lock {name}.").ConfigureAwait(false);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
+        end.CancelAfter(patience ?? Timeout.InfiniteTimeSpan);
+        try
+        {
+            return await client.LockAsync(name, lasts, end.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!interrupted.IsCancellationRequested)
+        {
+            return null;
+        }
+    }
+
+    private static async Task<int> ShowAsync(KvClient client, Key name, CancellationToken cancellation)
+    {
+        var answer = await client.AskAsync(new GetLock(name), null, cancellation).ConfigureAwait(false);
+        switch (answer.Reply)
+        {
+            case LockTaken taken:
+                await Output.LineAsync(FormattableString.Invariant($"{taken.By}\texpires in {(long)taken.ExpiresIn.TotalMilliseconds}ms unless renewed\t{taken.Ahead - 1} waiting")).ConfigureAwait(false);
+                return (int)ExitCode.Ok;
+            case NotFound:
+                await Output.LineAsync("free").ConfigureAwait(false);
+                return (int)ExitCode.Ok;
+            default:
+                await Console.Error.WriteLineAsync("skv: " + StoreVerb.Words(answer, TimeSpan.Zero)).ConfigureAwait(false);
+                return (int)StoreVerb.Code(answer.Reply);
+        }
+    }
+}

@@ -1,0 +1,50 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Http;
+
+namespace ShardedKv.Cli.Verbs;
+
+/// <summary>Prints the answer to a request for many keys: what was done to standard output, the rest to standard error with its key.</summary>
+internal static class ManyKeys
+{
+    /// <summary>Keys that are named; of more, only how many there are.</summary>
+    private const int NamedMax = 10;
+
+    /// <summary>As 'scan' does.</summary>
+    /// <returns>That of the first key that is not shown.</returns>
+    public static async Task<ExitCode> PrintAsync(IReadOnlyList<Key> keys, ManyAnswered answer, bool isJson)
+    {
+        ScannedRow[] rows = [.. keys.Zip(answer.Replies, static (key, reply) => reply is Found found ? new ScannedRow(key, found.Revision, found.Value) : default(ScannedRow?)).OfType<ScannedRow>()];
+        var shown = new Scanned([.. rows], rows.Length, null);
+        await Output.BytesAsync(isJson ? PrintableText.OfJson(ScanJson.Lines(shown, ScanContent.Values)) : ScanVerb.Lines(shown, ScanContent.Values, isRaw: false)).ConfigureAwait(false);
+        return await NameFailedAsync([.. keys.Zip(answer.Replies)]).ConfigureAwait(false);
+    }
+
+    /// <returns>That of the first key; <see cref="ExitCode.Ok"/> when all were done.</returns>
+    public static async Task<ExitCode> NameFailedAsync(IReadOnlyList<(Key Key, KvReply Reply)> keys)
+    {
+        var failed = keys.Where(key => !StoreVerb.IsDone(key.Reply)).ToArray();
+        foreach (var (key, reply) in failed.Take(NamedMax))
+        {
+            await Console.Error.WriteLineAsync($"skv: {key}: {Words(reply)}").ConfigureAwait(false);
+        }
+
+        if (failed.Length > NamedMax)
+        {
+            await Console.Error.WriteLineAsync($"skv: and {failed.Length - NamedMax} keys more").ConfigureAwait(false);
+        }
+
+        return failed.Length == 0 ? ExitCode.Ok : StoreVerb.Code(failed[0].Reply);
+    }
+
+    private static string Words(KvReply reply) => reply switch
+    {
+        NotFound => "Not found: The key is absent.",
+        Unavailable unavailable => unavailable.Reason,
+        OutcomeUnknown unknown => unknown.Reason,
+        ReadOnly readOnly => readOnly.Reason,
+        Rejected rejected => rejected.Detail,
+        Busy => "The cluster is busy; nothing was done.",
+        _ => "Nothing was done.",
+    };
+}

@@ -1,0 +1,112 @@
+using System.CommandLine;
+using System.Globalization;
+using ShardedKv.Client;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Cli.Verbs;
+
+/// <summary><c>skv put-many</c>: sets the keys of a file, whatever its size, a part after the other.</summary>
+internal sealed class PutManyVerb
+{
+    /// <summary>Of a part: enough for all shards to have some.</summary>
+    private const int PutsMax = 2000;
+    private const int BytesMax = PutMany.BytesMax / 4;
+
+    private readonly Option<string?> _file = new("--file", "-f") { Description = "Read the rows from this file. Without it: from standard input.", HelpName = "path" };
+    private readonly ConnectionOptions _connection = new();
+    private readonly Option<string> _timeout = SharedOptions.Timeout("How long to try each part, at one node after the other; it is done once.");
+    private readonly WriteOptions _write = new();
+
+    public static Command Create()
+    {
+        var verb = new PutManyVerb();
+        var command = new Command(
+            "put-many",
+            "Set many keys; prints how many. Each is a line of JSON such as {\"key\":\"owner\",\"value\":\"dave\"}, as 'skv scan --json' prints them, or an element of one JSON list; key64 and "
+            + "value64 take base64url, expiresAfterMs a time. Exit code 0 when all are set, else that of the first that is not; the lines behind its part are left.")
+        {
+            verb._file,
+        };
+        verb._connection.AddTo(command);
+        command.Options.Add(verb._timeout);
+        verb._write.AddTo(command);
+        command.SetAction(verb.RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
+    {
+        var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
+        var name = _write.Key(arguments) ?? Guid.NewGuid().ToString("n");
+        using var client = new KvClient(_connection.Read(arguments) with { Timeout = patience });
+        var (set, part) = (0L, 0);
+        try
+        {
+            await foreach (var puts in PartsAsync(new RowsInput(arguments.GetValue(_file)).ReadAsync(cancellation)).ConfigureAwait(false))
+            {
+                var code = await PutAsync(puts).ConfigureAwait(false);
+                if (code != ExitCode.Ok)
+                {
+                    await Console.Error.WriteLineAsync(
+                        $"skv: {set} keys before are set. The same command with --idempotency-key {name} goes on, and sets nothing twice within the hour.").ConfigureAwait(false);
+                    return (int)code;
+                }
+
+                set += puts.Length;
+            }
+        }
+        catch (UsageException fault) when (set > 0)
+        {
+            throw new UsageException($"{fault.Message} {set} keys before are set.", fault.Code);
+        }
+
+        await Output.LineAsync(set.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);
+        return (int)ExitCode.Ok;
+
+        async Task<ExitCode> PutAsync(Put[] puts)
+        {
+            KvAnswer answer;
+            try
+            {
+                answer = await client.AskAsync(new PutMany([.. puts]), new AskOptions { IdempotencyKey = $"{name}/{++part}" }, cancellation).ConfigureAwait(false);
+            }
+            catch (WriteCanceledException)
+            {
+                await Console.Error.WriteLineAsync("skv: Interrupted.").ConfigureAwait(false);
+                return ExitCode.OutcomeUnknown;
+            }
+
+            if (answer.Reply is ManyAnswered many)
+            {
+                return await ManyKeys.NameFailedAsync([.. puts.Select(put => put.Key).Zip(many.Replies)]).ConfigureAwait(false);
+            }
+
+            await Console.Error.WriteLineAsync("skv: " + StoreVerb.Words(answer with { IdempotencyKey = null }, patience)).ConfigureAwait(false);
+            return StoreVerb.Code(answer.Reply);
+        }
+    }
+
+    private static async IAsyncEnumerable<Put[]> PartsAsync(IAsyncEnumerable<Put> puts)
+    {
+        var part = new List<Put>();
+        var bytes = 0;
+        await foreach (var put in puts.ConfigureAwait(false))
+        {
+            var size = put.Key.Memory.Length + put.Value.Length;
+            if (part.Count == PutsMax || (part.Count > 0 && bytes + size > BytesMax))
+            {
+                yield return [.. part];
+                part.Clear();
+                bytes = 0;
+            }
+
+            part.Add(put);
+            bytes += size;
+        }
+
+        if (part.Count > 0)
+        {
+            yield return [.. part];
+        }
+    }
+}

@@ -1,0 +1,139 @@
+using System.Runtime.CompilerServices;
+using System.Text;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Http;
+
+namespace ShardedKv.Cli.Verbs;
+
+/// <summary>Rows from a file or standard input, of any number: a line of JSON each, as <c>skv scan --json</c> prints them, or one JSON list. Text as editors and shells save it: UTF-8 with a
+/// mark in front or without, UTF-16 with one, and any line ends.</summary>
+/// <param name="file">Null: standard input.</param>
+internal sealed class RowsInput(string? file)
+{
+    /// <summary>Of a line. The longest value takes six signs a byte, when all of it is escaped.</summary>
+    private const int LineLettersMax = 8 * 1024 * 1024;
+
+    private readonly char[] _buffer = new char[64 * 1024];
+    private (int At, int End) _read;
+
+    /// <exception cref="UsageException">The file cannot be read, or has something else.</exception>
+    public async IAsyncEnumerable<Put> ReadAsync([EnumeratorCancellation] CancellationToken cancellation)
+    {
+        if (file is null && !Console.IsInputRedirected)
+        {
+            await Console.Error.WriteLineAsync("skv: reading rows from the terminal; they end with Ctrl-D.").ConfigureAwait(false);
+        }
+
+        using var reader = Open();
+        for (var number = 1; await LineAsync(reader, number, cancellation).ConfigureAwait(false) is { } line; number++)
+        {
+            if (line.AsSpan().Trim() is not { IsEmpty: false } text)
+            {
+                continue;
+            }
+
+            if (text[0] != '[')
+            {
+                yield return Parsed(() => ManyJson.ReadRow(Encoding.UTF8.GetBytes(line), number));
+                continue;
+            }
+
+            foreach (var put in await ListAsync(reader, line, cancellation).ConfigureAwait(false))
+            {
+                yield return put;
+            }
+
+            yield break;
+        }
+    }
+
+    private static T Parsed<T>(Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (FormatException failure)
+        {
+            throw new UsageException(failure.Message);
+        }
+    }
+
+    private static UsageException Unreadable(Exception failure) => new(failure is DecoderFallbackException
+        ? "The rows are no text in UTF-8, nor in UTF-16 with a mark in front. Values that are no text go into value64, in base64url."
+        : $"The rows cannot be read: {failure.Message}");
+
+    private StreamReader Open()
+    {
+        try
+        {
+            return new StreamReader(file is null ? Console.OpenStandardInput() : File.OpenRead(file), new UTF8Encoding(false, throwOnInvalidBytes: true), detectEncodingFromByteOrderMarks: true);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw Unreadable(failure);
+        }
+    }
+
+    /// <param name="first">Its first line.</param>
+    private async Task<IEnumerable<Put>> ListAsync(StreamReader reader, string first, CancellationToken cancellation)
+    {
+        var text = new StringBuilder(first);
+        while (await FillAsync(reader, cancellation).ConfigureAwait(false))
+        {
+            text.Append(_buffer, _read.At, _read.End - _read.At);
+            _read = default;
+            if (text.Length > ManyJson.PutsTextBytesMax)
+            {
+                throw new UsageException($"The list is too long: it has at most {ManyJson.PutsTextBytesMax} bytes. Rows on lines of their own, without a list around them, may be as many as you like.", ExitCode.Refused);
+            }
+        }
+
+        return Parsed(() => ManyJson.ReadPuts(Encoding.UTF8.GetBytes(text.ToString()))).Puts;
+    }
+
+    /// <returns>Null: there is none left.</returns>
+    private async Task<string?> LineAsync(StreamReader reader, int number, CancellationToken cancellation)
+    {
+        StringBuilder? line = null;
+        while (await FillAsync(reader, cancellation).ConfigureAwait(false))
+        {
+            var rest = _buffer.AsSpan(_read.At, _read.End - _read.At);
+            var end = rest.IndexOf('\n');
+            var text = end < 0 ? rest : rest[..end];
+            line = (line ?? new StringBuilder()).Append(text);
+            _read.At += end < 0 ? text.Length : end + 1;
+            if (end >= 0)
+            {
+                return line.ToString();
+            }
+
+            if (line.Length > LineLettersMax)
+            {
+                throw new UsageException($"Line {number} is too long: it has more than {LineLettersMax} letters.", ExitCode.Refused);
+            }
+        }
+
+        return line?.ToString();
+    }
+
+    /// <returns>False: the end.</returns>
+    private async Task<bool> FillAsync(StreamReader reader, CancellationToken cancellation)
+    {
+        if (_read.At < _read.End)
+        {
+            return true;
+        }
+
+        try
+        {
+            // A terminal's read cannot be cancelled: it is left behind.
+            _read = (0, await reader.ReadAsync(_buffer, cancellation).AsTask().WaitAsync(cancellation).ConfigureAwait(false));
+            return _read.End > 0;
+        }
+        catch (Exception failure) when (failure is IOException or DecoderFallbackException)
+        {
+            throw Unreadable(failure);
+        }
+    }
+}

@@ -1,0 +1,159 @@
+using System.Buffers;
+using System.CommandLine;
+using System.Text.Json;
+using ShardedKv.Client;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Http;
+
+namespace ShardedKv.Cli.Verbs;
+
+/// <summary><c>skv watch</c>: a line for each change, until it is interrupted or nobody reads it any more.</summary>
+internal sealed class WatchVerb
+{
+    /// <summary>How soon it ends behind the program that it was piped to.</summary>
+    private static readonly TimeSpan ReaderInterval = TimeSpan.FromMilliseconds(250);
+
+    private readonly Argument<string?> _key = new("key") { Description = "Only this key; without it, all.", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Option<string?> _prefix = new("--prefix") { Description = "Only keys that begin so.", HelpName = "text" };
+    private readonly Option<string?> _from = new("--from") { Description = "Only this key and those behind it.", HelpName = "key" };
+    private readonly Option<string?> _to = new("--to") { Description = "Only keys before this one.", HelpName = "key" };
+    private readonly Option<bool> _key64 = new("--key64") { Description = "Key, --prefix, --from and --to are given in base64url (RFC 4648 §5)." };
+    private readonly Option<string?> _since = new("--since")
+    {
+        Description = "Begin with the changes since then, and not now: the 'next' of a line of --json, or a token that --show-token has printed.",
+        HelpName = "token",
+    };
+
+    private readonly Option<bool> _keys = new("--keys") { Description = "Print no values." };
+    private readonly Option<bool> _json = new("--json") { Description = "Print each change as a line of JSON; its 'next' is the token to go on from behind it." };
+    private readonly Option<bool> _show = new("--show-token") { Description = "Print 'token: ...' to standard error when a new watch has begun, and when one ends, for --since of the next one." };
+    private readonly Option<string> _timeout = SharedOptions.Timeout("How long to ask one node after the other until one begins. Once it has begun, the watch goes on through any outage.");
+    private readonly ConnectionOptions _connection = new();
+
+    public static Command Create() => new WatchVerb().Command();
+
+    private Command Command()
+    {
+        var command = new Command(
+            "watch", "Print changes as they happen: put, deleted or expired, a tab, the key, and for put a tab and the value. Ends with Ctrl-C; exit code 13 when changes since --since are missing.")
+        {
+            _key, _prefix, _from, _to, _key64, _since, _keys, _json, _show, _timeout,
+        };
+        _connection.AddTo(command);
+        command.SetAction(RunAsync);
+        return command;
+    }
+
+    private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
+    {
+        var watch = new Watch(RangeOf(arguments)) { From = SinceOf(arguments) };
+        var (isJson, hasValues) = (arguments.GetValue(_json), !arguments.GetValue(_keys));
+        using var client = new KvClient(_connection.Read(arguments) with { Timeout = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!) });
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        await using var reader = new Timer(_ => EndWithoutReader(ending), null, ReaderInterval, ReaderInterval);
+        var at = watch.From;
+        try
+        {
+            await foreach (var news in client.WatchAsync(watch, ending.Token).ConfigureAwait(false))
+            {
+                if (at is null)
+                {
+                    await ShowAsync(arguments, news.Next).ConfigureAwait(false);
+                }
+
+                await Output.BytesAsync(isJson ? JsonLines(news, at ?? news.Next, hasValues) : Lines(news, hasValues)).ConfigureAwait(false);
+                at = news.Next;
+            }
+
+            throw new InvalidOperationException("a watch has no end of its own");
+        }
+        catch (WatchException ended)
+        {
+            await Console.Error.WriteLineAsync("skv: " + Words(ended.Reply)).ConfigureAwait(false);
+            return (int)(ended.Reply is Compacted ? ExitCode.Compacted : StoreVerb.Code(ended.Reply));
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return (int)ExitCode.Ok;
+        }
+        finally
+        {
+            await ShowAsync(arguments, at).ConfigureAwait(false);
+        }
+    }
+
+    private static void EndWithoutReader(CancellationTokenSource ending)
+    {
+        if (Output.HasNoReader)
+        {
+            ending.Cancel();
+        }
+    }
+
+    private static string Words(KvReply reply) => reply switch
+    {
+        Compacted => "Changes are missing: the store does not keep all of them any more that came after the token. Begin a new watch without --since, and then read the keys with 'skv scan'.",
+        Rejected rejected => rejected.Detail,
+        Unavailable unavailable => unavailable.Reason,
+        _ => "The node has no room for another watch now; another one may have, or the same one later.",
+    };
+
+    private static ReadOnlyMemory<byte> Lines(Watched news, bool hasValues)
+    {
+        var text = new ArrayBufferWriter<byte>(256);
+        foreach (var change in news.Changes)
+        {
+            text.Write(change.Kind switch { ChangeKind.Put => "put\t"u8, ChangeKind.Deleted => "deleted\t"u8, _ => "expired\t"u8 });
+            PrintableText.Write(text, change.Key.Span);
+            if (hasValues && change.Value is { } value)
+            {
+                text.Write("\t"u8);
+                PrintableText.Write(text, value.Span);
+            }
+
+            text.Write("\n"u8);
+        }
+
+        return text.WrittenMemory;
+    }
+
+    private static ReadOnlyMemory<byte> JsonLines(Watched news, SessionToken at, bool hasValues)
+    {
+        var text = new ArrayBufferWriter<byte>(256);
+        using var json = new Utf8JsonWriter(text, WatchJson.LineOptions);
+        foreach (var change in news.Changes)
+        {
+            at = at.With(change.At);
+            WatchJson.Write(json, change, hasValues, at);
+            json.Flush();
+            json.Reset();
+            text.Write("\n"u8);
+        }
+
+        return PrintableText.OfJson(text.WrittenMemory);
+    }
+
+    private KeyRange RangeOf(ParseResult arguments)
+    {
+        var range = new KeyRange(KeyOf(arguments.GetValue(_from)), KeyOf(arguments.GetValue(_to)));
+        range = KeyOf(arguments.GetValue(_prefix) is { Length: > 0 } text ? text : null) is { } prefix ? range.Intersect(KeyRange.Prefix(prefix)) : range;
+        range = KeyOf(arguments.GetValue(_key)) is { } key ? range.Intersect(KeyRange.Only(key)) : range;
+        return range is { From: { } from, To: { } to } && to <= from ? throw new UsageException("No key is in all of what is given: give a key, or --prefix, or --from and --to.") : range;
+
+        Key? KeyOf(string? given) => given is null ? null : SharedOptions.KeyOf(given, arguments.GetValue(_key64));
+    }
+
+    /// <returns>Null: from now on.</returns>
+    private SessionToken? SinceOf(ParseResult arguments) => arguments.GetValue(_since) is not { } text ? null
+        : SessionToken.TryParse(text, out var token) ? token
+        : throw new UsageException($"'{text}' is not a token as --json and --show-token print it.");
+
+    private async Task ShowAsync(ParseResult arguments, SessionToken? token)
+    {
+        if (token is not null && arguments.GetValue(_show))
+        {
+            await Console.Error.WriteLineAsync("token: " + token.ToText()).ConfigureAwait(false);
+        }
+    }
+}

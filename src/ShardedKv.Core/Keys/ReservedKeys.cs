@@ -1,0 +1,13 @@
+namespace ShardedKv.Core.Keys;
+
+/// <summary>Keys that the store uses itself, for the parts of large values. Nobody lists or watches them who does not ask for them by this prefix, which no key of a user has.</summary>
+internal static class ReservedKeys
+{
+    /// <summary>Of keys that are stored.</summary>
+    public static ReadOnlySpan<byte> Prefix => [0x00, (byte)'s', (byte)'k', (byte)'v', 0x9E, 0x1B, 0x5D, 0xC4, 0x07, 0xF3, 0x62, 0xA8, 0x3F, 0xD1, 0x74, 0x2C];
+
+    /// <summary>All of them lie in it.</summary>
+    public static KeyRange Range { get; } = KeyRange.Prefix(Key.Of(Prefix.ToArray()));
+
+    public static bool Contains(ReadOnlySpan<byte> key) => key.StartsWith(Prefix);
+}

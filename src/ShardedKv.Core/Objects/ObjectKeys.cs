@@ -1,0 +1,41 @@
+using System.Buffers.Binary;
+using ShardedKv.Core.Keys;
+
+namespace ShardedKv.Core.Objects;
+
+/// <summary>Where the store keeps what belongs to an object: below <see cref="ReservedKeys.Prefix"/> a letter and the object's id (16 bytes).</summary>
+internal static class ObjectKeys
+{
+    private const byte PartKind = (byte)'p';
+    private const byte RecordKind = (byte)'r';
+    private const byte AliveKind = (byte)'a';
+
+    /// <summary>Of all records.</summary>
+    public static KeyRange Records { get; } = KeyRange.Prefix(Key.Of((byte[])[.. ReservedKeys.Prefix, RecordKind]));
+
+    /// <summary>What only one node at a time may do.</summary>
+    public static Key CleaningLock { get; } = Key.Of((byte[])[.. ReservedKeys.Prefix, (byte)'l']);
+
+    /// <summary>Says which key the object is for, from before its first part until its last one is deleted: an <see cref="ObjectRecord"/>.</summary>
+    public static Key Record(Guid id) => Of(RecordKind, id);
+
+    /// <summary>While it is there nothing of the object is deleted. It expires.</summary>
+    public static Key Alive(Guid id) => Of(AliveKind, id);
+
+    /// <param name="number">From 0.</param>
+    public static Key Part(Guid id, int number)
+    {
+        var key = new byte[ReservedKeys.Prefix.Length + 1 + 16 + sizeof(int)];
+        Of(PartKind, id).Span.CopyTo(key);
+        BinaryPrimitives.WriteInt32BigEndian(key.AsSpan(key.Length - sizeof(int)), number);
+        return Key.Of(key);
+    }
+
+    public static KeyRange Parts(Guid id) => KeyRange.Prefix(Of(PartKind, id));
+
+    public static int NumberOf(Key part) => BinaryPrimitives.ReadInt32BigEndian(part.Span[^sizeof(int)..]);
+
+    public static Guid IdOf(Key record) => new(record.Span.Slice(ReservedKeys.Prefix.Length + 1, 16), bigEndian: true);
+
+    private static Key Of(byte kind, Guid id) => Key.Of((byte[])[.. ReservedKeys.Prefix, kind, .. id.ToByteArray(bigEndian: true)]);
+}

@@ -1,0 +1,76 @@
+using System.Runtime.CompilerServices;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Core.Objects;
+
+#pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
+/// <summary>An object's stored parts.</summary>
+internal sealed class ObjectParts(IKvStore store, Guid id)
+{
+    /// <summary>On their way at once, in either direction. What is in memory of an object is as many parts, whatever its length.</summary>
+    public const int AtOnce = 16;
+
+    /// <param name="from">The first one's number.</param>
+    /// <param name="end">Behind the last one's.</param>
+    /// <exception cref="ObjectException">One is missing or damaged, or the store does not answer.</exception>
+    public async IAsyncEnumerable<ReadOnlyMemory<byte>> ReadAsync(int from, int end, [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        var asked = new Queue<Task<ReadOnlyMemory<byte>>>();
+        for (var next = from; next < end || asked.Count > 0;)
+        {
+            while (next < end && asked.Count < AtOnce)
+            {
+                asked.Enqueue(ReadAsync(next++, cancellation));
+            }
+
+            yield return await asked.Dequeue().ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>Null: there is no such part.</returns>
+    /// <exception cref="ObjectException">It is damaged, or the store does not answer.</exception>
+    public async Task<ReadOnlyMemory<byte>?> FindAsync(int number, CancellationToken cancellation)
+    {
+        // A part never changes: whichever replica has it will do.
+        var part = new Get(ObjectKeys.Part(id, number)) { Tier = ReadTier.Eventual };
+        var reply = await store.AskPatientlyAsync(part, cancellation).ConfigureAwait(false);
+        reply = reply is NotFound ? await store.AskPatientlyAsync(part with { Tier = ReadTier.Linearizable }, cancellation).ConfigureAwait(false) : reply;
+        return reply switch
+        {
+            Found { Value: var stored } => ObjectPart.Open(stored) ?? throw new ObjectException($"Part {number} of the object is damaged in the store. Restore the key from a backup.", reply),
+            NotFound => null,
+            _ => throw new ObjectException($"The store does not answer for part {number} of the object: {reply}. Try again later.", reply),
+        };
+    }
+
+    /// <summary>How many there are without a gap from the first one on, and the number behind the last one: parts arrive in any order.</summary>
+    public async Task<(int Count, int End)> CountAsync(CancellationToken cancellation)
+    {
+        var (count, end) = (0, 0);
+        var scan = new Scan(ObjectKeys.Parts(id)) { Content = ScanContent.Keys, Limit = Scan.LimitMax };
+        while (true)
+        {
+            if (await store.AskPatientlyAsync(scan, cancellation).ConfigureAwait(false) is not Scanned part)
+            {
+                return (count, end);
+            }
+
+            foreach (var row in part.Rows)
+            {
+                end = ObjectKeys.NumberOf(row.Key) + 1;
+                count += end == count + 1 ? 1 : 0;
+            }
+
+            if (part.Next is null)
+            {
+                return (count, end);
+            }
+
+            scan = scan with { After = part.Next };
+        }
+    }
+
+    private async Task<ReadOnlyMemory<byte>> ReadAsync(int number, CancellationToken cancellation) =>
+        await FindAsync(number, cancellation).ConfigureAwait(false)
+        ?? throw new ObjectException("The object was replaced or deleted while it was read. Read the key again.");
+}

@@ -1,0 +1,126 @@
+using System.Security.Cryptography;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Core.Objects;
+
+#pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
+/// <summary>Reads an object, some parts ahead.</summary>
+internal sealed class ObjectStream(ObjectParts parts, ObjectHead head) : Stream
+{
+    private IAsyncEnumerator<ReadOnlyMemory<byte>>? _ahead;
+    private ReadOnlyMemory<byte> _left;
+    private long _position;
+
+    // Of all that was read, as long as that is the object from its beginning on.
+    private IncrementalHash? _hash;
+
+    public override bool CanRead => true;
+
+    public override bool CanSeek => true;
+
+    public override bool CanWrite => false;
+
+    public override long Length => head.Length;
+
+    public override long Position
+    {
+        get => _position;
+        set
+        {
+            ArgumentOutOfRangeException.ThrowIfNegative(value);
+            if (value != _position)
+            {
+                (_position, _left) = (value, default);
+                _ = EndAsync();
+            }
+        }
+    }
+
+    /// <exception cref="ObjectException">The object is damaged or gone, or the store does not answer.</exception>
+    public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default)
+    {
+        if (buffer.IsEmpty || _position >= head.Length)
+        {
+            return 0;
+        }
+
+        if (_left.IsEmpty)
+        {
+            await NextAsync(cancellationToken).ConfigureAwait(false);
+        }
+
+        var read = Math.Min(buffer.Length, _left.Length);
+        _left[..read].CopyTo(buffer);
+        _hash?.AppendData(_left.Span[..read]);
+        _left = _left[read..];
+        _position += read;
+        if (_position == head.Length && _hash is { } whole && !whole.GetHashAndReset().AsSpan().SequenceEqual(head.Sha256.Span))
+        {
+            throw new ObjectException("The object is damaged: its parts have another SHA-256 than the whole had. Restore the key from a backup, or write it anew.");
+        }
+
+        return read;
+    }
+
+    public override Task<int> ReadAsync(byte[] buffer, int offset, int count, CancellationToken cancellationToken) => ReadAsync(buffer.AsMemory(offset, count), cancellationToken).AsTask();
+
+    /// <summary>Blocks the thread: <see cref="ReadAsync(Memory{byte}, CancellationToken)"/> does not.</summary>
+    public override int Read(byte[] buffer, int offset, int count) => ReadAsync(buffer.AsMemory(offset, count)).AsTask().GetAwaiter().GetResult();
+
+    public override long Seek(long offset, SeekOrigin origin) => Position = origin switch
+    {
+        SeekOrigin.Begin => offset,
+        SeekOrigin.Current => _position + offset,
+        _ => head.Length + offset,
+    };
+
+    public override void Flush()
+    {
+    }
+
+    public override void SetLength(long value) => throw new NotSupportedException("an object is written by PutObjectAsync");
+
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("an object is written by PutObjectAsync");
+
+    public override async ValueTask DisposeAsync()
+    {
+        await EndAsync().ConfigureAwait(false);
+        await base.DisposeAsync().ConfigureAwait(false);
+    }
+
+    protected override void Dispose(bool disposing)
+    {
+        _ = EndAsync();
+        base.Dispose(disposing);
+    }
+
+    private async Task NextAsync(CancellationToken cancellation)
+    {
+        var number = (int)(_position / head.PartBytes);
+        if (_ahead is null)
+        {
+            _ahead = parts.ReadAsync(number, (int)((head.Length + head.PartBytes - 1) / head.PartBytes), CancellationToken.None).GetAsyncEnumerator(CancellationToken.None);
+            _hash = _position == 0 ? IncrementalHash.CreateHash(HashAlgorithmName.SHA256) : null;
+        }
+
+        if (!await _ahead.MoveNextAsync().AsTask().WaitAsync(cancellation).ConfigureAwait(false)
+            || _ahead.Current.Length != Math.Min(head.PartBytes, head.Length - (number * (long)head.PartBytes)))
+        {
+            throw new ObjectException($"Part {number} of the object has another length than it should. Restore the key from a backup, or write it anew.");
+        }
+
+        _left = _ahead.Current[(int)(_position % head.PartBytes)..];
+    }
+
+    /// <summary>Of what was read ahead; the next read begins anew.</summary>
+    private async Task EndAsync()
+    {
+        var (ahead, hash) = (_ahead, _hash);
+        (_ahead, _hash) = (null, null);
+        hash?.Dispose();
+        if (ahead is not null)
+        {
+            await ahead.DisposeAsync().ConfigureAwait(false);
+        }
+    }
+}

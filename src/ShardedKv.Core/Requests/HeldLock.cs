@@ -1,0 +1,97 @@
+namespace ShardedKv.Core.Requests;
+
+#pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
+/// <summary>A lock that is renewed until it is disposed, which releases it.</summary>
+/// <remarks>A process can stand still, and find out late that the lock is lost. What must not happen then carries the <see cref="Token"/> (<see cref="KvRequest.Holding"/>).</remarks>
+public sealed class HeldLock : IAsyncDisposable
+{
+    private readonly CancellationTokenSource _lost = new();
+    private readonly CancellationTokenSource _ends = new();
+    private readonly IKvStore _store;
+    private readonly AcquireLock _request;
+    private readonly Task _renewals;
+
+    /// <param name="asked">A timestamp from just before the lock was asked for.</param>
+    internal HeldLock(IKvStore store, AcquireLock request, LockHeld held, long asked)
+    {
+        _store = store;
+        _request = request;
+        Token = held.Token;
+        Lost = _lost.Token;
+
+        // Where it has waited, the lock came to it at some time since. It is renewed at once, and then known by when it was asked for.
+        var hasWaited = TimeProvider.System.GetElapsedTime(asked) > request.For / 3;
+        _renewals = RenewAsync(hasWaited ? TimeProvider.System.GetTimestamp() : asked, hasWaited ? held.ExpiresIn : request.For, hasWaited);
+    }
+
+    public LockToken Token { get; }
+
+    /// <summary>Cancelled when the lock could not be renewed: a tenth of its time before it may be somebody else's, or once it is.</summary>
+    public CancellationToken Lost { get; }
+
+    /// <summary>Gives the lock to the next who waits.</summary>
+    public async ValueTask DisposeAsync()
+    {
+        if (_ends.IsCancellationRequested)
+        {
+            return;
+        }
+
+        await _ends.CancelAsync().ConfigureAwait(false);
+        await _renewals.ConfigureAwait(false);
+        await KvStoreLocks.ReleaseAsync(_store, _request).ConfigureAwait(false);
+        _ends.Dispose();
+        _lost.Dispose();
+    }
+
+    /// <param name="since">The lock lasts from then on, or longer.</param>
+    private async Task RenewAsync(long since, TimeSpan lasts, bool isAtOnce)
+    {
+        var time = TimeProvider.System;
+        lasts -= _request.For / 10;
+        var pause = isAtOnce ? TimeSpan.Zero : _request.For / 3;
+        while (true)
+        {
+            var left = lasts - time.GetElapsedTime(since);
+            if (left <= TimeSpan.Zero)
+            {
+                await _lost.CancelAsync().ConfigureAwait(false);
+                return;
+            }
+
+            try
+            {
+                await Task.Delay(pause < left ? pause : left, time, _ends.Token).ConfigureAwait(false);
+                var (asked, within) = (time.GetTimestamp(), lasts - time.GetElapsedTime(since));
+                if (within <= TimeSpan.Zero)
+                {
+                    continue;
+                }
+
+                switch (await _store.AskAsync(new RenewLock(_request.Key, _request.Holder, _request.For), within, _ends.Token).ConfigureAwait(false))
+                {
+                    case LockHeld:
+                        (since, lasts, pause) = (asked, _request.For * 0.9, _request.For / 3);
+                        break;
+                    case { MaySendAgain: true }:
+                        pause = _request.For / 30;
+                        break;
+                    default:
+                        await _lost.CancelAsync().ConfigureAwait(false);
+                        return;
+                }
+            }
+            catch (OperationCanceledException) when (_ends.IsCancellationRequested)
+            {
+                return;
+            }
+            catch (ObjectDisposedException)
+            {
+                // The store of a program that ends.
+                await _lost.CancelAsync().ConfigureAwait(false);
+                return;
+            }
+        }
+    }
+}
+#pragma warning restore RS0030

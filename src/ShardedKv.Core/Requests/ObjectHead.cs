@@ -1,0 +1,80 @@
+using ShardedKv.Core.Formats;
+
+namespace ShardedKv.Core.Requests;
+
+/// <summary>What a key's value is when it was too large for one: it says where its parts are. <see cref="Objects.KvStoreObjects"/> writes and reads them.</summary>
+/// <param name="Id">Names the parts; of no other object.</param>
+/// <param name="Length">In bytes.</param>
+/// <param name="PartBytes">Of each part but the last.</param>
+/// <param name="Sha256">Of the whole.</param>
+public sealed record ObjectHead(Guid Id, long Length, int PartBytes, ReadOnlyMemory<byte> Sha256)
+{
+    private const int ShaBytes = 32;
+
+    /// <summary>No value of a user begins so.</summary>
+    private static ReadOnlySpan<byte> Mark => [0x00, 0x8F, 0x3A, 0xD6, 0x51, 0xE4, 0x0C, 0xB9, 0x72, 0x1D, 0xC8, 0x95, 0x4E, 0xA7, 0x36, 0xFB];
+
+    /// <summary>Whether a key's value is an object.</summary>
+    /// <returns>Null: it is a value.</returns>
+    public static ObjectHead? Of(ReadOnlyMemory<byte> value)
+    {
+        if (!IsHead(value.Span))
+        {
+            return null;
+        }
+
+        try
+        {
+            Guid id = default;
+            long length = 0, part = 0;
+            ReadOnlyMemory<byte> sha = default;
+            var reader = new WireReader(value[Mark.Length..]);
+            while (reader.TryReadTag(out var field, out var type))
+            {
+                switch (field)
+                {
+                    case 1:
+                        id = reader.ReadId(type);
+                        break;
+                    case 2:
+                        length = reader.ReadNumber(type);
+                        break;
+                    case 3:
+                        part = reader.ReadNumber(type);
+                        break;
+                    case 4:
+                        sha = reader.ReadBytes(type);
+                        break;
+                    default:
+                        reader.Skip(type);
+                        break;
+                }
+            }
+
+            return length > 0 && part is > 0 and <= int.MaxValue && sha.Length == ShaBytes ? new ObjectHead(id, length, (int)part, sha) : null;
+        }
+        catch (CoreFormatException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>As a key's value.</summary>
+    internal byte[] Encode()
+    {
+        var bytes = new byte[Mark.Length + WireWriter.SizeOfMessage(16) + WireWriter.SizeOfNumber(Length) + WireWriter.SizeOfNumber(PartBytes) + WireWriter.SizeOfBytes(Sha256.Length)];
+        Mark.CopyTo(bytes);
+        var writer = new WireWriter(bytes.AsSpan(Mark.Length));
+        writer.Id(1, Id);
+        writer.Number(2, Length);
+        writer.Number(3, PartBytes);
+        writer.Bytes(4, Sha256.Span);
+        return bytes;
+    }
+
+    internal static bool IsHead(ReadOnlySpan<byte> value) => value.StartsWith(Mark);
+
+    public bool Equals(ObjectHead? other) => other is not null && Id == other.Id && Length == other.Length && PartBytes == other.PartBytes && Sha256.Span.SequenceEqual(other.Sha256.Span);
+
+    public override int GetHashCode() => Id.GetHashCode();
+}

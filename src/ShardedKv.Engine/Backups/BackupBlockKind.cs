@@ -1,0 +1,9 @@
+namespace ShardedKv.Core.Backups;
+
+/// <summary>The numbers are in the format.</summary>
+public enum BackupBlockKind
+{
+    Header = 1,
+    Rows = 2,
+    Trailer = 3,
+}

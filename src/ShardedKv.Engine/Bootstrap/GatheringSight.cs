@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Core.Bootstrap;
+
+/// <summary>What a node sees of the others before there is a cluster: where some may be, who has been heard, and what is missing yet.</summary>
+/// <param name="total">As for a <see cref="Gathering"/>.</param>
+internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime now)
+{
+    public const string FirstLook = "a first look at where nodes are";
+
+    // More are not remembered: whoever answers is enough.
+    private const int HeardMax = 1_024;
+
+    private readonly SortedDictionary<NodeName, Heard> _heard = [];
+    private MonotonicTime _changed = now;
+    private Heard? _namesake;
+
+    /// <summary>Where nodes may be, <c>host:port</c>; empty before the first look.</summary>
+    public ImmutableArray<string> Contacts { get; set; } = [];
+
+    /// <summary>Who has been heard, in the order of their names.</summary>
+    public IEnumerable<FirstNode> Others => _heard.Values.Select(heard => heard.Node);
+
+    /// <summary>This node and the others, in the order of their names.</summary>
+    public ImmutableArray<FirstNode> Nodes => [.. Others.Append(self).OrderBy(node => node.Name)];
+
+    /// <summary>Where more are seen than were stated, more have to agree.</summary>
+    public int Majority => (Math.Max(total, _heard.Count + 1) / 2) + 1;
+
+    /// <returns>Null: it has not been heard.</returns>
+    public FirstNode? Find(NodeName name) => _heard.GetValueOrDefault(name)?.Node;
+
+    /// <param name="stated">The nodes that there are at the first start, as this one's settings have it.</param>
+    public void Hear(FirstNode node, int stated, MonotonicTime now)
+    {
+        var isKnown = _heard.TryGetValue(node.Name, out var known);
+        if (isKnown || _heard.Count < HeardMax)
+        {
+            _changed = isKnown && known!.Node == node ? _changed : now;
+            _heard[node.Name] = new Heard(node, now, stated);
+        }
+    }
+
+    /// <summary>Another node has this one's name.</summary>
+    public void HearNamesake(FirstNode node, MonotonicTime now) => _namesake = new Heard(node, now, 0);
+
+    /// <summary>Forgets who has been silent for too long.</summary>
+    public void Forget(MonotonicTime now)
+    {
+        foreach (var silent in _heard.Values.Where(heard => IsSilent(heard, now)).Select(heard => heard.Node.Name).ToList())
+        {
+            _heard.Remove(silent);
+            _changed = now;
+        }
+    }
+
+    /// <summary>This node has asked around, so that its vote says that nobody whom it sees knows of a cluster.</summary>
+    public bool MayVote(MonotonicTime now) => Mistake(now) is null && !Contacts.IsEmpty && (Silent() is null || IsQuiet(now));
+
+    /// <returns>What a list of first nodes has to wait for, in words for an operator. Null: nothing.</returns>
+    public string? Missing(MonotonicTime now)
+    {
+        if (Mistake(now) is { } mistake)
+        {
+            return mistake;
+        }
+
+        if (Contacts.IsEmpty)
+        {
+            return FirstLook;
+        }
+
+        var nodes = Nodes;
+        var found = $"found {string.Join(", ", nodes.Select(node => node.Name))}";
+        return nodes.Length < Majority ? $"more nodes: {found}, and a cluster of {total} begins with {Majority} at least"
+            : IsQuiet(now) ? null
+            : Silent() is { } silent ? $"an answer from {silent} for up to {Gathering.Margin.TotalSeconds:0} s: {found}"
+            : nodes.Length < total ? $"the last of {total} nodes for up to {Gathering.Margin.TotalSeconds:0} s: {found}"
+            : null;
+    }
+
+    private static bool IsSilent(Heard heard, MonotonicTime now) => now.Milliseconds - heard.At.Milliseconds > Gathering.SilenceMax.TotalMilliseconds;
+
+    private string? Mistake(MonotonicTime now) =>
+        _namesake is { } other && !IsSilent(other, now)
+            ? $"an operator: another node is called {self.Name}, too, at {other.Node.Address}; give each a name and a data directory of its own"
+        : _heard.Values.FirstOrDefault(heard => heard.Total != total) is { } odd
+            ? $"an operator: the settings of {odd.Node.Name} state {odd.Total} nodes, and those here {total}; state the same on all"
+        : null;
+
+    private bool IsQuiet(MonotonicTime now) => now.Milliseconds - _changed.Milliseconds >= Gathering.Margin.TotalMilliseconds;
+
+    /// <returns>Where a node may be that has not answered: it could know of a cluster. Null: all have.</returns>
+    private string? Silent() => Contacts.FirstOrDefault(address => address != self.Address && _heard.Values.All(heard => heard.Node.Address != address));
+
+    /// <param name="Total">As the node states it.</param>
+    private sealed record Heard(FirstNode Node, MonotonicTime At, int Total);
+}

@@ -1,0 +1,7 @@
+using ShardedKv.Core.Configurations;
+
+namespace ShardedKv.Core.Bootstrap;
+
+/// <summary>What a node says of itself when it meets another, again and again.</summary>
+/// <param name="Cluster">Null while the node is fresh.</param>
+public sealed record NodeHello(NodeRecord Node, ClusterId? Cluster);

@@ -1,0 +1,7 @@
+using ShardedKv.Raft;
+
+namespace ShardedKv.Core.Controller;
+
+/// <summary>A leadership to be handed over, by transfer.</summary>
+/// <param name="To">A voter of the group.</param>
+public sealed record LeaderMove(GroupId Group, ReplicaId To);

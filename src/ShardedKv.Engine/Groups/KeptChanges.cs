@@ -1,0 +1,43 @@
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+
+namespace ShardedKv.Core.Groups;
+
+/// <summary>How much is kept for watchers, of which the older half goes as a whole: KeptChangesMessage of store.proto.</summary>
+/// <param name="Newer">Changes from this revision on are the newer half.</param>
+/// <param name="Bytes">Of the newer half.</param>
+/// <param name="Until">In the shard's time: nobody has asked for it lately, and all goes.</param>
+internal sealed record KeptChanges(Revision Newer, long Bytes, LogTime Until)
+{
+    public int Size => WireWriter.SizeOfNumber(Newer.Value) + WireWriter.SizeOfNumber(Bytes) + WireWriter.SizeOfNumber(Until.UnixMilliseconds);
+
+    public void Write(ref WireWriter writer)
+    {
+        writer.Number(1, Newer.Value);
+        writer.Number(2, Bytes);
+        writer.Number(3, Until.UnixMilliseconds);
+    }
+
+    /// <exception cref="CoreFormatException">The bytes say nothing of the kind.</exception>
+    public static KeptChanges Read(ReadOnlyMemory<byte> bytes)
+    {
+        Span<long> numbers = stackalloc long[4];
+        var reader = new WireReader(bytes);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            if (field is >= 1 and < 4)
+            {
+                numbers[field] = reader.ReadNumber(type);
+            }
+            else
+            {
+                reader.Skip(type);
+            }
+        }
+
+        return numbers[1] > 0 && numbers[2] >= 0 && numbers[3] >= 0
+            ? new KeptChanges(new Revision(numbers[1]), numbers[2], new LogTime(numbers[3]))
+            : throw new CoreFormatException($"{numbers[2]} bytes of changes are kept from revision {numbers[1]} on");
+    }
+}

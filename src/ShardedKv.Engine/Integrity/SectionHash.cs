@@ -1,0 +1,3 @@
+namespace ShardedKv.Core.Integrity;
+
+public readonly record struct SectionHash(StateSection Section, ulong Hash);

@@ -1,0 +1,6 @@
+using ShardedKv.Raft;
+
+namespace ShardedKv.Core.Integrity;
+
+/// <summary>A replica's store right after one entry, as it is told to the nodes of its group.</summary>
+internal sealed record StateNoted(GroupId Group, ReplicaId Replica, StateCheckpoint Checkpoint);

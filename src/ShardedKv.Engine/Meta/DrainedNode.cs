@@ -1,0 +1,6 @@
+using ShardedKv.Core.Configurations;
+
+namespace ShardedKv.Core.Meta;
+
+/// <param name="Incarnation">With another one the name is free.</param>
+public sealed record DrainedNode(NodeName Name, IncarnationId Incarnation);

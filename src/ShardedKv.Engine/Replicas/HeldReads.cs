@@ -1,0 +1,47 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Core.Replicas;
+
+/// <summary>Questions that the store has no answer to yet. They stay with who applies entries, and are read again as soon as there is news.</summary>
+/// <remarks>Who asks repeats a question after some seconds, in the place of the one before. One that is not repeated belongs to nobody any more.</remarks>
+internal sealed class HeldReads<TOrigin>
+    where TOrigin : notnull
+{
+    private readonly HeldWatches<TOrigin> watches = new();
+    private readonly HeldTurns<TOrigin> turns = new();
+    private readonly List<KeyRead<TOrigin>> ready = [];
+
+    /// <returns>True: the answer says nothing, and the question is to be held instead.</returns>
+    public static bool IsNothing(KvRequest request, KvReply reply) => request switch
+    {
+        Watch { From: { } from } => reply is Watched { Changes.IsEmpty: true } && (reply.Mark is not { } mark || mark.Revision <= from.Of(mark.Shard)),
+        GetLock { Turn: not null } => reply is LockTaken,
+        _ => false,
+    };
+
+    /// <param name="request">One that <see cref="IsNothing"/> was said of.</param>
+    public void Hold(TOrigin origin, KvRequest request, MonotonicTime now)
+    {
+        if (request is GetLock turn)
+        {
+            turns.Hold(origin, turn, now);
+        }
+        else
+        {
+            watches.Hold(origin, (Watch)request, now);
+        }
+    }
+
+    /// <summary>To be asked after each entry and each hold.</summary>
+    /// <returns>Those that the store has an answer to now; they are held no more.</returns>
+    public ImmutableArray<KeyRead<TOrigin>> Ready(ShardGroupMachine machine, MonotonicTime now)
+    {
+        ready.Clear();
+        watches.Take(machine, now, ready);
+        turns.Take(machine, now, ready);
+        return ready.Count == 0 ? [] : [.. ready];
+    }
+}

@@ -1,0 +1,23 @@
+using ShardedKv.Core.Requests;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Core.Routing;
+
+/// <summary>When a replica's reply is the answer to a request, and when the request is asked again.</summary>
+internal static class FinalReply
+{
+    /// <returns>What the client is told; null: nothing yet.</returns>
+    public static KvReply? Of<TClient>(PendingRequest<TClient> request, KvReply reply, MonotonicTime now) => reply switch
+    {
+        // No other attempt is open. What only an operator can change is said at once, not at the deadline.
+        ReadOnly when !request.MayBeDone => reply,
+
+        // There will be no room by then, and at the deadline it could not be said that nothing was done.
+        Busy busy when !request.MayBeDone && now.Milliseconds + busy.RetryAfter.TotalMilliseconds > request.Deadline => reply,
+
+        // An attempt before may have been applied and its answer lost; the session that would say so is gone.
+        Rejected { Reason: RejectReason.SessionExpired or RejectReason.SessionWindow or RejectReason.SessionInFuture } refused when request.MayBeDone =>
+            new OutcomeUnknown($"an attempt before may have been applied, and now {refused.Detail}"),
+        _ => reply.MaySendAgain ? null : reply,
+    };
+}

@@ -1,0 +1,44 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Core.Routing;
+
+/// <summary>Reads many keys. A shard may answer for the first of its keys only, and is asked again for the others.</summary>
+internal sealed class GetGathering(GetMany whole) : ManyGathering(whole.Keys.Length)
+{
+    /// <summary>Of the values that one shard shows at once: there may be many shards, or one.</summary>
+    private const int ShardBytesMin = 64 * 1024;
+    private const int ShardBytesMax = 1024 * 1024;
+
+    private static readonly Rejected NoRoom = new(
+        RejectReason.BatchBounds, $"the values of one answer have at most {GetMany.ReadBytesMax} bytes together, and this one has no room left; ask for these keys again, by themselves");
+
+    private int room = GetMany.ReadBytesMax;
+    private bool isFull;
+
+    protected override KvReply? Full => isFull ? NoRoom : null;
+
+    protected override Key KeyAt(int place) => whole.Keys[place];
+
+    protected override KvRequest Next(ShardKeys keys, int shardCount)
+    {
+        keys.Asked = Math.Min(keys.Places.Length, keys.Answered + Batch.OperationsMax);
+        return new GetMany([.. keys.Places[keys.Answered..keys.Asked].Select(KeyAt)])
+        {
+            Tier = whole.Tier is ReadTier.SessionTier { Token: var token } ? ReadTier.Session(token.Only(keys.Shard)) : whole.Tier,
+            ShardBytesMax = Math.Clamp(GetMany.ReadBytesMax / shardCount, ShardBytesMin, ShardBytesMax),
+        };
+    }
+
+    protected override KvReply Judge(KvReply reply)
+    {
+        if (reply is not Found { Value.Length: var length })
+        {
+            return reply;
+        }
+
+        isFull |= length > room;
+        room -= isFull ? 0 : length;
+        return isFull ? NoRoom : reply;
+    }
+}

@@ -1,0 +1,25 @@
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Core.Routing;
+
+/// <summary>What a request about a lock, or with a lock's token, must be for the door to take it.</summary>
+internal static class LockRequestRules
+{
+    /// <returns>Null: nothing is wrong with it, as far as it shows by itself.</returns>
+    public static Rejected? Refusal(KvRequest request) => request switch
+    {
+        { Holding: null } and not (AcquireLock or RenewLock or ReleaseLock or GetLock) => null,
+        AcquireLock or RenewLock or ReleaseLock or GetLock when request.Holding is not null => Malformed("a request about a lock carries no token of one"),
+        AcquireLock { Holder: var holder } when holder == default => NoHolder,
+        RenewLock { Holder: var holder } when holder == default => NoHolder,
+        ReleaseLock { Holder: var holder } when holder == default => NoHolder,
+        _ when request.Key.Memory.IsEmpty && request is AcquireLock or RenewLock or ReleaseLock or GetLock => Malformed("the lock has no name"),
+        { Holding: { } token } when token.Number <= 0 || token.Lock.Memory.IsEmpty => Malformed("the request's lock token has no name, or a number below 1"),
+        Scan or Watch or GetMany or PutMany => Malformed($"a {request.GetType().Name} carries no lock token; a batch of gets and puts, or a transaction of them, does"),
+        _ => null,
+    };
+
+    private static Rejected NoHolder => Malformed("the lock's holder is all zeros, which any other may be, too: make one with LockHolder.New or FromText");
+
+    private static Rejected Malformed(string detail) => new(RejectReason.Malformed, detail);
+}

@@ -1,0 +1,9 @@
+namespace Hocon;
+
+/// <summary>Where an include asks its text from.</summary>
+public enum HoconCallbackType
+{
+    File = 0,
+    Url = 1,
+    Resource = 2,
+}

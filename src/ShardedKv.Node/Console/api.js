@@ -1,0 +1,65 @@
+/** Requests to the node that serves this page. Addresses are relative, since an application may have the store under a path of its own. */
+
+/** What the node, or the way to it, said instead of doing what was asked. */
+export class Problem extends Error {
+  /** @param {{title: string, detail: string, status?: number}} document As RFC 9457 has it; without a status when no answer came. */
+  constructor(document) {
+    super(document.title);
+    this.title = document.title;
+    this.detail = document.detail;
+    this.status = document.status ?? 0;
+  }
+
+  /** Sending the same again, with its Idempotency-Key, may bring an answer. */
+  get maySendAgain() {
+    return this.status === 0 || this.status === 503 || this.status === 504;
+  }
+}
+
+/**
+ * @param {string} path Below /v1/.
+ * @param {RequestInit & {timeoutMs?: number}} [options]
+ * @returns {Promise<Response>} A success, or 304.
+ * @throws {Problem}
+ */
+export async function ask(path, { timeoutMs = 15_000, ...options } = {}) {
+  let response;
+  try {
+    response = await fetch(`../v1/${path}`, { cache: 'no-store', redirect: 'error', signal: AbortSignal.timeout(timeoutMs), ...options });
+  } catch {
+    throw new Problem({ title: 'The node does not answer', detail: 'Wait until it is back, or open the console of another node.' });
+  }
+
+  if (response.ok || response.status === 304) {
+    return response;
+  }
+
+  const document = await response.json().catch(() => ({}));
+  throw new Problem({ title: `The answer is ${response.status}`, detail: 'The answer has no explanation. Look at the log of the node.', ...document, status: response.status });
+}
+
+/** A new name for a write, under which it is done once, however often it is sent. crypto.randomUUID is missing on pages that come by plain HTTP. */
+export const newIdempotencyKey = () => 'console-' + Array.from(crypto.getRandomValues(new Uint8Array(16)), byte => byte.toString(16).padStart(2, '0')).join('');
+
+/**
+ * Sends a write until its outcome is known, or for half a minute.
+ * @param {string} path
+ * @param {RequestInit & {timeoutMs?: number}} options
+ * @param {(problem: Problem) => void} [onRetry] Hears why it is sent again.
+ */
+export async function write(path, options, onRetry) {
+  const headers = { 'Idempotency-Key': newIdempotencyKey(), ...options.headers };
+  const end = Date.now() + 30_000;
+  for (;;) {
+    try {
+      return await ask(path, { ...options, headers });
+    } catch (problem) {
+      if (!problem.maySendAgain || Date.now() > end) {
+        throw problem;
+      }
+
+      onRetry?.(problem);
+      await new Promise(resolve => setTimeout(resolve, 1000));
+    }
+  }
+}

@@ -1,0 +1,101 @@
+/** The four changes of the cluster, each with what it means, asked for in a dialog. */
+
+import { newIdempotencyKey, write } from './api.js';
+import { cluster } from './cluster.js';
+import { openDialog } from './dialog.js';
+import { h } from './dom.js';
+import { goTo } from './route.js';
+import { counted, roughSize } from './words.js';
+
+/** The id of the last change that was asked for here. */
+export let lastAsked = null;
+
+/**
+ * @param {'move' | 'join' | 'leave' | 'drain'} kind
+ * @param {(form: HTMLFormElement) => object} bodyOf
+ */
+function open(kind, title, action, content, bodyOf) {
+  // One name for one question: pressed again after an unknown outcome, the button asks for the same change and not for a second one.
+  let asked = { text: '', key: '' };
+  openDialog({
+    title,
+    content,
+    action,
+    act: async (form, say) => {
+      const text = JSON.stringify(bodyOf(form));
+      asked = text === asked.text ? asked : { text, key: newIdempotencyKey() };
+      const options = { method: 'POST', headers: { 'Idempotency-Key': asked.key }, body: text };
+      const response = await write(`controller/${kind}?timeout=1s`, options, problem => say(`${problem.title}. Asking again; it is done once at most …`));
+      lastAsked = (await response.json()).operation;
+      goTo('#operations');
+    },
+  });
+}
+
+const need = (list, what) => {
+  if (list.length === 0) {
+    throw Object.assign(new Error(), { title: `Choose ${what}`, detail: 'Nothing was changed.' });
+  }
+
+  return list;
+};
+
+const groups = () => cluster.status.groups.filter(group => group.group !== 0 && !group.isLeaving);
+const shardsOf = group => cluster.status.shards.filter(shard => shard.group === group.group);
+const bytesOf = shards => shards.reduce((sum, shard) => sum + (shard.bytes ?? 0), 0);
+const chosen = (form, name) => Array.from(form.querySelectorAll(`input[name="${name}"]:checked`), input => input.value);
+const box = (name, value, ...words) => h('label', null, h('input', { type: 'checkbox', name, value }), words);
+const warning = (...words) => h('p', { class: 'caution' }, h('strong', null, '! '), words);
+
+/** @param {number} [shard] To begin with. */
+export function askToMove(shard) {
+  const { shards } = cluster.status;
+  const from = shards.find(each => each.shard === shard)?.group;
+  open('move', 'Move a shard', 'Move', [
+    h('label', null, 'Shard', h('select', { name: 'shard' }, shards.map(each =>
+      h('option', { value: each.shard, selected: each.shard === shard }, `s${each.shard}, now in g${each.group}${each.bytes === null ? '' : `, ${roughSize(each.bytes)}`}`)))),
+    h('label', null, 'To group', h('select', { name: 'group' }, groups().filter(group => group.group !== from).map(group =>
+      h('option', { value: group.group }, `g${group.group}, ${counted(shardsOf(group).length, 'shard')}, led by ${group.leaderNode ?? 'nobody'}`)))),
+    h('p', null, 'It is served all the time, and stays there until groups are added or removed again.'),
+    warning('Its data is copied, which takes disk and network from clients. When it changes hands, writes to it wait for a moment.'),
+  ], form => ({ shard: Number(form.elements.shard.value), group: Number(form.elements.group.value) }));
+}
+
+export function askToJoin() {
+  const nodes = cluster.status.nodes.filter(node => node.reachable && !node.isDraining && !node.isDrained);
+  const { shards } = cluster.status;
+  open('join', 'Add groups', 'Add', [
+    h('fieldset', null,
+      h('legend', null, 'On which nodes?'),
+      h('label', null, h('input', { type: 'radio', name: 'where', value: 'any', checked: true }), 'The cluster chooses'),
+      h('div', { class: 'inner' },
+        h('label', null, 'Groups ', h('input', { type: 'number', name: 'count', min: 1, max: 99, value: 1 })), ' ',
+        h('label', null, 'Copies of each ', h('input', { type: 'number', name: 'replicas', min: 1, max: 9, value: Math.min(3, nodes.length) }))),
+      h('label', null, h('input', { type: 'radio', name: 'where', value: 'these' }), 'One group on these; an odd number is best'),
+      h('div', { class: 'inner', onchange: event => { event.target.form.elements.where.value = 'these'; } }, nodes.map(node => box('node', node.name, node.name)))),
+    h('p', null, 'New groups get an equal share of the shards.'),
+    warning(`One more group gets about ${counted(Math.floor(shards.length / (groups().length + 1)), 'shard')} of ${shards.length}. They are copied while they are served, which takes disk and network from clients. `,
+      'Shards that were moved by hand may be given to other groups.'),
+  ], form => form.elements.where.value === 'any'
+    ? { count: Number(form.elements.count.value), replicas: Number(form.elements.replicas.value) }
+    : { groups: [need(chosen(form, 'node'), 'one node at least')] });
+}
+
+export function askToLeave() {
+  open('leave', 'Remove groups', 'Remove', [
+    h('fieldset', null, h('legend', null, 'Which?'),
+      groups().map(group => box('group', group.group, `g${group.group}: ${counted(shardsOf(group).length, 'shard')}, ${roughSize(bytesOf(shardsOf(group)))}`))),
+    h('p', null, 'The other groups get their shards; then these groups are dissolved. No data is lost.'),
+    warning('The others need room for it on their disks, and copying takes disk and network from clients.'),
+  ], form => ({ groups: need(chosen(form, 'group'), 'one group at least').map(Number) }));
+}
+
+export function askToDrain() {
+  const nodes = cluster.status.nodes.filter(node => !node.isDraining && !node.isDrained);
+  open('drain', 'Drain nodes', 'Drain', [
+    h('fieldset', null, h('legend', null, 'Which?'),
+      nodes.map(node => box('node', node.name, `${node.name}: ${counted(node.replicas, 'copy', 'copies')}${node.reachable ? '' : ', does not answer'}${node.self ? ', serves this page' : ''}`))),
+    h('p', null, 'Other nodes get their copies of the data. Then these nodes are none of the cluster\'s any more and can be stopped.'),
+    warning('This is not undone by a click: to bring a node back, stop it, empty its data directory and start it. Enough nodes for the copies of each group have to stay.'),
+  ], form => ({ nodes: need(chosen(form, 'node'), 'one node at least') }));
+}

@@ -1,0 +1,67 @@
+/** What this page knows of the cluster: the node's last report, how old it is, and the load of the last minutes. */
+
+import { ask } from './api.js';
+
+/** Together less than 2 s: as long as a node that does not answer may go unnoticed. */
+const pollMs = 700;
+const patienceMs = 900;
+const historyMax = 170;
+
+/** @typedef {{requestsPerSecond: number, writesPerSecond: number, meanMs?: number, p50Ms?: number, p99Ms?: number}} Load */
+
+/** Without requests there is no load in a report. @type {Load} */
+const idle = { requestsPerSecond: 0, writesPerSecond: 0 };
+
+export const cluster = {
+  /** @type {any} As `GET /v1/status` has it; null before the first answer. */
+  status: null,
+  /** @type {Date | null} Of the last report. */
+  seenAt: null,
+  /** @type {import('./api.js').Problem | null} Null while the node answers. */
+  problem: null,
+  /** @type {(Load | null)[]} Of the last two minutes, the newest last. */
+  history: [],
+};
+
+const listeners = new Set();
+
+/** Calls back after each answer, and after each that did not come. @param {() => void} listener */
+export const watch = listener => void listeners.add(listener);
+
+async function look() {
+  const began = performance.now();
+  try {
+    const response = await ask('status?timeout=700ms', { timeoutMs: patienceMs });
+    const status = await response.json();
+    cluster.status = { ...status, load: status.load ?? idle };
+    cluster.seenAt = new Date();
+    cluster.problem = null;
+  } catch (problem) {
+    cluster.problem = problem;
+  }
+
+  cluster.history = [...cluster.history, cluster.problem ? null : cluster.status.load].slice(-historyMax);
+  listeners.forEach(listener => listener());
+  return began;
+}
+
+let timer = 0;
+let isLooking = false;
+
+/** Asks about once a second while somebody can see the page. */
+async function poll() {
+  clearTimeout(timer);
+  if (isLooking || document.hidden) {
+    return;
+  }
+
+  isLooking = true;
+  const began = await look();
+  isLooking = false;
+  timer = setTimeout(poll, Math.max(50, began + pollMs - performance.now()));
+}
+
+export function begin() {
+  document.addEventListener('visibilitychange', poll);
+  return poll();
+}

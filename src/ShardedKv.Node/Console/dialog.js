@@ -1,0 +1,49 @@
+/** A question in front of the page. Escape and "Cancel" leave everything as it is. */
+
+import { h, show } from './dom.js';
+
+/**
+ * @param {object} question
+ * @param {string} question.title
+ * @param {unknown[]} question.content
+ * @param {string} question.action On the button that does it.
+ * @param {boolean} [question.isGrave] Something is lost that cannot be had back.
+ * @param {(form: HTMLFormElement, say: (text: string) => void) => Promise<void>} question.act Closes the dialog when it ends; what it throws is shown, and the dialog stays.
+ */
+export function openDialog({ title, content, action, isGrave, act }) {
+  const message = h('div', { role: 'alert' });
+  const submit = h('button', { type: 'submit', class: isGrave ? 'grave' : 'main' }, action);
+  const form = h('form', null,
+    h('h2', { id: 'question' }, title),
+    content,
+    message,
+    h('p', { class: 'buttons' }, submit, ' ', h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel')));
+  const dialog = h('dialog', { 'aria-labelledby': 'question' }, form);
+  form.onsubmit = async event => {
+    event.preventDefault();
+    submit.disabled = true;
+    show(message, h('p', null, 'Asked, waiting for the answer …'));
+    try {
+      await act(form, text => show(message, h('p', null, text)));
+      dialog.close();
+    } catch (problem) {
+      show(message, problemOf(problem));
+    } finally {
+      submit.disabled = false;
+    }
+  };
+  dialog.addEventListener('close', () => dialog.remove());
+  document.body.append(dialog);
+  dialog.showModal();
+}
+
+/** @param {Error & {title?: string, detail?: string}} problem */
+export function problemOf(problem) {
+  if (!problem.title) {
+    console.error(problem);
+  }
+
+  return h('div', { class: 'problem' },
+    h('strong', null, `✕ ${problem.title ?? 'This page has failed'}`),
+    h('p', null, problem.detail ?? `Load it again. ${problem.message}`));
+}

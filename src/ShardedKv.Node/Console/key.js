@@ -1,0 +1,235 @@
+/** One key: its value, which follows changes from elsewhere, and what can be done with it. */
+
+import { ask, write } from './api.js';
+import { bytesOf, from64, lineOf, to64 } from './bytes.js';
+import { openDialog, problemOf } from './dialog.js';
+import { h, show } from './dom.js';
+import { expiryField, expiryIn } from './expiry.js';
+import { editable, formsOf, shownMax } from './value.js';
+import { size, span } from './words.js';
+
+const refreshMs = 2000;
+
+/**
+ * @typedef {object} Value
+ * @property {number} revision
+ * @property {Uint8Array} bytes Its beginning when it is long.
+ * @property {number} length Of the whole.
+ * @property {number | null} expiresAt By this page's clock; null when it stays.
+ * @property {ReturnType<typeof formsOf>} seen
+ */
+
+/** The open key. Another one gets another object, so late answers find nobody. */
+let open = null;
+
+/**
+ * @param {Element} target
+ * @param {string} key64
+ * @param {{close: string, changed: (key64: string, text: string | null) => void}} around Where "Close" leads, and who hears of a new text, or that the key is deleted.
+ */
+export function showKey(target, key64, around) {
+  if (open?.key64 !== key64 || open.target !== target) {
+    clearTimeout(open?.timer);
+    open = { key64, target, around, value: null, problem: null, form: null, edit: null, timer: 0 };
+    refresh(open);
+  }
+
+  open.around = around;
+  draw(open);
+}
+
+async function refresh(key) {
+  if (!document.hidden && !key.isWriting) {
+    await load(key);
+  }
+
+  if (key === open && key.target.isConnected) {
+    key.timer = setTimeout(() => refresh(key), refreshMs);
+  } else if (key === open) {
+    open = null;
+  }
+}
+
+/** Long values are not loaded whole: the range counts for those that are stored in parts, the others end at 1 MiB. */
+async function load(key) {
+  const known = key.value;
+  try {
+    const headers = { Range: `bytes=0-${shownMax - 1}`, ...known && { 'If-None-Match': `"${known.revision}"` } };
+    const response = await ask(`kv?key64=${key.key64}`, { headers });
+    if (response.status !== 304) {
+      const all = new Uint8Array(await response.arrayBuffer());
+      const length = Number(response.headers.get('Content-Range')?.split('/')[1] ?? all.length);
+      const bytes = all.subarray(0, shownMax);
+      const expiresIn = response.headers.get('Expires-In');
+      key.value = {
+        revision: Number(response.headers.get('ETag').slice(1, -1)),
+        bytes,
+        length,
+        expiresAt: expiresIn === null ? null : Date.now() + parseInt(expiresIn, 10),
+        seen: formsOf(bytes, length === bytes.length),
+      };
+    }
+
+    key.problem = null;
+  } catch (problem) {
+    key.problem = problem;
+    if (problem.status === 404) {
+      key.value = null;
+    }
+  }
+
+  draw(key);
+}
+
+function draw(key) {
+  if (key !== open) {
+    return;
+  }
+
+  const { value, problem, edit } = key;
+  show(key.target,
+    h('div', { key: 'head', class: 'title' },
+      h('h2', { tabindex: '-1' }, lineOf(from64(key.key64))),
+      h('a', { href: key.around.close }, 'Close')),
+    problem?.status === 404 ? h('p', { key: 'gone' }, 'There is no such key, or no more.') : problem && problemOf(problem),
+    !value && !problem && h('p', { key: 'loading' }, 'Loading …'),
+    value && h('p', { key: 'facts', class: 'facts' },
+      h('span', null, `Revision ${value.revision}`), ' ',
+      h('span', null, size(value.length)), ' ',
+      h('span', null, value.expiresAt === null ? 'stays until deleted' : `expires in ${span(value.expiresAt - Date.now())}`)),
+    edit ? editorOf(key) : value && viewOf(key));
+}
+
+function viewOf(key) {
+  const { value } = key;
+  const { forms, best } = value.seen;
+  const form = forms[key.form] === undefined ? best : key.form;
+  const isWhole = value.length === value.bytes.length;
+  const canEdit = isWhole && editable(forms.text) !== null;
+  return [
+    Object.keys(forms).length > 1 && h('fieldset', { key: 'forms', class: 'forms' },
+      h('legend', { class: 'unseen' }, 'Show as'),
+      [['text', 'Text'], ['json', 'JSON'], ['bytes', 'Bytes']].filter(([name]) => forms[name] !== undefined).map(([name, title]) =>
+        h('label', null, h('input', { type: 'radio', name: 'form', value: name, checked: name === form, onchange: () => { key.form = name; draw(key); } }), title))),
+    value.length === 0 ? h('p', { key: 'empty' }, '(empty)') : h('pre', { key: 'value', tabindex: '0', 'aria-label': 'Value', class: form }, forms[form]),
+    !isWhole && h('p', { key: 'part' }, `The first ${size(value.bytes.length)} of ${size(value.length)}. Values as long as this are not edited here.`),
+    isWhole && !canEdit && h('p', { key: 'fixed', class: 'hint' }, 'A text field would change these bytes, so they are not edited here. "skv put" takes them from a file.'),
+    h('p', { key: 'buttons', class: 'buttons' },
+      canEdit && h('button', { type: 'button', class: 'main', onclick: () => beginEdit(key) }, 'Edit'), ' ',
+      h('a', { href: `../v1/kv?key64=${key.key64}`, download: nameOf(key), class: 'button' }, 'Download'), ' ',
+      h('button', { type: 'button', onclick: () => askExpiry(key) }, 'Expiry…'), ' ',
+      h('button', { type: 'button', onclick: () => askToDelete(key) }, 'Delete…')),
+  ];
+}
+
+/** Of a file: the last part of the key. */
+const nameOf = key => lineOf(from64(key.key64)).split('/').at(-1).slice(-100) || 'value';
+
+function beginEdit(key) {
+  const { text, back } = editable(key.value.seen.forms.text);
+  key.edit = { base: key.value, text, back, problem: null, isSaving: false };
+  draw(key);
+  key.target.querySelector('textarea').focus();
+}
+
+function editorOf(key) {
+  const { value, edit } = key;
+  const isChanged = value?.revision !== edit.base.revision;
+  const isSame = isChanged && value?.length === edit.base.length && to64(value.bytes) === to64(edit.base.bytes);
+  return h('form', { key: 'edit', onsubmit: event => { event.preventDefault(); save(key, isSame ? value : edit.base); } },
+    isChanged && !isSame && conflictOf(key),
+    h('p', { key: 'name' }, isChanged && !isSame ? 'Yours' : 'Value'),
+    h('textarea', { name: 'value', 'aria-label': isChanged && !isSame ? 'Yours' : 'Value', rows: 14, spellcheck: 'false', autocapitalize: 'none', oninput: event => { edit.text = event.target.value; } }, edit.text),
+    edit.problem && problemOf(edit.problem),
+    edit.isSaving && h('p', { key: 'saving', role: 'status' }, 'Saving …'),
+    h('p', { key: 'buttons', class: 'buttons' },
+      isChanged && !isSame
+        ? h('button', { key: 'over', type: 'button', class: 'grave', onclick: () => save(key, value) }, value ? 'Save yours over it' : 'Save yours as a new key')
+        : h('button', { key: 'save', type: 'submit', class: 'main' }, 'Save'), ' ',
+      h('button', { type: 'button', onclick: () => { key.edit = null; draw(key); } }, isChanged && !isSame ? 'Keep theirs' : 'Cancel')));
+}
+
+function conflictOf(key) {
+  const { value } = key;
+  return h('div', { key: 'conflict', class: 'problem', role: 'alert' },
+    h('strong', null, value ? '! Somebody else has changed this key meanwhile' : '! Somebody else has deleted this key meanwhile'),
+    value && h('p', null, `Theirs, revision ${value.revision}:`),
+    value && h('pre', { tabindex: '0', 'aria-label': 'Theirs' }, value.seen.forms.text ?? value.seen.forms.bytes));
+}
+
+/** @param {Value | null} over What it replaces, and nothing newer. Null: the key is absent. */
+async function save(key, over) {
+  const { edit } = key;
+  if (edit.isSaving) {
+    return;
+  }
+
+  edit.isSaving = key.isWriting = true;
+  edit.problem = null;
+  draw(key);
+  try {
+    // A PUT without it would keep the key for ever.
+    const expiry = over?.expiresAt ? `&expires-after=${Math.max(1, Math.round(over.expiresAt - Date.now()))}ms` : '';
+    const headers = over ? { 'If-Match': `"${over.revision}"` } : { 'If-None-Match': '*' };
+    await write(`kv?key64=${key.key64}${expiry}`, { method: 'PUT', headers, body: bytesOf(edit.back(edit.text)) });
+    key.edit = null;
+    key.around.changed(key.key64, edit.text);
+  } catch (problem) {
+    // What is there now is loaded below, and shown beside the edited text.
+    edit.problem = problem.status === 412 ? null : problem;
+  }
+
+  edit.isSaving = key.isWriting = false;
+  await load(key);
+}
+
+function askToDelete(key) {
+  const { revision } = key.value;
+  openDialog({
+    title: 'Delete this key?',
+    content: [h('p', { class: 'name' }, lineOf(from64(key.key64))), h('p', null, 'Its value cannot be had back.')],
+    action: 'Delete',
+    isGrave: true,
+    act: async () => {
+      await write(`kv?key64=${key.key64}`, { method: 'DELETE', headers: { 'If-Match': `"${revision}"` } }).catch(problem => {
+        throw problem.status === 412 ? Object.assign(problem, { title: 'Not deleted: somebody else has changed the key meanwhile', detail: 'Look at its value again.' }) : problem;
+      });
+      key.around.changed(key.key64, null);
+      await load(key);
+    },
+  });
+}
+
+function askExpiry(key) {
+  openDialog({
+    title: 'When does this key expire?',
+    content: [h('p', { class: 'name' }, lineOf(from64(key.key64))), expiryField(), h('p', { class: 'hint' }, 'Then it is deleted by itself. The time counts only while the cluster runs.')],
+    action: 'Set',
+    act: async form => {
+      await write(`kv?key64=${key.key64}&op=expire&expires-after=${expiryIn(form) ?? 'never'}`, { method: 'POST' });
+      await load(key);
+    },
+  });
+}
+
+/** @param {string} prefix To begin with. @param {(key64: string) => void} created */
+export function createKey(prefix, created) {
+  openDialog({
+    title: 'New key',
+    content: [
+      h('label', null, 'Key', h('input', { name: 'key', value: prefix, required: true, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false' })),
+      h('label', null, 'Value', h('textarea', { name: 'value', rows: 8, spellcheck: 'false', autocapitalize: 'none' })),
+      expiryField(),
+    ],
+    action: 'Create',
+    act: async form => {
+      const key64 = to64(bytesOf(form.elements.key.value));
+      const after = expiryIn(form);
+      const options = { method: 'PUT', headers: { 'If-None-Match': '*' }, body: bytesOf(form.elements.value.value) };
+      await write(`kv?key64=${key64}${after ? `&expires-after=${after}` : ''}`, options).catch(problem => {
+        throw problem.status === 412 ? Object.assign(problem, { title: 'This key exists', detail: 'Choose another, or find it in the list and edit it.' }) : problem;
+      });
+      created(key64);
+    },
+  });
+}

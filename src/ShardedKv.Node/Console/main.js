@@ -1,0 +1,86 @@
+/** Shows the view that the hash names, and says how the node is. */
+
+import { begin, cluster, watch } from './cluster.js';
+import { h, show } from './dom.js';
+import { healthOf } from './judge.js';
+import { showKeys } from './keys.js';
+import { showOperations } from './operations.js';
+import { consoleOf, showOverview } from './overview.js';
+import { here } from './route.js';
+import { showShards } from './shards.js';
+import { signOf } from './signs.js';
+
+const content = document.getElementById('content');
+
+/** Keys are no part of the status: their view looks for what is new itself. */
+const views = {
+  overview: { title: 'Overview', draw: showOverview, isOfStatus: true },
+  shards: { title: 'Shards', draw: showShards, isOfStatus: true },
+  keys: { title: 'Keys', draw: showKeys, isOfStatus: false },
+  operations: { title: 'Operations', draw: showOperations, isOfStatus: true },
+};
+
+let shown = null;
+
+function drawView() {
+  const { view: name, query } = here();
+  const view = views[name] ?? views.overview;
+  if (view !== shown) {
+    shown = view;
+    content.replaceChildren();
+    scrollTo(0, 0);
+  }
+
+  for (const link of document.querySelectorAll('nav a')) {
+    if (views[link.hash.slice(1)] === view) {
+      link.setAttribute('aria-current', 'page');
+    } else {
+      link.removeAttribute('aria-current');
+    }
+  }
+
+  if (cluster.status || !view.isOfStatus) {
+    view.draw(content, query);
+  } else {
+    show(content, h('p', null, 'Asking the node …'));
+  }
+}
+
+function drawNode() {
+  const self = cluster.status?.nodes.find(node => node.self);
+  if (self) {
+    show(document.getElementById('node'), 'ShardedKv ', h('strong', null, self.name));
+    document.title = `${self.name} · ShardedKv`;
+  }
+
+  const health = cluster.status && healthOf(cluster.status);
+  show(document.getElementById('health'), cluster.problem
+    ? [signOf('failure'), ' No answer']
+    : health && h('a', { href: '#overview' }, signOf(health.level), ` ${health.word}`));
+  drawConnection(self);
+}
+
+function drawConnection(self) {
+  const { problem, seenAt, status } = cluster;
+  document.body.classList.toggle('old', problem !== null);
+  const others = status?.nodes.filter(node => !node.self && node.reachable && node.httpAddress) ?? [];
+  show(document.getElementById('connection'), problem && h('div', { class: 'problem' },
+    h('strong', null, `✕ ${self?.name ?? 'The node'} ${problem.status ? 'does not report' : 'does not answer'}. `),
+    problem.status ? `${problem.title}: ${problem.detail} ` : '',
+    seenAt ? `What you see is old, from ${seenAt.toLocaleTimeString('en-GB')}. ` : '', 'Trying again every second.',
+    others.length > 0 && [' Other nodes: ', others.map((node, index) => [index > 0 && ', ', node.name, ' ', consoleOf(node)]), '.']));
+}
+
+document.querySelector('.skip').addEventListener('click', event => {
+  event.preventDefault();
+  content.focus();
+});
+addEventListener('hashchange', drawView);
+watch(() => {
+  drawNode();
+  if (shown.isOfStatus) {
+    drawView();
+  }
+});
+drawView();
+begin();

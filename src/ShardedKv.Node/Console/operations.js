@@ -1,0 +1,81 @@
+/** What can be done to the cluster, and what was: each change is followed until the data is where it belongs. */
+
+import { ask } from './api.js';
+import { askToDrain, askToJoin, askToLeave, askToMove, lastAsked } from './changes.js';
+import { cluster } from './cluster.js';
+import { problemOf } from './dialog.js';
+import { h, show } from './dom.js';
+import { missingFor } from './judge.js';
+import { movesOf } from './moves.js';
+import { signOf } from './signs.js';
+import { counted, some } from './words.js';
+
+const kinds = [
+  ['Move a shard…', 'to another group, to spread load', () => askToMove()],
+  ['Add groups…', 'after nodes were added, or to spread load', askToJoin],
+  ['Remove groups…', 'and give their shards to the others', askToLeave],
+  ['Drain nodes…', 'before they are stopped for good', askToDrain],
+];
+
+/** The newest first; null before the first answer. */
+let operations = null;
+let problem = null;
+let isAsking = false;
+
+/** @param {Element} target */
+export function showOperations(target) {
+  if (!isAsking && !cluster.problem) {
+    refresh();
+  }
+
+  const { status } = cluster;
+  const last = operations?.find(operation => operation.operation === lastAsked);
+  show(target,
+    h('h1', { key: 'title' }, 'Operations'),
+    h('ul', { key: 'kinds', class: 'kinds' }, kinds.map(([title, purpose, act]) => h('li', null, h('button', { type: 'button', onclick: act }, title), h('span', null, purpose)))),
+    h('div', { key: 'last', role: 'status' }, last && h('p', { class: 'news' }, wordsOf(last), ': ', stateOf(status, last))),
+    movesOf(status),
+    h('section', { key: 'operations', 'aria-labelledby': 'operations' },
+      h('h2', { id: 'operations' }, 'Recent'),
+      problem && problemOf(problem),
+      operations?.length === 0 && h('p', null, 'Nothing yet.'),
+      operations?.length > 0 && h('div', { class: 'scroll' }, h('table', null,
+        h('thead', null, h('tr', null, h('th', null, 'What'), h('th', null, 'State'))),
+        h('tbody', null, operations.map(operation => h('tr', { key: operation.operation },
+          h('th', { scope: 'row' }, wordsOf(operation)),
+          h('td', null, stateOf(status, operation)))))))));
+}
+
+async function refresh() {
+  isAsking = true;
+  try {
+    const answer = await (await ask('controller/operations?read=eventual', { timeoutMs: 3000 })).json();
+    const isPending = operation => operation.state === 'pending' ? 0 : 1;
+    operations = answer.operations.reverse().sort((a, b) => isPending(a) - isPending(b));
+    problem = null;
+  } catch (failure) {
+    problem = failure;
+  }
+
+  isAsking = false;
+}
+
+function wordsOf({ kind, asked }) {
+  const names = letter => list => list.map(item => letter + item);
+  return kind === 'move' ? `Move s${asked.shard} to g${asked.group}`
+    : kind === 'leave' ? `Remove ${some(names('g')(asked.groups))}`
+    : kind === 'drain' ? `Drain ${some(asked.nodes)}`
+    : asked.groups ? `Add ${asked.groups.map(nodes => `a group on ${nodes.join(', ')}`).join(' and ')}`
+    : `Add ${counted(asked.count, 'group')} of ${counted(asked.replicas, 'copy', 'copies')}`;
+}
+
+/** Only of the newest configuration can be told what is still on its way to where that has it. */
+function stateOf(status, { state, kind, number, reason, asked }) {
+  const draining = kind === 'drain' ? status.nodes.filter(node => asked.nodes.includes(node.name) && node.isDraining) : [];
+  const missing = state === 'done' && kind !== 'drain' && number >= status.configurationNumber ? missingFor(status, number, kind === 'leave' ? asked.groups : []) : null;
+  return state === 'refused' ? [signOf('failure'), ` refused: ${reason}`]
+    : draining.length > 0 ? [signOf('busy'), ` under way: ${draining.map(node => `${node.name} has ${counted(node.replicas, 'copy', 'copies')} left`).join(', ')}`]
+    : state === 'pending' ? [signOf('busy'), ' under way']
+    : missing ? [signOf('busy'), ` under way: ${missing}`]
+    : [signOf('ok'), ' done'];
+}

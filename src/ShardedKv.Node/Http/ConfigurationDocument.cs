@@ -1,0 +1,26 @@
+using System.Collections.Immutable;
+using System.Text.Json.Serialization;
+using ShardedKv.Core.Keys;
+
+namespace ShardedKv.Node.Http;
+
+/// <summary>A cluster's newest configuration with what goes with it, as plain values: for the endpoint, for its clients, and for the manifest
+/// of a backup.</summary>
+public sealed record ConfigurationDocument(
+    Guid Cluster, long Number, int FeatureLevel, LimitsDocument Limits, ImmutableArray<ShardDocument> Shards);
+
+/// <param name="SessionLifetimeMs">Milliseconds.</param>
+public sealed record LimitsDocument(int KeyBytesMax, int ValueBytesMax, long SessionLifetimeMs, int SessionRepliesMax, int SessionsMax)
+{
+    /// <summary>Which part of a key decides its shard; left out where all of it does, as in all clusters of earlier releases.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    [JsonConverter(typeof(JsonStringEnumConverter<KeyHashing>))]
+    public KeyHashing Hashing { get; init; }
+}
+
+/// <summary>Routing keys [<paramref name="First"/>, <paramref name="End"/>).</summary>
+public sealed record ShardDocument(int Shard, long First, long End, int Group)
+{
+    [JsonIgnore]
+    public RoutingRange Range => new(First, End);
+}

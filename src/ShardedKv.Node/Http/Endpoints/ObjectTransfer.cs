@@ -1,0 +1,95 @@
+using System.Globalization;
+using System.Text;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Http.Problems;
+using ShardedKv.Node.Http.Targets;
+
+namespace ShardedKv.Node.Http.Endpoints;
+
+/// <summary>Bodies that are too large for a value, on their way to the store and back. Some parts of one are in memory at once.</summary>
+internal sealed class ObjectTransfer(IKvStore store)
+{
+    private const int SendBytes = 64 * 1024;
+
+    /// <summary>A <c>GET</c> of a key that has an object.</summary>
+    public async Task SendAsync(Exchange exchange, ObjectHead head, Found found)
+    {
+        var isWhole = exchange.Range.Count != 1 || (exchange.IfRange.Count > 0 && exchange.IfRange != EntityTag.Of(found.Revision));
+        var isBeyond = false;
+        var range = isWhole ? null : ByteRange.Read(exchange.Range.ToString(), head.Length, out isBeyond);
+        if (isBeyond)
+        {
+            await exchange.ProblemAsync(new Problem(416, "range-not-satisfiable", "No such range", $"The value has {head.Length} bytes.")).ConfigureAwait(false);
+            return;
+        }
+
+        var (from, left) = range is { } part ? (part.From, part.Length) : (0, head.Length);
+        var writer = exchange.BeginObject(found, head, range);
+        if (exchange.IsHead)
+        {
+            return;
+        }
+
+        await using var content = store.Open(found.Value);
+        content.Position = from;
+        try
+        {
+            while (left > 0)
+            {
+                var read = await content.ReadAsync(writer.GetMemory(SendBytes)[..(int)Math.Min(SendBytes, left)], exchange.Gone).ConfigureAwait(false);
+                writer.Advance(read);
+                left -= read;
+                if ((await writer.FlushAsync(exchange.Gone).ConfigureAwait(false)).IsCompleted)
+                {
+                    return;
+                }
+            }
+        }
+        catch (Exception failure) when (failure is ObjectException or OperationCanceledException)
+        {
+            // Its beginning is sent: nobody may take that for the whole.
+            exchange.Abort();
+        }
+    }
+
+    /// <summary>A <c>PUT</c> whose body is too large for a value, or goes on with one that broke off.</summary>
+    /// <param name="begun">What was read of the body.</param>
+    public async Task TakeAsync(Exchange exchange, Key key, ReadOnlyMemory<byte> begun, ObjectPut with)
+    {
+        if (LockTokenHeader.Read(exchange.LockToken, out var holding) is { } refused)
+        {
+            await exchange.ProblemAsync(ReplyProblems.Of(refused) with { Close = true }).ConfigureAwait(false);
+            return;
+        }
+
+        try
+        {
+            var reply = await store.PutObjectAsync(key, new BegunStream(begun, exchange.RequestBody.AsStream()), with with { Sha256 = DigestHeader.Read(exchange.ReprDigest), Holding = holding }, exchange.Gone).ConfigureAwait(false);
+            if (reply is Done done)
+            {
+                exchange.NoContent(done.Revision);
+            }
+            else
+            {
+                await exchange.ProblemAsync(ReplyProblems.Of(reply, with.Upload is not null)).ConfigureAwait(false);
+            }
+        }
+        catch (ObjectException failure)
+        {
+            var problem = failure.Reply is Rejected { Reason: RejectReason.FeatureLevel } early ? ReplyProblems.Of(early)
+                : failure.Reply is { MaySendAgain: true }
+                ? new Problem(503, "upload-broken", "The upload broke off", failure.Message) { RetryAfter = TimeSpan.FromSeconds(1) }
+                : new Problem(409, "upload-refused", "The upload is refused", failure.Message);
+            await exchange.ProblemAsync(problem with { Close = true }).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary><c>POST ?op=offset</c>: where an upload that broke off goes on.</summary>
+    public async Task TellOffsetAsync(Exchange exchange, Key key, string upload)
+    {
+        var offset = await store.FindUploadAsync(key, upload, exchange.Gone).ConfigureAwait(false);
+        await exchange.ContentAsync(Encoding.ASCII.GetBytes(offset.ToString(CultureInfo.InvariantCulture)), "text/plain").ConfigureAwait(false);
+    }
+}

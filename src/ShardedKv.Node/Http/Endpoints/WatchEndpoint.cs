@@ -1,0 +1,170 @@
+using Microsoft.Net.Http.Headers;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Http.Problems;
+using ShardedKv.Node.Http.Targets;
+
+namespace ShardedKv.Node.Http.Endpoints;
+
+/// <summary><c>GET /v1/watch</c>: changes of keys as they happen, as server-sent events until the client leaves, or as one answer in JSON with the next changes.</summary>
+/// <remarks>Nothing is kept of a client but its place. One that is slow is asked for less often, and Kestrel breaks off one that reads below its minimum rate.</remarks>
+internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDisposable
+{
+    /// <summary>How long a stream that goes on waits for a refusal before it says that it has begun: the first change can be hours away.</summary>
+    private static readonly TimeSpan RefusalTimeMax = TimeSpan.FromMilliseconds(250);
+
+    private static readonly Problem Stopping = ReplyProblems.NotServing("The node is stopping, and nothing has changed yet. Ask again, another node if you can.");
+
+    private readonly CancellationTokenSource _leaving = new();
+
+    /// <summary>Ends all that wait, at once.</summary>
+    public void Leave() => _leaving.Cancel();
+
+    /// <inheritdoc />
+    public void Dispose() => _leaving.Dispose();
+
+    public async Task HandleAsync(Exchange exchange, string text)
+    {
+        var lastEvent = exchange.LastEventId.ToString();
+        if (lastEvent == EventStream.EndId)
+        {
+            exchange.NoContent();
+            return;
+        }
+
+        var fault = WatchQuery.Parse(text, out var query);
+        var since = query.Since;
+        if (fault is null && lastEvent.Length > 0 && !SessionToken.TryParse(lastEvent, out since))
+        {
+            fault = RequestProblems.MalformedSince;
+        }
+
+        if (fault is not null)
+        {
+            await exchange.ProblemAsync(fault).ConfigureAwait(false);
+            return;
+        }
+
+        var watch = new Watch(query.Range) { From = since };
+        try
+        {
+            await (WantsJson(exchange) ? AnswerAsync(exchange, watch, query)
+                : exchange.IsHead ? Task.FromResult(exchange.BeginEvents())
+                : StreamAsync(exchange, watch, query, isBack: lastEvent.Length > 0)).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (exchange.Gone.IsCancellationRequested || _leaving.IsCancellationRequested)
+        {
+            // Nobody waits for it any more, or who does comes again.
+        }
+    }
+
+    private static bool WantsJson(Exchange exchange)
+    {
+        return MediaTypeHeaderValue.TryParseList(exchange.Accept, out var accepted) && QualityOf("application/json") > QualityOf("text/event-stream");
+
+        double QualityOf(string type) => accepted.Where(range => range.MediaType.Equals(type, StringComparison.OrdinalIgnoreCase)).Select(range => range.Quality ?? 1).DefaultIfEmpty().Max();
+    }
+
+    private async Task AnswerAsync(Exchange exchange, Watch watch, WatchQuery query)
+    {
+        if (ReadChoice.Read(exchange, new RequestTarget(Resource.Watch, [], null, null, null), out _, out var seen) is { } fault)
+        {
+            await exchange.ProblemAsync(fault).ConfigureAwait(false);
+            return;
+        }
+
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(exchange.Gone, watch.From is null ? default : _leaving.Token);
+        KvReply reply;
+        try
+        {
+            reply = await store.AskAsync(watch, query.Timeout ?? settings.Deadline, ending.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!exchange.Gone.IsCancellationRequested)
+        {
+            await exchange.ProblemAsync(Stopping).ConfigureAwait(false);
+            return;
+        }
+
+        if (reply is not Watched news)
+        {
+            await exchange.ProblemAsync(ReplyProblems.Of(reply)).ConfigureAwait(false);
+            return;
+        }
+
+        // A session that has heard of a change reads nothing older.
+        seen = news.Next.Marks.Aggregate(seen, (token, mark) => token.With(mark with { Cluster = news.Next.Cluster }));
+        if (!seen.IsEmpty)
+        {
+            exchange.SessionToken = seen.ToText();
+        }
+
+        await exchange.ContentAsync(WatchJson.Write(news, query.HasValues), "application/json").ConfigureAwait(false);
+    }
+
+    /// <param name="isBack">An EventSource that has lost its stream. It gives up for ever at any status but 200, and its page never sees which.</param>
+    private async Task StreamAsync(Exchange exchange, Watch watch, WatchQuery query, bool isBack)
+    {
+        var goesOn = watch.From is not null;
+        if (!goesOn)
+        {
+            var reply = await store.AskAsync(watch, query.Timeout ?? settings.Deadline, exchange.Gone).ConfigureAwait(false);
+            if (reply is not Watched begun)
+            {
+                await exchange.ProblemAsync(ReplyProblems.Of(reply)).ConfigureAwait(false);
+                return;
+            }
+
+            watch = watch with { From = begun.Next };
+        }
+
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(exchange.Gone, _leaving.Token);
+        var changes = store.WatchAsync(watch, settings.WatchSilenceMax, ending.Token).GetAsyncEnumerator(CancellationToken.None);
+        await using var end = changes.ConfigureAwait(false);
+        Task next = changes.MoveNextAsync().AsTask();
+        try
+        {
+            await next.WaitAsync(goesOn ? RefusalTimeMax : TimeSpan.Zero).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (next.Exception?.InnerException is WatchException { Reply: var refusal } && !(isBack && (refusal is Compacted || refusal.MaySendAgain)))
+            {
+                await exchange.ProblemAsync(ReplyProblems.Of(refusal)).ConfigureAwait(false);
+                return;
+            }
+
+            using var stream = new EventStream(exchange.BeginEvents(), query.HasValues);
+            await SendAsync(stream).ConfigureAwait(false);
+        }
+        finally
+        {
+            // The store is left alone before its changes are let go.
+            await ending.CancelAsync().ConfigureAwait(false);
+            await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async Task SendAsync(EventStream stream)
+        {
+            for (var isHeard = await stream.BeginAsync(watch.From!).ConfigureAwait(false); isHeard;)
+            {
+                await next.WaitAsync(settings.WatchSilenceMax).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (!next.IsCompleted)
+                {
+                    isHeard = await stream.BeatAsync().ConfigureAwait(false);
+                    continue;
+                }
+
+                if (next.Exception?.InnerException is WatchException ended)
+                {
+                    // What else the store refuses is said when the client comes again.
+                    if (ended.Reply is Compacted)
+                    {
+                        await stream.CompactedAsync().ConfigureAwait(false);
+                    }
+
+                    return;
+                }
+
+                await next.ConfigureAwait(false);
+                isHeard = await stream.TellAsync(changes.Current).ConfigureAwait(false);
+                next = changes.MoveNextAsync().AsTask();
+            }
+        }
+    }
+}

@@ -1,0 +1,138 @@
+using System.Buffers.Text;
+using System.Collections.Immutable;
+using System.Text;
+using System.Text.Json;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Node.Http;
+
+/// <summary>An object in a list of JSON. What is wrong with it is said with its place.</summary>
+/// <param name="what">What the list has: "Operation".</param>
+/// <param name="place">From 1, for whoever has to find it.</param>
+internal readonly struct JsonFields(JsonElement element, string what, int place)
+{
+    private static readonly JsonDocumentOptions Strict = new() { MaxDepth = 8, AllowDuplicateProperties = false, CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
+
+    public JsonElement Element => element;
+
+    /// <param name="text">UTF-8.</param>
+    /// <param name="form">What the text should be, with an example.</param>
+    /// <exception cref="FormatException">The text is no such list; says what is wrong with which element.</exception>
+    public static ImmutableArray<T> ReadList<T>(ReadOnlyMemory<byte> text, string form, string what, Func<JsonFields, T> read) => Read(text, form, root =>
+        root.ValueKind == JsonValueKind.Array ? ListOf(root, what, read) : throw new FormatException($"The text is no list: {form}."));
+
+    /// <param name="list">An array.</param>
+    /// <exception cref="FormatException">Says what is wrong with which element.</exception>
+    public static ImmutableArray<T> ListOf<T>(JsonElement list, string what, Func<JsonFields, T> read)
+    {
+        var elements = ImmutableArray.CreateBuilder<T>(list.GetArrayLength());
+        foreach (var element in list.EnumerateArray())
+        {
+            elements.Add(read(new JsonFields(element, what, elements.Count + 1)));
+        }
+
+        return elements.MoveToImmutable();
+    }
+
+    /// <summary>Of a text that has one element, which may have lists.</summary>
+    /// <exception cref="FormatException">The text is not JSON.</exception>
+    public static T Read<T>(ReadOnlyMemory<byte> text, string form, Func<JsonElement, T> read)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(text, Strict);
+            return read(document.RootElement);
+        }
+        catch (JsonException failure)
+        {
+            throw new FormatException($"The text is not JSON: {failure.Message} It takes {form}.", failure);
+        }
+        catch (InvalidOperationException failure)
+        {
+            // Half of a pair of surrogates, in an escape sequence.
+            throw new FormatException($"A text in it is not Unicode: {failure.Message}", failure);
+        }
+    }
+
+    /// <summary>The same for text that has one element.</summary>
+    public static T ReadOne<T>(ReadOnlyMemory<byte> text, string what, int place, Func<JsonFields, T> read)
+    {
+        try
+        {
+            using var document = JsonDocument.Parse(text, Strict);
+            return read(new JsonFields(document.RootElement, what, place));
+        }
+        catch (JsonException failure)
+        {
+            throw new FormatException($"{what} {place} is not JSON: {failure.Message}", failure);
+        }
+        catch (InvalidOperationException failure)
+        {
+            throw new FormatException($"{what} {place} has a text that is not Unicode: {failure.Message}", failure);
+        }
+    }
+
+    public void MustBeObject()
+    {
+        if (element.ValueKind != JsonValueKind.Object)
+        {
+            throw Wrong($"is no object but {element.GetRawText()}");
+        }
+    }
+
+    /// <param name="owner">Takes the fields.</param>
+    /// <param name="other">Fields that are taken without a word.</param>
+    public void MustHaveOnly(string owner, string[] fields, params string[] other)
+    {
+        foreach (var field in element.EnumerateObject())
+        {
+            if (!fields.Contains(field.Name) && !other.Contains(field.Name))
+            {
+                throw Wrong($"has '{field.Name}'; {owner} takes {string.Join(", ", fields)}");
+            }
+        }
+    }
+
+    public Key Key() => KeyOf(Bytes("key") ?? throw Wrong("has no key"));
+
+    public Key KeyOf(byte[] bytes) => Core.Keys.Key.TryOf(bytes, out var key) ? key : throw Wrong($"has a key of {bytes.Length} bytes; a key has 1 to {Core.Keys.Key.BytesMax}");
+
+    public byte[] Value() => Bytes("value") ?? throw Wrong("has no value");
+
+    /// <param name="name">Of the text; with 64 at its end, that of the bytes in base64url.</param>
+    public byte[]? Bytes(string name)
+    {
+        var (isText, isBytes) = (element.TryGetProperty(name, out var text), element.TryGetProperty(name + "64", out var bytes));
+        if (isText && isBytes)
+        {
+            throw Wrong($"has both {name} and {name}64");
+        }
+
+        return isText ? Encoding.UTF8.GetBytes(Text(name, text))
+            : !isBytes ? null
+            : Base64Url.IsValid(Text(name + "64", bytes)) ? Base64Url.DecodeFromChars(bytes.GetString())
+            : throw Wrong($"has a {name}64 that is not base64url (RFC 4648 §5: A-Z a-z 0-9 - _)");
+    }
+
+    /// <returns>Null: there is none.</returns>
+    public string? Text(string name) => element.TryGetProperty(name, out var text) ? Text(name, text) : null;
+
+    public long? Number(string name) => !element.TryGetProperty(name, out var number) ? null
+        : number.ValueKind == JsonValueKind.Number && number.TryGetInt64(out var value) ? value
+        : throw Wrong($"has a {name} that is no whole number of 64 bits but {number.GetRawText()}");
+
+    /// <summary>What is out of bounds stays so, for the store to refuse.</summary>
+    public TimeSpan? ExpiresAfter() => Number("expiresAfterMs") is { } milliseconds
+        ? TimeSpan.FromMilliseconds(Math.Clamp(milliseconds, 0, (long)ExpiryBounds.Max.TotalMilliseconds + 1))
+        : null;
+
+    public bool Flag(string name) => element.TryGetProperty(name, out var flag) && (flag.ValueKind is JsonValueKind.True or JsonValueKind.False
+        ? flag.GetBoolean()
+        : throw Wrong($"has a {name} that is neither true nor false but {flag.GetRawText()}"));
+
+    public FormatException Wrong(string fault) => new($"{what} {place} {fault}.");
+
+    private string Text(string name, JsonElement text) =>
+        text.ValueKind == JsonValueKind.String ? text.GetString()! : throw Wrong($"has a {name} that is no text but {text.GetRawText()}; put it in quotes");
+}

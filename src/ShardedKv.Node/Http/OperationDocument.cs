@@ -1,0 +1,17 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+
+namespace ShardedKv.Node.Http;
+
+/// <summary>A change of groups, shards or nodes, and how far it has come.</summary>
+/// <param name="Operation">Its id, 32 hexadecimal digits.</param>
+/// <param name="Kind">"join", "leave", "move" or "drain"; absent in the answer to whoever asked for it.</param>
+/// <param name="State">"pending", "done" or "refused".</param>
+/// <param name="Number">Of the configuration that it made; the last one then, when there was nothing to change. Present when it is done.</param>
+/// <param name="Reason">Present when it was refused.</param>
+/// <param name="Asked">As it was asked for: the body of the request. Absent in the answer to whoever asked for it.</param>
+public sealed record OperationDocument(
+    string Operation, string? Kind = null, string? State = null, long? Number = null, string? Reason = null, JsonElement? Asked = null);
+
+/// <param name="Operations">Pending ones and the last that were finished, as the cluster keeps them.</param>
+public sealed record OperationsDocument(ImmutableArray<OperationDocument> Operations);

@@ -1,0 +1,12 @@
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Node.Http;
+
+/// <summary>What a client has seen once it has an answer.</summary>
+internal static class SeenStates
+{
+    /// <param name="before">What the request said of it.</param>
+    public static SessionToken With(SessionToken before, KvReply reply) => ((reply as Scanned)?.Seen ?? (reply as ManyAnswered)?.Seen ?? (reply as TransactionDone)?.Seen) is { } shards
+        ? shards.Marks.Aggregate(before, (token, mark) => token.With(mark with { Cluster = shards.Cluster }))
+        : before.With(reply.Mark);
+}

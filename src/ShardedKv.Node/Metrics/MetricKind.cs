@@ -1,0 +1,8 @@
+namespace ShardedKv.Node.Metrics;
+
+internal enum MetricKind
+{
+    Counter,
+    Gauge,
+    Histogram,
+}

@@ -1,0 +1,4 @@
+namespace ShardedKv.Raft;
+
+/// <summary>A confirmed read: linearizable from a state that has applied Index or more.</summary>
+public sealed record ReadState(ReadToken Token, LogIndex Index);

@@ -1,0 +1,24 @@
+namespace ShardedKv.Raft;
+
+/// <summary>An option is out of its range; <see cref="ArgumentException.ParamName"/> names it.</summary>
+public sealed class ReplicaOptionsException : ArgumentException
+{
+    public ReplicaOptionsException()
+    {
+    }
+
+    public ReplicaOptionsException(string message)
+        : base(message)
+    {
+    }
+
+    public ReplicaOptionsException(string message, Exception inner)
+        : base(message, inner)
+    {
+    }
+
+    internal ReplicaOptionsException(string option, string message)
+        : base($"{option} {message}", option)
+    {
+    }
+}

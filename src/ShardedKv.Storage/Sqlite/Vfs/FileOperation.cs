@@ -1,0 +1,8 @@
+namespace ShardedKv.Storage.Sqlite.Vfs;
+
+internal enum FileOperation
+{
+    Read,
+    Write,
+    Sync,
+}

@@ -1,0 +1,66 @@
+using ShardedKv.Cli.Tests.Processes;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.TestKit;
+using ShardedKv.Testing.Servers;
+
+namespace ShardedKv.Cli.Tests.Verbs;
+
+/// <summary>Files that are too large for one request.</summary>
+public sealed class LargeValueTests : IAsyncLifetime
+{
+    private static readonly Key Disk = Key.FromText("disk");
+
+    private readonly KvTestRegion _region = new();
+    private readonly Skv _skv = new();
+    private StoreInProcess _store = null!;
+
+    public async Task InitializeAsync()
+    {
+        _store = await StoreInProcess.StartAsync(1);
+        _store.Region = _region;
+        _skv.Environment["SKV_ADDRESS"] = $"{_store.Address.Host}:{_store.Address.Port}";
+        var bytes = new byte[2_500_001];
+        new Random(1).NextBytes(bytes);
+        await File.WriteAllBytesAsync(Path.Combine(_skv.Folder, "disk.img"), bytes);
+    }
+
+    public async Task DisposeAsync()
+    {
+        _skv.Dispose();
+        await _store.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_file_comes_back_as_it_went_also_through_pipes()
+    {
+        var put = await _skv.RunAsync("put", "disk", "-f", "disk.img", "--expires-after", "1h");
+        Assert.Equal((0, "Storing disk: 2.4 MiB of 2.4 MiB"), (put.Code, put.Error.Split('\n')[^2].Split(" (")[0]));
+
+        Assert.Equal(0, (await _skv.RunAsync("get", "disk", "-o", "back.img")).Code);
+        Assert.Equal((0, "same\n", ""), await _skv.BashAsync("cmp disk.img back.img && skv get disk | cmp disk.img - && echo same"));
+        Assert.NotNull(Assert.IsType<Found>(await _region.AskAsync(new Get(Disk))).ExpiresIn);
+
+        Assert.Equal(0, (await _skv.BashAsync("cat disk.img disk.img | skv put twice")).Code);
+        Assert.Equal((0, "5000002\n", ""), await _skv.BashAsync("skv get twice | wc -c"));
+        Assert.Equal((0, "", ""), await _skv.BashAsync("skv put small 1 > no && skv get small -o small.txt && grep -q '^1$' small.txt"));
+        Assert.Equal((1, false), ((await _skv.RunAsync("get", "absent", "-o", "absent.txt")).Code, File.Exists(Path.Combine(_skv.Folder, "absent.txt"))));
+    }
+
+    [Fact]
+    public async Task The_same_command_goes_on_with_an_upload_that_broke_off()
+    {
+        var parts = 0;
+        _store.Instead = request => request is Put && ++parts > 20 ? new Rejected(RejectReason.ValueBounds, "the test has enough") : null;
+        var broken = await _skv.RunAsync("put", "disk", "-f", "disk.img");
+        Assert.Equal(3, broken.Code);
+        Assert.Contains("the test has enough", broken.Error, StringComparison.Ordinal);
+        Assert.IsType<NotFound>(await _region.AskAsync(new Get(Disk)));
+
+        (parts, _store.Instead) = (0, request => request is Put && ++parts < 0 ? new NotFound() : null);
+        Assert.Equal(0, (await _skv.RunAsync("put", "disk", "-f", "disk.img")).Code);
+
+        Assert.InRange(parts, 15, 30);
+        Assert.Equal((0, "same\n", ""), await _skv.BashAsync("skv get disk | cmp disk.img - && echo same"));
+    }
+}

@@ -1,0 +1,82 @@
+using System.Diagnostics;
+using ShardedKv.Cli.Tests.Processes;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.TestKit;
+using ShardedKv.Testing.Servers;
+
+namespace ShardedKv.Cli.Tests.Verbs;
+
+public sealed class LockVerbTests : IAsyncLifetime
+{
+    private static readonly TimeSpan Soon = TimeSpan.FromSeconds(30);
+
+    private readonly KvTestRegion _region = new();
+    private readonly Skv _skv = new();
+    private StoreInProcess _store = null!;
+
+    public async Task InitializeAsync()
+    {
+        _store = await StoreInProcess.StartAsync(1);
+        _store.Region = _region;
+        _skv.Environment["SKV_ADDRESS"] = $"{_store.Address.Host}:{_store.Address.Port}";
+    }
+
+    public async Task DisposeAsync()
+    {
+        _skv.Dispose();
+        await _store.DisposeAsync();
+    }
+
+    [Fact]
+    public async Task A_command_runs_under_the_lock_and_its_code_is_passed_on()
+    {
+        Assert.Equal((7, "1@nightly\n1\n", ""), await _skv.BashAsync("""export -f skv; skv lock nightly -- bash -c 'echo "$SKV_LOCK_TOKEN"; skv increment runs --holding "$SKV_LOCK_TOKEN"; exit 7'"""));
+        Assert.Equal((0, "free\n", ""), await _skv.RunAsync("lock", "nightly"));
+        Assert.Equal((0, "1", ""), await _skv.BashAsync("""export -f skv; skv lock nightly -- bash -c 'skv get runs --holding "$SKV_LOCK_TOKEN"'"""));
+        Assert.Equal(3, (await _skv.RunAsync("get", "runs", "--holding", "1@nightly")).Code);
+        Assert.Equal(2, (await _skv.RunAsync("get", "runs", "--holding", "nightly")).Code);
+        Assert.Equal(127, (await _skv.RunAsync("lock", "nightly", "--", "no-such-program")).Code);
+        Assert.Equal(4, (await _skv.RunAsync("lock", "nightly", "-a", "127.0.0.1:1", "--timeout", "100ms", "--", "true")).Code);
+    }
+
+    [Fact]
+    public async Task Whoever_does_not_get_the_lock_in_time_runs_nothing()
+    {
+        await using var held = await _region.LockAsync(Key.FromText("nightly"));
+
+        Assert.Equal((14, "", "skv: Somebody else has the lock nightly.\n"), await _skv.RunAsync("lock", "nightly", "--no-wait", "--", "echo", "runs"));
+        var late = await _skv.RunAsync("lock", "nightly", "--wait", "100ms", "--", "echo", "runs");
+
+        Assert.Equal((14, ""), (late.Code, late.Output));
+        Assert.StartsWith("1@nightly\t", (await _skv.RunAsync("lock", "nightly")).Output, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_command_whose_lock_is_lost_is_ended()
+    {
+        using var runs = _skv.Start("lock", "nightly", "--for", "2s", "--", "sh", "-c", "trap 'echo ends; exit 0' TERM; echo begins; while :; do sleep 0.1; done");
+        Assert.Equal("begins", await runs.StandardOutput.ReadLineAsync().WaitAsync(Soon));
+
+        _store.Instead = request => request is RenewLock ? new LockLost() : null;
+
+        Assert.Equal("ends", await runs.StandardOutput.ReadLineAsync().WaitAsync(Soon));
+        await runs.WaitForExitAsync().WaitAsync(Soon);
+        Assert.Equal(14, runs.ExitCode);
+    }
+
+    [Fact]
+    public async Task A_signal_goes_to_the_command_which_ends_as_it_pleases()
+    {
+        using var runs = _skv.Start("lock", "nightly", "--", "sh", "-c", "trap 'exit 9' TERM; echo begins; while :; do sleep 0.1; done");
+        Assert.Equal("begins", await runs.StandardOutput.ReadLineAsync().WaitAsync(Soon));
+
+        using (Process.Start("kill", ["-TERM", $"{runs.Id}"]))
+        {
+            await runs.WaitForExitAsync().WaitAsync(Soon);
+        }
+
+        Assert.Equal(9, runs.ExitCode);
+        Assert.Equal("free\n", (await _skv.RunAsync("lock", "nightly")).Output);
+    }
+}

@@ -1,0 +1,65 @@
+using Microsoft.Playwright;
+
+namespace ShardedKv.Console.Tests;
+
+/// <summary>A cluster of real processes and a browser, for all tests. Without a browser there is neither.</summary>
+public sealed class ConsoleCluster : IAsyncLifetime
+{
+    private static readonly string[] _names = ["chromium", "chromium-browser", "google-chrome", "chrome"];
+
+    private readonly TestFolder _folder = new();
+    private RunningCluster? _cluster;
+    private IPlaywright? _playwright;
+    private IBrowser? _browser;
+
+    public RunningCluster Cluster => _cluster!;
+
+    public HttpClient Http { get; } = NodeHttp.Client(TimeSpan.FromSeconds(15));
+
+    public async Task InitializeAsync()
+    {
+        if (FindBrowser() is not { } browser)
+        {
+            return;
+        }
+
+        Assertions.SetDefaultExpectTimeout(20_000);
+        var starting = RunningCluster.StartAsync(_folder.Sub("data"), FreePorts.Blocks(3), "--groups", "2", "--shards", "8");
+        _playwright = await Playwright.CreateAsync();
+        _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = browser });
+        _cluster = await starting;
+    }
+
+    public async Task DisposeAsync()
+    {
+        await (_browser?.CloseAsync() ?? Task.CompletedTask);
+        _playwright?.Dispose();
+        await (_cluster?.DisposeAsync() ?? ValueTask.CompletedTask);
+        Http.Dispose();
+        _folder.Dispose();
+    }
+
+    /// <param name="node">Which serves the page, such as n1.</param>
+    /// <param name="hash">The place in it, such as <c>#keys?prefix=cart/</c>.</param>
+    public async Task<ConsolePage> OpenAsync(string node, string hash = "", int width = 1280)
+    {
+        Skip.If(_browser is null, "a browser is needed (Debian's package chromium)");
+        var page = new ConsolePage(await _browser.NewPageAsync(new() { ViewportSize = new() { Width = width, Height = 800 } }), Cluster.AddressOf(node));
+        await page.Page.GotoAsync($"{page.Node}console/{hash}");
+        return page;
+    }
+
+    public Uri AddressOf(string node, string key, string query = "") => new(Cluster.AddressOf(node), $"/v1/kv/{Uri.EscapeDataString(key)}{query}");
+
+    public async Task PutAsync(string key, string value, string query = "")
+    {
+        using var content = new ByteArrayContent(System.Text.Encoding.UTF8.GetBytes(value));
+        using var answer = await Http.PutAsync(AddressOf("n1", key, query), content);
+        answer.EnsureSuccessStatusCode();
+    }
+
+    /// <summary>Playwright's own browsers are not asked for: a test downloads nothing.</summary>
+    private static string? FindBrowser() => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)
+        .SelectMany(folder => _names.Select(name => Path.Combine(folder, OperatingSystem.IsWindows() ? name + ".exe" : name)))
+        .FirstOrDefault(File.Exists);
+}

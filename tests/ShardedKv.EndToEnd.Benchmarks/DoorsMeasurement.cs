@@ -1,0 +1,43 @@
+using System.Net;
+using Akka.Actor;
+using Akka.Hosting;
+using Microsoft.AspNetCore.Builder;
+using Microsoft.AspNetCore.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Logging.Abstractions;
+using ShardedKv.Actors;
+using ShardedKv.EndToEnd.Benchmarks.Etcd;
+using ShardedKv.Hosting;
+using ShardedKv.Node;
+using ShardedKv.Node.Door;
+using ShardedKv.Node.Http;
+
+namespace ShardedKv.EndToEnd.Benchmarks;
+
+/// <summary>One node by two ways: the listener of stand-alone nodes, and an ASP.NET Core application that has the store mapped.</summary>
+internal static class DoorsMeasurement
+{
+    public const string Usage = """
+        doors
+
+        One node in this process, asked in turn through the listener of stand-alone nodes (ours) and through an ASP.NET Core application that maps the store (other).
+        """;
+
+    public static async Task RunAsync(string directory, TextWriter output, TextWriter progress)
+    {
+        var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
+        builder.WebHost.UseUrls("http://127.0.0.1:0");
+        builder.Services.AddAkka("doors", akka => akka.AddHocon("akka.loglevel = WARNING", HoconAddMode.Append).WithShardedKv(options => options.DataDirectory = directory));
+        await using var application = builder.Build();
+        application.MapShardedKv();
+        await application.StartAsync();
+
+        using var door = new ExtensionDoor(ShardedKvExtension.Get(application.Services.GetRequiredService<ActorSystem>()));
+        await using var listener = await StoreListener.StartAsync(new HttpSettings(new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromSeconds(10)), door, NullLoggerFactory.Instance);
+        var options = new EtcdOptions([listener.Address], [new Uri(application.Urls.Single())], [1, 16], 3, TimeSpan.FromSeconds(4), TimeSpan.FromSeconds(40));
+        await BuildsComparison.RunAsync(options, output, progress);
+        await application.StopAsync();
+    }
+}

@@ -1,0 +1,163 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Tests.Groups;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Tests.Routing;
+
+/// <summary>Some regions and a group of several shards. What they send each other arrives one by one, in any order, and only when it is told to.</summary>
+internal sealed class BankBench
+{
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
+
+    private readonly List<Router<string>> _regions = [];
+    private readonly List<(Router<string> Region, PendingRequest<string> Request)> _sent = [];
+    private readonly Dictionary<string, KvReply> _answers = [];
+    private readonly HashSet<PendingRequest<string>> _answered = [];
+    private readonly Random _random;
+    private readonly MetaState _meta;
+    private long _time;
+
+    public BankBench(int seed = 0, int regions = 1, int shards = 8, StoreLimits? limits = null)
+    {
+        _random = new Random(seed);
+        Group = GroupUnderTest.Serving(limits, shards);
+        var placement = new Placement(GroupUnderTest.Group, 1, [new(new ReplicaId(1), new NodeName("n1"), default)]);
+        _meta = new MetaState(
+            new ClusterId(new Guid(1, 0, 0, new byte[8])), limits ?? new StoreLimits(), shards, 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty,
+            [GroupUnderTest.Configuration(1, shards)], ImmutableSortedDictionary<GroupId, Placement>.Empty.Add(GroupUnderTest.Group, placement), 1, "test", 2, 3);
+        for (var i = 0; i < regions; i++)
+        {
+            _regions.Add(NewRegion());
+        }
+    }
+
+    public GroupUnderTest Group { get; }
+
+    /// <summary>Keys of so many different shards.</summary>
+    public static Key[] KeysOfShards(int count, int shards = 8)
+    {
+        var configuration = GroupUnderTest.Configuration(1, shards);
+        return [.. Enumerable.Range(0, 1000).Select(i => Key.FromText($"account{i}")).DistinctBy(key => configuration.Find(key.RoutingKey)!.Shard).Take(count)];
+    }
+
+    public void Ask(string client, KvRequest request, int region = 0, TimeSpan? deadline = null)
+    {
+        _answers.Remove(client);
+        var sent = RequestCodec.Decode(RequestCodec.Encode(request));
+        _regions[region].Accept(client, request is KvWrite named && sent is KvWrite write ? write with { Id = named.Id, Number = named.Number } : sent, deadline ?? Deadline, new MonotonicTime(_time));
+        Collect();
+    }
+
+    /// <returns>Null: there is none yet.</returns>
+    public KvReply? AnswerTo(string client) => _answers.GetValueOrDefault(client);
+
+    /// <summary>Asks, and has everything done until the answer is there.</summary>
+    public KvReply Do(KvRequest request)
+    {
+        Ask("one", request);
+        while (AnswerTo("one") is null)
+        {
+            if (!Step())
+            {
+                Pass(10);
+            }
+        }
+
+        return AnswerTo("one")!;
+    }
+
+    /// <summary>One message arrives, and its answer.</summary>
+    /// <returns>False: none is under way.</returns>
+    public bool Step()
+    {
+        if (_sent.Count == 0)
+        {
+            return false;
+        }
+
+        var place = _random.Next(_sent.Count);
+        var (region, request) = _sent[place];
+        _sent.RemoveAt(place);
+        KvReply reply;
+        if (request.IsWrite)
+        {
+            reply = (KvReply)Group.ApplyBytes(request.Bytes.ToArray())[0];
+        }
+        else
+        {
+            using var snapshot = Group.Store.Snapshot();
+            reply = Group.Machine.Read(RequestCodec.Decode(request.Bytes), snapshot, Group.Now);
+        }
+
+        region.Replied(request.Correlation, ReplyCodec.Decode(ReplyCodec.Encode(reply)), new MonotonicTime(_time));
+        Collect();
+        return true;
+    }
+
+    /// <summary>A region is gone with all that waits for it; another is in its place. What it has sent may arrive yet.</summary>
+    public void Kill(int region) => _regions[region] = NewRegion();
+
+    /// <summary>Nobody looks at the clock meanwhile: what arrives next does so before the tick that ends what is late.</summary>
+    public void Stall(long milliseconds) => _time += milliseconds;
+
+    /// <summary>The group's leader looks after what nobody goes on with.</summary>
+    public void Pass(long milliseconds)
+    {
+        _time += milliseconds;
+        Group.Now = Group.Now.After(milliseconds);
+        foreach (var region in _regions)
+        {
+            region.Tick(new MonotonicTime(_time));
+        }
+
+        if (Group.Machine.FirstUnfinished <= Group.Now)
+        {
+            using var snapshot = Group.Store.Snapshot();
+            foreach (var left in Group.Machine.FindUnfinished(snapshot, Group.Now))
+            {
+                _regions[0].Accept("leader", left, Deadline, new MonotonicTime(_time));
+            }
+        }
+
+        Collect();
+    }
+
+    private Router<string> NewRegion()
+    {
+        var region = new Router<string>(new RouterOptions(), () => new SessionId(Id()), new NodeName("n1"));
+        region.Configure(_meta, new MonotonicTime(_time));
+        return region;
+    }
+
+    private Guid Id()
+    {
+        var bytes = new byte[16];
+        _random.NextBytes(bytes);
+        return new Guid(bytes);
+    }
+
+    private void Collect()
+    {
+        foreach (var region in _regions)
+        {
+            while (region.TryNextEffect(out var effect))
+            {
+                if (effect.Reply is { } reply)
+                {
+                    Assert.True(_answered.Add(effect.Request), $"a request is answered once, and not again with {reply}");
+                    _answers[effect.Request.Client] = reply;
+                }
+                else
+                {
+                    _sent.Add((region, effect.Request));
+                }
+            }
+        }
+    }
+}

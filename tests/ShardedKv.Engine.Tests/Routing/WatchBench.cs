@@ -1,0 +1,162 @@
+using System.Collections.Immutable;
+using System.Text;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Replicas;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Tests.Groups;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Tests.Routing;
+
+/// <summary>A region and a group that hears it at once, with what it holds until something changes.</summary>
+internal sealed class WatchBench
+{
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
+
+    private readonly Router<string> _router = new(new RouterOptions(), () => new SessionId(Guid.NewGuid()), new NodeName("n1"));
+    private readonly HeldReads<Correlation> _held = new();
+    private readonly Dictionary<string, KvReply> _answers = [];
+    private long _time;
+    private long _sequence;
+
+    public WatchBench(int shards = 8)
+    {
+        Group = GroupUnderTest.Serving(shards: shards);
+        var placement = new Placement(GroupUnderTest.Group, 1, [new(new ReplicaId(1), new NodeName("n1"), default)]);
+        _router.Configure(
+            new MetaState(
+                new ClusterId(new Guid(1, 0, 0, new byte[8])), new StoreLimits(), shards, 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty,
+                [GroupUnderTest.Configuration(1, shards)], ImmutableSortedDictionary<GroupId, Placement>.Empty.Add(GroupUnderTest.Group, placement), 1, "test", 2, 3),
+            Now);
+    }
+
+    public GroupUnderTest Group { get; }
+
+    /// <summary>Clients are in the region's own process: both hold the same objects.</summary>
+    public bool IsEmbedded { get; init; }
+
+    private MonotonicTime Now => new(_time);
+
+    /// <summary>Asks and does not wait.</summary>
+    public void Ask(string client, KvRequest request, TimeSpan? deadline = null)
+    {
+        _answers.Remove(client);
+        _router.Accept(client, IsEmbedded ? request : RequestCodec.Decode(RequestCodec.Encode(request)), deadline ?? Deadline, Now);
+        CarryOut();
+    }
+
+    /// <returns>What is answered without any time passing.</returns>
+    public KvReply Do(KvRequest request)
+    {
+        Ask("one", request);
+        return AnswerTo("one") ?? throw new InvalidOperationException($"{request} has no answer yet");
+    }
+
+    /// <returns>Null: there is none yet.</returns>
+    public KvReply? AnswerTo(string client) => _answers.GetValueOrDefault(client);
+
+    /// <summary>"key=value@revision" for each change, until there are no more for now.</summary>
+    public List<string> Read(KeyRange range, ref SessionToken? from)
+    {
+        var told = new List<string>();
+        while (true)
+        {
+            Ask("reader", new Watch(range) { From = from });
+            if (AnswerTo("reader") is not { } reply)
+            {
+                Pass(Deadline);
+                reply = AnswerTo("reader")!;
+            }
+
+            var news = Assert.IsType<Watched>(reply);
+            from = news.Next;
+            told.AddRange(news.Changes.Select(Text));
+            if (news.Changes.IsEmpty)
+            {
+                return told;
+            }
+        }
+    }
+
+    public static string Text(KeyChange change) => $"{change.Key}={(change.Value is { } value ? Encoding.UTF8.GetString(value.Span) : change.Kind)}{change.At}";
+
+    public KvReply Write(params KvRequest[] writes)
+    {
+        var replies = Group.ApplyAll([.. writes.Select(write => GroupUnderTest.Of(++_sequence, write, _sequence - 1))]);
+        CarryOut();
+        return Assert.IsAssignableFrom<KvReply>(replies[^1]);
+    }
+
+    public void Pass(TimeSpan time)
+    {
+        for (var end = _time + (long)time.TotalMilliseconds; _time < end;)
+        {
+            _time += 250;
+            Group.Now = Group.Now.After(250);
+            RemoveExpired();
+            _router.Tick(Now);
+            CarryOut();
+        }
+    }
+
+    public void CarryOut()
+    {
+        Tell();
+        while (_router.TryNextEffect(out var effect))
+        {
+            if (effect.Reply is { } reply)
+            {
+                _answers[effect.Request.Client] = IsEmbedded ? reply : ReplyCodec.Decode(ReplyCodec.Encode(reply));
+            }
+            else if (effect.Request.IsWrite)
+            {
+                Reply(effect.Request.Correlation, (KvReply)Group.ApplyBytes(effect.Request.Bytes.ToArray())[0]);
+            }
+            else
+            {
+                Read(effect.Request.Correlation, RequestCodec.Decode(effect.Request.Bytes));
+            }
+
+            Tell();
+        }
+    }
+
+    /// <summary>As the group's leader does in each tick.</summary>
+    private void RemoveExpired()
+    {
+        using var snapshot = Group.Store.Snapshot();
+        if (Group.Machine.FirstExpiry <= Group.Now && Group.Machine.FindExpired(snapshot, Group.Now) is { } removal)
+        {
+            Group.ApplyBytes(removal);
+        }
+    }
+
+    private void Tell()
+    {
+        foreach (var read in _held.Ready(Group.Machine, Now))
+        {
+            Read(read.Origin, read.Request);
+        }
+    }
+
+    private void Read(Correlation correlation, KvRequest request)
+    {
+        using var snapshot = Group.Store.Snapshot();
+        var reply = Group.Machine.Read(request, snapshot, Group.Now);
+        if (HeldReads<Correlation>.IsNothing(request, reply))
+        {
+            _held.Hold(correlation, request, Now);
+        }
+        else
+        {
+            Reply(correlation, reply);
+        }
+    }
+
+    private void Reply(Correlation correlation, KvReply reply) => _router.Replied(correlation, ReplyCodec.Decode(ReplyCodec.Encode(reply)), Now);
+}

@@ -1,0 +1,248 @@
+using System.Globalization;
+using System.Text;
+using System.Text.Json.Nodes;
+using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Exports;
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Backups;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Tests.Fakes;
+using ShardedKv.Raft;
+using ShardedKv.TestKit;
+
+namespace ShardedKv.Node.Tests.Http.OpenApi;
+
+/// <summary>What the node answers is what the document says: the status, the headers, the media type, and each member of the JSON.</summary>
+public sealed class OpenApiAnswerTests : IAsyncLifetime
+{
+    /// <summary>Of HTTP itself; the document has those that say something of the store.</summary>
+    private static readonly string[] Usual = ["Cache-Control", "Connection", "Content-Length", "Content-Type", "Date", "Transfer-Encoding"];
+
+    private readonly KvTestRegion _region = new();
+    private readonly StoredShard _shard = new();
+    private readonly HashSet<string> _succeeded = [];
+    private ServedDoor _served = null!;
+    private HttpClient _http = null!;
+
+    public async Task InitializeAsync()
+    {
+        _served = await ServedDoor.StartAsync();
+        var door = _served.Door;
+        door.Instead = (request, deadline, cancellation) => request is Restore ? Task.FromResult<KvReply>(new Restored(300)) : _region.AskAsync(request, deadline, cancellation);
+        door.Export = _ => new ExportAnswer.Ready(() => _shard.Open(_shard.Export(), new MemoryStream()));
+        door.Change = _ => new OperationAnswer.Done(new ConfigNumber(12));
+        door.Known = door.Confirmed = ClusterRecords.WithTwoConfigurations(
+            new Operation(new RequestId(new Guid("00000000-0000-0000-0000-0000000000a1")), new Leave([new GroupId(7)]), [], new OperationRefused("there is no group g7")),
+            new Operation(new RequestId(new Guid("00000000-0000-0000-0000-0000000000a2")), new Move(new ShardId(1), new GroupId(2)), [], new OperationDone(new ConfigNumber(2))),
+            new Operation(new RequestId(new Guid("00000000-0000-0000-0000-0000000000a3")), new JoinAuto(1, 3), [], OperationPending.Instance));
+        var load = new LoadRow(812.4, 120.1, 1.9) { P50Ms = 1.2, P99Ms = 9.8 };
+        door.Status = new ClusterStatus(
+            Guid.NewGuid(), 1,
+            [new NodeRow("n1", "127.0.0.1:8080", "127.0.0.1:9080", true, true) { Load = load }, new NodeRow("n2", null, null, false, false) { Fault = "downed", Detour = "n1" }],
+            [new GroupRow(1, "n1", 2, 7, 6, [new ReplicaRow(4, "n1", "leader", 2, 7, 6), new ReplicaRow(5, "n2", null, null, null, null) { Behind = 3 }]) { Configuration = 1, Frozen = [3] }],
+            [new ShardRow(0, "00000000", "100000000", 1, "Serving") { Bytes = 17, Load = new LoadRow(812.4, 120.1, 1.9), Copy = new ShardCopyRow(1, 2, 3, true, 4, 5, false) }, new ShardRow(1, "00000000", "100000000", 1, "Unknown")])
+        { Load = load };
+        _http = new HttpClient(new SocketsHttpHandler { AllowAutoRedirect = false }) { BaseAddress = _served.Address };
+    }
+
+    public async Task DisposeAsync()
+    {
+        _http.Dispose();
+        await _served.DisposeAsync();
+        _shard.Dispose();
+    }
+
+    [Fact]
+    public async Task Every_operation_answers_as_it_is_described()
+    {
+        await AskAsync(204, "PUT", "/v1/kv/cart/17?expires-after=10m", "book");
+        await AskAsync(204, "PUT", "/v1/kv?key64=_w", "\u00ff");
+        await AskAsync(200, "GET", "/v1/kv/cart/17");
+        await AskAsync(200, "HEAD", "/v1/kv/cart/17");
+        await AskAsync(304, "GET", "/v1/kv/cart/17", headers: [("If-None-Match", "*")]);
+        await AskAsync(204, "POST", "/v1/kv/cart/17?op=append", "s");
+        await AskAsync(200, "POST", "/v1/kv?key64=YQ&op=increment", "5");
+        await AskAsync(200, "POST", "/v1/kv/a?op=puthash", "b");
+        await AskAsync(204, "POST", "/v1/kv/a?op=expire&expires-after=never");
+        await AskAsync(200, "GET", "/v1/kv");
+        await AskAsync(200, "GET", "/v1/kv?limit=1&content=keys");
+        await AskAsync(200, "GET", "/v1/kv?content=count");
+        var begun = await AskAsync(200, "GET", "/v1/watch", headers: [("Accept", "application/json")]);
+        await AskAsync(204, "DELETE", "/v1/kv/a");
+        await AskAsync(204, "DELETE", "/v1/kv?key64=_w");
+        await AskAsync(200, "GET", $"/v1/watch?since={JsonNode.Parse(begun)!["next"]}", headers: [("Accept", "application/json")]);
+        await AskAsync(200, "HEAD", "/v1/watch");
+        await AskAsync(204, "GET", "/v1/watch", headers: [("Last-Event-ID", "compacted")]);
+        await AskAsync(200, "GET", "/v1/shards/0/export");
+        await AskAsync(200, "POST", "/v1/shards/3/restore", Encoding.Latin1.GetString(RestoreCodec.Encode(new Restore(
+            new RestoreId(Guid.NewGuid()), new ShardId(3), new RoutingRange(0, RoutingRange.EndMax), new Revision(9), 0, false, [new BackupRow(Key.FromText("k"), new Revision(7), "v"u8.ToArray())]))));
+        await AskAsync(302, "GET", "/", headers: [("Accept", "text/html")]);
+        await AskAsync(302, "GET", "/console");
+        foreach (var operation in OpenApiDocument.Operations.Where(operation => operation.Method == "GET" && !_succeeded.Contains(operation.Id)))
+        {
+            await AskAsync(200, "GET", operation.Target());
+        }
+
+        foreach (var operation in OpenApiDocument.Operations)
+        {
+            foreach (var example in operation.Examples)
+            {
+                await AskAsync(200, operation.Method, operation.Target(), example.ToJsonString());
+            }
+        }
+
+        Assert.Equal(OpenApiDocument.Operations.Select(operation => operation.Id).Order(), _succeeded.Order());
+    }
+
+    [Fact]
+    public async Task A_large_value_is_answered_as_it_is_described()
+    {
+        await AskAsync(204, "PUT", "/v1/kv/disk.img", new string('x', 1_500_000), [("Idempotency-Key", "disk-7")]);
+
+        await AskAsync(200, "GET", "/v1/kv/disk.img");
+        await AskAsync(200, "GET", "/v1/kv/disk.img", headers: [("Object", "head")]);
+        await AskAsync(206, "GET", "/v1/kv/disk.img", headers: [("Range", "bytes=1000000-")]);
+        await AskAsync(206, "GET", "/v1/kv?key64=ZGlzay5pbWc", headers: [("Range", "bytes=1000000-")]);
+        await AskAsync(416, "GET", "/v1/kv/disk.img", headers: [("Range", "bytes=2000000-")]);
+        await AskAsync(409, "POST", "/v1/kv/disk.img?op=append", "y");
+        await AskAsync(200, "POST", "/v1/kv/disk.img?op=offset", headers: [("Idempotency-Key", "disk-8")]);
+        await AskAsync(409, "PUT", "/v1/kv/disk.img?offset=7", "y", [("Idempotency-Key", "disk-8")]);
+    }
+
+    [Fact]
+    public async Task What_is_refused_is_answered_as_it_is_described()
+    {
+        await AskAsync(204, "PUT", "/v1/kv/k", "text", [("Idempotency-Key", "a")]);
+
+        await AskAsync(422, "PUT", "/v1/kv/k", "other", [("Idempotency-Key", "a")]);
+        await AskAsync(404, "GET", "/v1/kv/absent");
+        await AskAsync(404, "DELETE", "/v1/kv/absent");
+        await AskAsync(409, "POST", "/v1/kv/k?op=increment");
+        await AskAsync(412, "PUT", "/v1/kv/k", "other", [("If-None-Match", "*")]);
+        await AskAsync(412, "GET", "/v1/kv/k", headers: [("If-Match", "\"77\"")]);
+        await AskAsync(413, "GET", $"/v1/kv/{new string('k', 5000)}");
+        await AskAsync(415, "PUT", "/v1/kv/k", "other", [("Content-Encoding", "gzip")]);
+        await AskAsync(400, "GET", "/v1/kv?limit=0");
+        await AskAsync(400, "GET", "/v1/kv/k", headers: [("Lock-Token", "nightly")]);
+        await AskAsync(200, "POST", "/v1/batch", """[{"op":"increment","key":"k"},{"op":"get","key":"k"},{"op":"put","key":"k","value":"","ifAbsent":true}]""");
+        await AskAsync(409, "POST", "/v1/transaction", """{"then":[{"op":"increment","key":"k"}]}""");
+        await AskAsync(200, "POST", "/v1/transaction", """{"if":[{"key":"k","ifAbsent":true}]}""");
+        foreach (var request in new[] { """{"op":"acquire","lock":"l","holder":"a"}""", """{"op":"acquire","lock":"l","holder":"b","wait":false}""", """{"op":"release","lock":"l","holder":"a"}""", """{"op":"get","lock":"l"}""" })
+        {
+            await AskAsync(200, "POST", "/v1/lock", request);
+        }
+
+        await AskAsync(400, "POST", "/v1/lock", "{}");
+        await AskAsync(404, "GET", "/v1/controller/operations/00000000000000000000000000000000");
+        await AskAsync(404, "GET", "/v1/controller/query?number=77");
+        await AskAsync(400, "GET", "/metrics?all=1");
+        await AskAsync(404, "GET", "/console/none");
+    }
+
+    [Fact]
+    public async Task What_the_store_or_the_cluster_cannot_do_is_answered_as_it_is_described()
+    {
+        foreach (var (reply, status) in new (KvReply, int)[]
+            {
+                (new Busy(TimeSpan.FromSeconds(2)), 503), (new Unavailable("s3 has no leader"), 503), (new OutcomeUnknown("the answer was lost"), 504), (new ReadOnly("the disk is full"), 507),
+                (new Rejected(RejectReason.FeatureLevel, "an earlier version"), 501), (new Rejected(RejectReason.LockLost, "it has passed on"), 409), (new Rejected(RejectReason.SessionWindow, ""), 410),
+            })
+        {
+            foreach (var (method, target, body) in new[] { ("PUT", "/v1/kv/k", "v"), ("POST", "/v1/batch", """[{"op":"delete","key":"k"}]"""), ("POST", "/v1/transaction", """{"then":[{"op":"delete","key":"k"}]}""") })
+            {
+                _region.AnswerNext(reply);
+                await AskAsync(status, method, target, body, [("Idempotency-Key", Guid.NewGuid().ToString())]);
+            }
+        }
+
+        _region.AnswerNext(new TooStale(null));
+        await AskAsync(503, "GET", "/v1/kv/k?read=eventual");
+        var door = _served.Door;
+        foreach (var (answer, status) in new (OperationAnswer, int)[]
+            {
+                (new OperationAnswer.Pending(), 202), (new OperationAnswer.Refused("there is no group g7"), 409), (new OperationAnswer.OtherOperation(), 422), (new OperationAnswer.Unknown("no leader"), 503),
+            })
+        {
+            door.Change = _ => answer;
+            await AskAsync(status, "POST", "/v1/controller/leave", """{"groups":[7]}""");
+        }
+
+        foreach (var (answer, status) in new (ExportAnswer, int)[] { (new ExportAnswer.Elsewhere("127.0.0.1:8081"), 307), (new ExportAnswer.NoSuchShard(), 404), (new ExportAnswer.Later("it moves"), 503) })
+        {
+            door.Export = _ => answer;
+            await AskAsync(status, "GET", "/v1/shards/7/export");
+        }
+
+        (door.Known, door.Confirmed, door.Status, door.Health) = (null, null, null, new NodeHealth.NotServing("No configuration is known yet."));
+        foreach (var target in new[] { "/v1/status", "/v1/configuration", "/v1/controller/query", "/v1/controller/operations?read=eventual", "/healthz/ready" })
+        {
+            await AskAsync(503, "GET", target);
+        }
+    }
+
+    [Fact]
+    public void Every_example_fits_its_schema() => Assert.All(OpenApiDocument.Objects.Where(one => one["schema"] is not null), one =>
+    {
+        var examples = one["examples"] is JsonObject several ? several.Select(example => example.Value!["value"]) : one.ContainsKey("example") ? [one["example"]] : [];
+        Assert.All(examples, example => Assert.Empty(OpenApiDocument.Faults(one["schema"]!, example)));
+    });
+
+    [Fact]
+    public void Every_reference_leads_somewhere_and_every_operation_has_a_name_of_its_own()
+    {
+        Assert.All(OpenApiDocument.Objects.Where(one => one["$ref"] is not null), one => OpenApiDocument.Follow(one));
+        Assert.Distinct(OpenApiDocument.Operations.Select(operation => operation.Id));
+    }
+
+    /// <param name="body">Latin-1, one character a byte.</param>
+    /// <returns>The answer's body.</returns>
+    private async Task<string> AskAsync(int status, string method, string target, string? body = null, (string Name, string Value)[]? headers = null)
+    {
+        using var request = new HttpRequestMessage(new HttpMethod(method), target) { Content = body is null ? null : new ByteArrayContent(Encoding.Latin1.GetBytes(body)) };
+        foreach (var (name, value) in headers ?? [])
+        {
+            Assert.True(request.Headers.TryAddWithoutValidation(name, value) || request.Content!.Headers.TryAddWithoutValidation(name, value));
+        }
+
+        using var answer = await _http.SendAsync(request);
+        var text = await answer.Content.ReadAsStringAsync();
+        var asked = $"{method} {(target.Length > 100 ? target[..100] : target)}: {(int)answer.StatusCode} {(text.Length > 1000 ? text[..1000] : text)}";
+        Assert.True(status == (int)answer.StatusCode, asked);
+        var operation = OpenApiDocument.Operations.Where(one => one.Method == (method == "HEAD" ? "GET" : method) && one.Takes(target.Split('?')[0])).MinBy(one => one.Path.Count(letter => letter == '{'))!;
+        Assert.True(operation.Said["responses"]![$"{status}"] is not null, $"not described: {asked}");
+        var said = OpenApiDocument.Follow(operation.Said["responses"]![$"{status}"]);
+        CheckHead(said, answer, asked);
+        var type = answer.Content.Headers.ContentType?.MediaType;
+        Assert.True(type is null ? said["content"] is null || method == "HEAD" : said["content"]?[type] is not null, $"{type} is not described: {asked}");
+        if (type?.EndsWith("json", StringComparison.Ordinal) == true && method != "HEAD")
+        {
+            Assert.True(OpenApiDocument.Faults(said["content"]![type]!["schema"]!, JsonNode.Parse(text)).ToArray() is [], $"{string.Join("; ", OpenApiDocument.Faults(said["content"]![type]!["schema"]!, JsonNode.Parse(text)))}: {asked}");
+        }
+
+        if (status < 400)
+        {
+            _succeeded.Add(operation.Id);
+            if (operation.Said["requestBody"]?["content"]?["application/json"] is { } json)
+            {
+                Assert.Empty(OpenApiDocument.Faults(json["schema"]!, JsonNode.Parse(body!)));
+            }
+        }
+
+        return text;
+    }
+
+    private static void CheckHead(JsonObject said, HttpResponseMessage answer, string asked)
+    {
+        foreach (var (name, values) in answer.Headers.Concat<KeyValuePair<string, IEnumerable<string>>>(answer.Content.Headers).Where(header => !Usual.Contains(header.Key)))
+        {
+            Assert.True(said["headers"]?[name] is not null, $"{name} is not described: {asked}");
+            var schema = OpenApiDocument.Follow(said["headers"]![name])["schema"]!;
+            var value = string.Join(", ", values);
+            var isNumber = schema["type"]?.ToString() == "integer";
+            Assert.Empty(OpenApiDocument.Faults(schema, isNumber ? JsonValue.Create(long.Parse(value, CultureInfo.InvariantCulture)) : JsonValue.Create(value)));
+        }
+    }
+}

@@ -1,0 +1,33 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Simulation.Checks;
+
+/// <summary>Between two places of a shard a watcher is told every change of its keys, once and in order, and nothing else.</summary>
+internal sealed class WatchCheck(ReferenceStore reference, Configuration configuration)
+{
+    public void Told(Watch watch, Watched news)
+    {
+        foreach (var shard in configuration.Shards.Select(assignment => assignment.Shard))
+        {
+            string[] told = [.. news.Changes.Where(change => change.At.Shard == shard).Select(change => Text(change.Revision.Value, change.Key, change.Kind == ChangeKind.Put ? ReferenceStore.Text(change.Value!.Value) : null))];
+            var from = watch.From?.Of(shard) ?? news.Next.Of(shard);
+            string[] expected = [.. Changes(watch.Range, shard, from, news.Next.Of(shard))];
+            if (!told.SequenceEqual(expected))
+            {
+                throw new PropertyViolation(
+                    Property.Watch, $"a watch of {watch.Range.From}..{watch.Range.To} in {shard} from {from} to {news.Next.Of(shard)} is told {string.Join(", ", told)} instead of {string.Join(", ", expected)}");
+            }
+        }
+    }
+
+    /// <summary>How many changes there are behind a token.</summary>
+    public int Missing(KeyRange range, SessionToken from) =>
+        configuration.Shards.Sum(assignment => Changes(range, assignment.Shard, from.Of(assignment.Shard), new Revision(long.MaxValue)).Count());
+
+    private IEnumerable<string> Changes(KeyRange range, ShardId shard, Revision from, Revision to) =>
+        reference.Changes(shard, from.Value, to.Value).Where(change => range.Contains(change.Key)).Select(change => Text(change.Revision, change.Key, change.Value));
+
+    private static string Text(long revision, Key key, string? value) => $"{key}={value ?? "gone"}@{revision}";
+}

@@ -1,0 +1,61 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Raft;
+using ShardedKv.Simulation.Checks;
+using ShardedKv.Simulation.Reports;
+using ShardedKv.Simulation.Time;
+
+namespace ShardedKv.Simulation.Clients;
+
+/// <summary>Watches keys from the beginning to the end, each time at another region, and now and then so slowly that others are far ahead.</summary>
+internal sealed class WatchingClient(World world, int number)
+{
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(5);
+
+    private readonly SeededRandom _random = world.Source($"watches {number}");
+
+    private readonly KeyRange _range = (number % 3) switch
+    {
+        0 => KeyRange.All,
+        1 => KeyRange.Only(Key.FromText("k0")),
+        _ => KeyRange.Prefix("k"),
+    };
+
+    private SessionToken? _from;
+    private bool _hasBegun;
+    private bool _hasEnded;
+
+    /// <summary>It has been told all that there is.</summary>
+    public bool HasAll => !_hasBegun || _hasEnded || (_from is not null && world.Checks.Watches.Missing(_range, _from) == 0);
+
+    public void Begin()
+    {
+        if (_hasEnded)
+        {
+            return;
+        }
+
+        _hasBegun = true;
+        var watch = new Watch(_range) { From = _from };
+        _random.Pick(world.Regions).Accept(
+            new ClientCall(new Call(number, watch, 0, world.Time.Now), reply => Told(watch, reply)), _random.Between(TimeSpan.FromMilliseconds(100), PauseMax));
+    }
+
+    public void End() => _hasEnded = true;
+
+    private void Told(Watch watch, KvReply reply)
+    {
+        world.Trace.Line($"w{number}", $"watches behind {watch.From} and is told {MessageText.Of(reply)}");
+        if (reply is Watched news)
+        {
+            world.Checks.Watches.Told(watch, news);
+            _from = news.Next;
+        }
+        else if (reply is Compacted)
+        {
+            throw new PropertyViolation(Property.Watch, $"{watch} is told that changes are missing, and none was let go");
+        }
+
+        world.Time.After(_random.Chance(10) ? _random.UpTo(PauseMax) : TimeSpan.FromMilliseconds(1), Begin);
+    }
+}

@@ -1,0 +1,205 @@
+using System.Security.Cryptography;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.TestKit.Tests;
+
+/// <summary>Values that are too large for one, by way of the store in memory.</summary>
+public sealed class ObjectTests
+{
+    private const int Part = KvStoreObjects.PartBytes;
+
+    private static readonly Key Name = Key.FromText("disk.img");
+
+    private readonly TimeByHand _time = new();
+    private readonly KvTestRegion _store;
+
+    public ObjectTests() => _store = new KvTestRegion(_time);
+
+    [Theory]
+    [InlineData(0), InlineData(1), InlineData(Part), InlineData(Part + 1), InlineData(3 * Part), InlineData((7 * Part) + 5)]
+    public async Task What_is_written_is_read_whole_and_in_pieces(int length)
+    {
+        var bytes = Bytes(length);
+
+        Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(bytes)));
+
+        Assert.Equal(bytes, await ReadAsync());
+        await using var content = (await _store.OpenObjectAsync(Name))!;
+        var random = new Random(length);
+        for (var i = 0; i < 20 && length > 0; i++)
+        {
+            var from = random.Next(length);
+            var piece = new byte[random.Next(1, length - from + 1)];
+            content.Position = from;
+            await content.ReadExactlyAsync(piece);
+            Assert.True(piece.AsSpan().SequenceEqual(bytes.AsSpan(from, piece.Length)), $"from {from}, {piece.Length} bytes");
+        }
+
+        Assert.Equal(length > Part, ObjectHead.Of(((Found)await _store.AskAsync(new Get(Name))).Value) is not null);
+    }
+
+    [Fact]
+    public async Task Listings_and_watches_show_the_key_and_no_parts()
+    {
+        var begun = (Watched)await _store.AskAsync(new Watch(KeyRange.All));
+        foreach (var key in new[] { "\0", "a", "z" })
+        {
+            await _store.PutObjectAsync(Key.FromText(key), new MemoryStream(Bytes(2 * Part)));
+        }
+
+        foreach (var descending in new[] { false, true })
+        {
+            var scan = (Scanned)await _store.AskAsync(new Scan(KeyRange.All) { Descending = descending });
+            Assert.Equal(descending ? ["z", "a", "0x00"] : ["0x00", "a", "z"], scan.Rows.Select(row => row.Key.ToString()));
+        }
+
+        Assert.Equal(3, ((Scanned)await _store.AskAsync(new Scan(KeyRange.All) { Content = ScanContent.Count })).Count);
+        var told = new List<string>();
+        for (var from = begun.Next; told.Count < 3;)
+        {
+            var news = (Watched)await _store.AskAsync(new Watch(KeyRange.All) { From = from });
+            told.AddRange(news.Changes.Select(change => change.Key.ToString()));
+            from = news.Next;
+        }
+
+        Assert.Equal(["0x00", "a", "z"], told.Order(StringComparer.Ordinal));
+    }
+
+    [Fact]
+    public async Task An_upload_that_breaks_off_goes_on_where_it_was_and_nobody_sees_it_before_its_end()
+    {
+        var bytes = Bytes((9 * Part) + 7);
+        var with = new ObjectPut { Upload = "again", Sha256 = SHA256.HashData(bytes) };
+        await Assert.ThrowsAsync<EndOfStreamException>(() => _store.PutObjectAsync(Name, new BrokenStream(bytes, 5 * Part), with));
+        Assert.IsType<NotFound>(await _store.AskAsync(new Get(Name)));
+        var there = await _store.FindUploadAsync(Name, "again");
+        Assert.InRange(there, Part, 4 * Part);
+
+        var written = 0L;
+        Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(bytes[(int)there..]), with with { Offset = there, Progress = new Hears(done => written = Math.Max(written, done)) }));
+
+        Assert.Equal(bytes.Length, written);
+        Assert.Equal(bytes, await ReadAsync());
+
+        // The whole once more, under the same name: what is there is compared.
+        bytes[3 * Part]++;
+        Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(bytes), with with { Sha256 = null }));
+        Assert.Equal(bytes, await ReadAsync());
+        var beyond = await Assert.ThrowsAsync<ObjectException>(() => _store.PutObjectAsync(Name, new MemoryStream(bytes), with with { Offset = 90L * Part }));
+        Assert.Contains("bytes of it are there", beyond.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Outages_in_its_midst_do_not_matter_and_conditions_hold_at_its_end()
+    {
+        var bytes = Bytes(6 * Part);
+        for (var i = 0; i < 5; i++)
+        {
+            _store.AnswerNext(new Unavailable("an election"), request => request.IsWrite);
+            _store.AnswerNext(new OutcomeUnknown("an election"), request => request.IsWrite);
+            _store.LoseNextAnswer(request => request is Transaction);
+        }
+
+        Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(bytes), new ObjectPut { Condition = new IfAbsent() }));
+
+        Assert.NotNull(Assert.IsType<ConditionFailed>(await _store.PutObjectAsync(Name, new MemoryStream(bytes), new ObjectPut { Condition = new IfAbsent() })).Current);
+        var wrong = new ObjectPut { Sha256 = new byte[32] };
+        Assert.Contains("SHA-256", (await Assert.ThrowsAsync<ObjectException>(() => _store.PutObjectAsync(Name, new MemoryStream(bytes), wrong))).Message, StringComparison.Ordinal);
+        Assert.Equal(RejectReason.IsObject, Assert.IsType<Rejected>(await _store.AskAsync(new Append(Name, "x"u8.ToArray()))).Reason);
+        Assert.Equal(bytes, await ReadAsync());
+    }
+
+    [Fact]
+    public async Task Parts_that_no_key_has_any_more_are_deleted_and_not_under_who_reads_them()
+    {
+        var bytes = Bytes(4 * Part);
+        await _store.PutObjectAsync(Name, new MemoryStream(bytes));
+        await _store.PutObjectAsync(Key.FromText("stays"), new MemoryStream(bytes));
+        await Assert.ThrowsAsync<EndOfStreamException>(() => _store.PutObjectAsync(Key.FromText("never"), new BrokenStream(bytes, 3 * Part), new ObjectPut { Upload = "never" }));
+        await using var read = (await _store.OpenObjectAsync(Name))!;
+        var all = await StoredAsync();
+        await _store.AskAsync(new Put(Name, "small now"u8.ToArray()));
+
+        Assert.Equal(0, await CleanAsync(TimeSpan.Zero));
+        Assert.Equal(0, await CleanAsync(TimeSpan.FromMinutes(59)));
+        await read.ReadExactlyAsync(new byte[bytes.Length]);
+        Assert.Equal(1, await CleanAsync(TimeSpan.FromMinutes(2)));
+        Assert.Equal(0, await CleanAsync(TimeSpan.FromHours(12)));
+        Assert.Equal(0, await CleanAsync(TimeSpan.FromHours(13)));
+        Assert.Contains(
+            "more than a day",
+            (await Assert.ThrowsAsync<ObjectException>(() => _store.PutObjectAsync(Key.FromText("never"), new MemoryStream(bytes), new ObjectPut { Upload = "never", Offset = Part }))).Message,
+            StringComparison.Ordinal);
+        Assert.Equal(0, await CleanAsync(TimeSpan.FromHours(1)));
+        Assert.Equal(1, await CleanAsync(TimeSpan.FromHours(24)));
+
+        // Four parts and a record of what stays.
+        Assert.Equal(5, await StoredAsync());
+        Assert.True(all > 12, $"{all} before");
+        await using var stays = (await _store.OpenObjectAsync(Key.FromText("stays")))!;
+        await stays.ReadExactlyAsync(new byte[bytes.Length]);
+    }
+
+    [Fact]
+    public async Task The_same_upload_is_done_once_under_its_id_and_again_after_its_parts_were_given_up()
+    {
+        var (bytes, with) = (Bytes(3 * Part), new ObjectPut { Upload = "same" });
+        var named = with with { Id = ShardedKv.Core.Meta.RequestId.FromText("same") };
+        var first = await _store.PutObjectAsync(Name, new MemoryStream(bytes), named);
+        await _store.AskAsync(new Delete(Name));
+        Assert.Equal(first, await _store.PutObjectAsync(Name, new MemoryStream(bytes), named));
+        Assert.IsType<NotFound>(await _store.AskAsync(new Get(Name)));
+
+        await CleanAsync(TimeSpan.FromDays(2));
+        Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(bytes), with));
+        Assert.Equal(bytes, await ReadAsync());
+    }
+
+    private async Task<int> CleanAsync(TimeSpan later)
+    {
+        _time.Add(later);
+        return await ObjectCleaner.RunAsync(_store, default);
+    }
+
+    private async Task<long> StoredAsync() => ((Scanned)await _store.AskAsync(new Scan(ReservedKeys.Range) { Content = ScanContent.Count })).Count;
+
+    private async Task<byte[]> ReadAsync()
+    {
+        await using var content = (await _store.OpenObjectAsync(Name))!;
+        using var copy = new MemoryStream();
+        await content.CopyToAsync(copy);
+        return copy.ToArray();
+    }
+
+    private static byte[] Bytes(int length)
+    {
+        var bytes = new byte[length];
+        new Random(length).NextBytes(bytes);
+        return bytes;
+    }
+
+    private sealed class Hears(Action<long> report) : IProgress<long>
+    {
+        public void Report(long value) => report(value);
+    }
+
+    /// <summary>Ends with a failure, as a client's connection does.</summary>
+    private sealed class BrokenStream(byte[] bytes, int breaks) : MemoryStream(bytes, 0, breaks)
+    {
+        public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            await base.ReadAsync(buffer, cancellationToken) is > 0 and var read ? read : throw new EndOfStreamException("the connection broke off");
+    }
+
+    private sealed class TimeByHand : TimeProvider
+    {
+        private long _passed;
+
+        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+        public override long GetTimestamp() => Interlocked.Read(ref _passed);
+
+        public void Add(TimeSpan time) => Interlocked.Add(ref _passed, time.Ticks);
+    }
+}
