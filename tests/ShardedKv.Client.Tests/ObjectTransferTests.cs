@@ -79,17 +79,20 @@ public sealed class ObjectTransferTests : IAsyncLifetime
     [Fact]
     public async Task An_upload_that_broke_off_goes_on_from_where_it_is()
     {
-        await Assert.ThrowsAnyAsync<Exception>(() => PutAsync(new BreakingContent(Bytes, 2_000_000)));
-        using var ask = new HttpRequestMessage(HttpMethod.Post, "v1/kv/k?op=offset") { Headers = { { "Idempotency-Key", "u-1" } } };
+        var breaks = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var broken = PutAsync(new BreakingContent(Bytes, 2_000_000, breaks.Task));
+        using var patience = new CancellationTokenSource(TimeSpan.FromSeconds(30));
+        using var timer = new PeriodicTimer(TimeSpan.FromMilliseconds(20));
         var offset = 0;
-        for (var tries = 0; tries < 100 && offset == 0; tries++)
+        while (offset == 0 && await timer.WaitForNextTickAsync(patience.Token))
         {
-            using var again = new HttpRequestMessage(HttpMethod.Post, ask.RequestUri) { Headers = { { "Idempotency-Key", "u-1" } } };
-            using var told = await _http.SendAsync(again);
+            using var ask = new HttpRequestMessage(HttpMethod.Post, "v1/kv/k?op=offset") { Headers = { { "Idempotency-Key", "u-1" } } };
+            using var told = await _http.SendAsync(ask);
             offset = int.Parse(await told.Content.ReadAsStringAsync(), System.Globalization.CultureInfo.InvariantCulture);
-            await Task.Delay(20);
         }
 
+        breaks.SetResult();
+        await Assert.ThrowsAnyAsync<Exception>(() => broken);
         Assert.InRange(offset, 1, 2_000_000);
 
         var rest = await PutAsync(new ByteArrayContent(Bytes[offset..]), $"?offset={offset}");
@@ -131,6 +134,16 @@ public sealed class ObjectTransferTests : IAsyncLifetime
         Assert.Equal(Bytes, await _http.GetByteArrayAsync("v1/kv/k"));
     }
 
+    [Theory, InlineData("sound", 204), InlineData("s0und", 409)]
+    public async Task A_small_body_is_held_against_its_digest_too(string body, int status)
+    {
+        using var put = new HttpRequestMessage(HttpMethod.Put, "v1/kv/k") { Content = new StringContent(body) };
+        put.Headers.Add("Repr-Digest", $"sha-256=:{Convert.ToBase64String(SHA256.HashData("sound"u8))}:");
+
+        Assert.Equal(status, (int)(await _http.SendAsync(put)).StatusCode);
+        Assert.Equal(status == 204 ? 200 : 404, (int)(await _http.GetAsync("v1/kv/k")).StatusCode);
+    }
+
     private Task<HttpResponseMessage> PutAsync(HttpContent content, string query = "") =>
         _http.SendAsync(new HttpRequestMessage(HttpMethod.Put, "v1/kv/k" + query) { Content = content, Headers = { { "Idempotency-Key", "u-1" } } });
 
@@ -149,13 +162,13 @@ public sealed class ObjectTransferTests : IAsyncLifetime
     }
 
     /// <summary>Announces all and ends before.</summary>
-    private sealed class BreakingContent(byte[] bytes, int breaks) : HttpContent
+    private sealed class BreakingContent(byte[] bytes, int breaks, Task told) : HttpContent
     {
         protected override async Task SerializeToStreamAsync(Stream stream, System.Net.TransportContext? context)
         {
             await stream.WriteAsync(bytes.AsMemory(0, breaks));
             await stream.FlushAsync();
-            await Task.Delay(200);
+            await told;
             throw new IOException("the test breaks it off");
         }
 

@@ -132,8 +132,7 @@ public sealed class ObjectTests
             "more than a day",
             (await Assert.ThrowsAsync<ObjectException>(() => _store.PutObjectAsync(Key.FromText("never"), new MemoryStream(bytes), new ObjectPut { Upload = "never", Offset = Part }))).Message,
             StringComparison.Ordinal);
-        Assert.Equal(0, await CleanAsync(TimeSpan.FromHours(1)));
-        Assert.Equal(1, await CleanAsync(TimeSpan.FromHours(24)));
+        Assert.Equal(1, await CleanAsync(TimeSpan.FromMinutes(61)));
 
         // Four parts and a record of what stays.
         Assert.Equal(5, await StoredAsync());
@@ -155,6 +154,71 @@ public sealed class ObjectTests
         await CleanAsync(TimeSpan.FromDays(2));
         Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(bytes), with));
         Assert.Equal(bytes, await ReadAsync());
+    }
+
+    [Theory, InlineData(0), InlineData(5), InlineData(39)]
+    public async Task Other_bytes_under_the_name_of_a_value_never_change_it_and_can_replace_it(int firstOther)
+    {
+        var (bytes, with) = (Bytes(40 * Part), new ObjectPut { Upload = "nightly" });
+        byte[] other = [.. bytes[..(firstOther * Part)], .. Bytes((40 - firstOther) * Part + 1)];
+        await _store.PutObjectAsync(Name, new MemoryStream(bytes), with);
+
+        Assert.IsType<ConditionFailed>(await _store.PutObjectAsync(Name, new MemoryStream(other), with with { Condition = new IfAbsent() }));
+        Assert.Equal(bytes, await ReadAsync());
+
+        // Its name leads to where the second one went.
+        var there = await _store.FindUploadAsync(Name, "nightly");
+        Assert.Equal(40 * Part, there);
+        Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(other[(int)there..]), with with { Offset = there }));
+        await CleanAsync(TimeSpan.FromDays(2));
+        Assert.Equal(1, await CleanAsync(TimeSpan.FromDays(2)));
+        Assert.Equal(other, await ReadAsync());
+        Assert.Equal(41 + 1, await StoredAsync());
+    }
+
+    [Fact]
+    public async Task What_a_key_has_in_place_of_a_large_value_cannot_be_copied()
+    {
+        await _store.PutObjectAsync(Name, new MemoryStream(Bytes(2 * Part)));
+        var copy = new Put(Key.FromText("copy"), ((Found)await _store.AskAsync(new Get(Name))).Value);
+        KvRequest[] copies = [copy, new CompareAndSet(copy.Key, new IfAbsent(), copy.Value), new PutMany([copy]), new Batch([copy]), new Transaction([], [copy, new Delete(Name)], [])];
+
+        foreach (var request in copies)
+        {
+            Assert.Equal(RejectReason.IsObject, Assert.IsType<Rejected>(await _store.AskAsync(request)).Reason);
+        }
+
+        Assert.IsType<NotFound>(await _store.AskAsync(new Get(copy.Key)));
+    }
+
+    /// <summary>As a restore does, which brings shard after shard.</summary>
+    [Fact]
+    public async Task Parts_that_were_given_up_stay_when_their_key_has_come_after_all()
+    {
+        var bytes = Bytes(3 * Part);
+        await _store.PutObjectAsync(Name, new MemoryStream(bytes));
+        var head = ((Found)await _store.AskAsync(new Get(Name))).Value;
+        await _store.AskAsync(new Delete(Name));
+        await CleanAsync(TimeSpan.Zero);
+        await _store.AskAsync(new Transaction([new Compare(ObjectKeys.Record(ObjectHead.Of(head)!.Id), new IfPresent())], [new Put(Name, head)], []));
+
+        Assert.Equal(0, await CleanAsync(TimeSpan.FromHours(2)));
+        Assert.Equal(bytes, await ReadAsync());
+
+        // Its readers get their hour again.
+        await _store.AskAsync(new Delete(Name));
+        Assert.Equal(0, await CleanAsync(TimeSpan.Zero));
+        Assert.Equal(1, await CleanAsync(TimeSpan.FromHours(2)));
+    }
+
+    [Fact]
+    public async Task A_damaged_part_is_called_so()
+    {
+        await _store.PutObjectAsync(Name, new MemoryStream(Bytes(3 * Part)));
+        var head = ObjectHead.Of(((Found)await _store.AskAsync(new Get(Name))).Value)!;
+        await _store.AskAsync(new Put(ObjectKeys.Part(head.Id, 1), Bytes(Part + 4)));
+
+        Assert.StartsWith("Part 1 of the object is damaged", (await Assert.ThrowsAsync<ObjectException>(ReadAsync)).Message, StringComparison.Ordinal);
     }
 
     private async Task<int> CleanAsync(TimeSpan later)

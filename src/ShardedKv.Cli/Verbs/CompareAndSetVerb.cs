@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.CommandLine;
 using System.Text;
+using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Verbs;
@@ -27,10 +28,15 @@ internal static class CompareAndSetVerb
         {
             var condition = Of(arguments.GetValue(revision), arguments.GetValue(expected), arguments.GetValue(expected64), arguments.GetValue(absent));
             var after = expiry.Read(arguments);
-            return verb.RunAsync(
+            return verb.AskAsync(
                 arguments,
-                async (key, token) => new CompareAndSet(key, condition, await value.ReadAsync(arguments, token).ConfigureAwait(false)) { ExpiresAfter = after },
-                WriteVerb.PrintAsync,
+                async (client, with, holding) =>
+                {
+                    var key = verb.KeyOf(arguments);
+                    await using var begun = await value.BeginAsync(arguments, cancellation).ConfigureAwait(false);
+                    return await LargeValue.PutAsync(client, key, begun, new ObjectPut { Condition = condition, ExpiresAfter = after, Holding = holding }, with, cancellation).ConfigureAwait(false);
+                },
+                (_, reply) => WriteVerb.PrintAsync(reply),
                 cancellation);
         });
         return command;

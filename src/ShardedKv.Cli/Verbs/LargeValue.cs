@@ -2,6 +2,7 @@ using System.Globalization;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Client;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
@@ -14,19 +15,22 @@ internal static class LargeValue
     private const string Unit = "bytes";
     private const int CopyBytes = 256 * 1024;
 
-    /// <summary>The same unchanged file for the same key is the same upload: run again, the command goes on where it broke off.</summary>
-    public static string UploadOf(FileInfo file) => string.Create(CultureInfo.InvariantCulture, $"{file.FullName}\n{file.Length}\n{file.LastWriteTimeUtc.Ticks}");
-
-    /// <param name="begun">What was read of the content already.</param>
-    /// <param name="with">Its progress is set here.</param>
-    public static async Task<KvAnswer> PutAsync(KvClient client, Key key, ReadOnlyMemory<byte> begun, Stream rest, long? length, ObjectPut with, CancellationToken cancellation)
+    /// <summary>Sets a key: by one request, or in parts where the value is too large for one.</summary>
+    /// <param name="write">With what else the write has; upload, id and progress are set here.</param>
+    public static async Task<KvAnswer> PutAsync(KvClient client, Key key, BegunValue value, ObjectPut write, AskOptions with, CancellationToken cancellation)
     {
-        KvReply? reply = null;
-        await ProgressView.ForConsole().RunAsync($"Storing {key}", length ?? 0, Unit, async meter =>
+        if (value.Rest is not { } rest)
         {
-            var progress = new Stored(meter);
-            reply = await client.PutObjectAsync(key, new BegunStream(begun, rest), with with { Progress = progress }, cancellation).ConfigureAwait(false);
-        }).ConfigureAwait(false);
+            KvWrite whole = write.Condition is { } condition
+                ? new CompareAndSet(key, condition, value.Bytes) { ExpiresAfter = write.ExpiresAfter }
+                : new Put(key, value.Bytes) { ExpiresAfter = write.ExpiresAfter };
+            return await client.AskAsync(whole with { Holding = write.Holding }, with, cancellation).ConfigureAwait(false);
+        }
+
+        write = with.IdempotencyKey is { } name ? write with { Upload = name, Id = RequestId.FromText(name) } : write with { Upload = value.File is { } file ? UploadOf(file) : null };
+        KvReply? reply = null;
+        await ProgressView.ForConsole().RunAsync($"Storing {key}", value.File?.Length ?? 0, Unit, async meter =>
+            reply = await client.PutObjectAsync(key, new BegunStream(value.Bytes, rest), write with { Progress = new Stored(meter) }, cancellation).ConfigureAwait(false)).ConfigureAwait(false);
         return new KvAnswer(reply!);
     }
 
@@ -70,9 +74,15 @@ internal static class LargeValue
         }
         finally
         {
-            File.Delete(unfinished);
+            if (File.Exists(unfinished))
+            {
+                File.Delete(unfinished);
+            }
         }
     }
+
+    /// <summary>The same unchanged file for the same key is the same upload: run again, the command goes on where it broke off.</summary>
+    private static string UploadOf(FileInfo file) => string.Create(CultureInfo.InvariantCulture, $"{file.FullName}\n{file.Length}\n{file.LastWriteTimeUtc.Ticks}");
 
     private static async Task CopyAsync(Stream content, Func<ReadOnlyMemory<byte>, Task> write, CancellationToken cancellation)
     {

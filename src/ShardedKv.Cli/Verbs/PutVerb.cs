@@ -1,6 +1,5 @@
 using System.CommandLine;
 using System.Text;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
@@ -37,14 +36,7 @@ internal sealed class PutVerb
                 {
                     var (key, expiry) = (_verb.KeyOf(arguments), _expiry.Read(arguments));
                     await using var value = await _value.BeginAsync(arguments, cancellation).ConfigureAwait(false);
-                    if (value.Rest is null)
-                    {
-                        return await client.AskAsync(new Put(key, value.Bytes) { ExpiresAfter = expiry, Holding = holding }, with, cancellation).ConfigureAwait(false);
-                    }
-
-                    var upload = with.IdempotencyKey ?? (value.File is null ? null : LargeValue.UploadOf(value.File));
-                    return await LargeValue.PutAsync(
-                        client, key, value.Bytes, value.Rest, value.File?.Length, new ObjectPut { Upload = upload, Id = with.IdempotencyKey is { } name ? RequestId.FromText(name) : null, ExpiresAfter = expiry, Holding = holding }, cancellation).ConfigureAwait(false);
+                    return await LargeValue.PutAsync(client, key, value, new ObjectPut { ExpiresAfter = expiry, Holding = holding }, with, cancellation).ConfigureAwait(false);
                 },
                 (_, reply) => WriteVerb.PrintAsync(reply),
                 cancellation).ConfigureAwait(false);

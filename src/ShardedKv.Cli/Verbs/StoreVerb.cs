@@ -20,7 +20,7 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
 
     private readonly Option<string?> _holding = new("--holding")
     {
-        Description = "Do it only if this lock is still held: the token that 'skv lock' gives its command as SKV_LOCK_TOKEN.",
+        Description = "Refuse it if a later holder of this lock has read or written in the key's shard: the token that 'skv lock' gives its command as SKV_LOCK_TOKEN.",
         HelpName = "token",
     };
 
@@ -80,10 +80,18 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
             : LockToken.TryParse(text, out var token) ? token
             : throw new UsageException($"--holding takes a lock's token, such as 17@backup, and not '{text}'.");
         using var client = new KvClient(_connection.Read(arguments) with { Timeout = patience });
-        KvAnswer answer;
         try
         {
-            answer = await ask(client, with, holding).ConfigureAwait(false);
+            var answer = await ask(client, with, holding).ConfigureAwait(false);
+            await _session.ShowAsync(arguments, answer).ConfigureAwait(false);
+            if (IsDone(answer.Reply))
+            {
+                await succeed(client, answer.Reply).ConfigureAwait(false);
+                return (int)ExitCode.Ok;
+            }
+
+            await Console.Error.WriteLineAsync("skv: " + Words(answer, patience)).ConfigureAwait(false);
+            return (int)Code(answer.Reply);
         }
         catch (ObjectException broken)
         {
@@ -95,16 +103,6 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
             await Console.Error.WriteLineAsync($"skv: Interrupted: the write may or may not be done. {AskAgain(canceled.IdempotencyKey)}").ConfigureAwait(false);
             return (int)ExitCode.OutcomeUnknown;
         }
-
-        await _session.ShowAsync(arguments, answer).ConfigureAwait(false);
-        if (IsDone(answer.Reply))
-        {
-            await succeed(client, answer.Reply).ConfigureAwait(false);
-            return (int)ExitCode.Ok;
-        }
-
-        await Console.Error.WriteLineAsync("skv: " + Words(answer, patience)).ConfigureAwait(false);
-        return (int)Code(answer.Reply);
     }
 
     /// <summary>The one thing to do when nobody knows whether a write is done.</summary>
@@ -119,6 +117,9 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
         _ when answer.Problem is { } problem => problem.ToString(),
         Unavailable unavailable => unavailable.Reason,
         Rejected rejected => rejected.Detail,
+        ConditionFailed { Current: { } current } => FormattableString.Invariant($"The condition does not hold: the key is at revision {current.Revision.Value}."),
+        ConditionFailed => "The condition does not hold: the key is absent.",
+        { MaySendAgain: true } => $"The cluster cannot take it now ({answer.Reply}). Try again later; 'skv health' shows what is wrong.",
         _ => throw new InvalidOperationException("a refusal without a reason"),
     };
 

@@ -34,9 +34,13 @@ public static class KvStoreObjects
     }
 
     /// <summary>How many bytes of a broken upload are there: for <see cref="ObjectPut.Offset"/>.</summary>
+    /// <exception cref="ObjectException">The store does not answer.</exception>
     /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
-    public static async Task<long> FindUploadAsync(this IKvStore store, Key key, string upload, CancellationToken cancellation = default) =>
-        ResumesAt((await new ObjectParts(store, ObjectUpload.IdOf(key, upload)).CountAsync(cancellation).ConfigureAwait(false)).Count);
+    public static async Task<long> FindUploadAsync(this IKvStore store, Key key, string upload, CancellationToken cancellation = default)
+    {
+        var place = await UploadPlace.FindAsync(store, key, upload, cancellation).ConfigureAwait(false);
+        return ResumesAt((await place.Parts.CountAsync(cancellation).ConfigureAwait(false)).Count);
+    }
 
     /// <summary>The value of a key, large or small, as a stream that can be read from any position. Each part is checked, and the whole, where it is read from its beginning to its end.</summary>
     /// <returns>Null: the key is absent.</returns>

@@ -7,7 +7,8 @@ namespace ShardedKv.Core.Objects;
 #pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
 /// <summary>Deletes the parts of objects that no key has any more, and of uploads that nobody goes on with.</summary>
 /// <remarks>Whether a key has an object is asked of the key. So it does not matter how it was lost: deleted, replaced, expired, or restored from a backup. First the object is given up, which is
-/// noted in its record, and fails where the key has changed since; whoever still uploads it finds the note. An hour later, which is for those who still read it, the parts are deleted.</remarks>
+/// noted in its record, and fails where the key has changed since; whoever still uploads it finds the note. An hour later, which is for those who still read it, the parts are deleted, unless the key has the
+/// object after all: a restore may bring the record before the key.</remarks>
 internal static class ObjectCleaner
 {
     private static readonly TimeSpan ForReaders = TimeSpan.FromHours(1);
@@ -49,18 +50,25 @@ internal static class ObjectCleaner
                 continue;
             }
 
-            if (record!.Value.IsGivenUp)
+            // An answer for many has no room for many large values.
+            var owner = owners[place] is Rejected ? await store.AskAsync(new Get(record!.Value.Owner), null, cancellation).ConfigureAwait(false) : owners[place];
+            if (owner is not (Found or NotFound))
             {
-                deleted += await DeleteAsync(store, id, cancellation).ConfigureAwait(false) ? 1 : 0;
+                continue;
             }
-            else
+
+            switch (record!.Value.IsGivenUp, IsUsed: owner is Found found && ObjectHead.Of(found.Value)?.Id == id)
             {
-                // An answer for many has no room for many large values.
-                var owner = owners[place] is Rejected ? await store.AskAsync(new Get(record.Value.Owner), null, cancellation).ConfigureAwait(false) : owners[place];
-                if (owner is NotFound || (owner is Found found && ObjectHead.Of(found.Value)?.Id != id))
-                {
+                case (IsGivenUp: false, IsUsed: false):
                     await GiveUpAsync(store, id, value, record.Value, owner as Found, cancellation).ConfigureAwait(false);
-                }
+                    break;
+                case (IsGivenUp: true, IsUsed: false):
+                    deleted += await DeleteAsync(store, id, cancellation).ConfigureAwait(false) ? 1 : 0;
+                    break;
+                case (IsGivenUp: true, IsUsed: true):
+                    var live = (record.Value with { IsGivenUp = false }).Encode();
+                    await store.AskAsync(new CompareAndSet(ObjectKeys.Record(id), new IfValue(value), live), null, cancellation).ConfigureAwait(false);
+                    break;
             }
         }
 

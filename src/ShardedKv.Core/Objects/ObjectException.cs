@@ -8,4 +8,8 @@ namespace ShardedKv.Core.Objects;
 public sealed class ObjectException(string message, KvReply? reply = null) : IOException(message)
 {
     public KvReply? Reply { get; } = reply;
+
+    /// <param name="what">Begins the message.</param>
+    internal static ObjectException Stuck(string what, KvReply reply) =>
+        new($"{what}: {(reply as Rejected)?.Detail ?? reply.ToString()}. The key is as before; the same upload can go on later.", reply);
 }

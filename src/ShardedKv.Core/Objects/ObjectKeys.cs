@@ -9,6 +9,7 @@ internal static class ObjectKeys
     private const byte PartKind = (byte)'p';
     private const byte RecordKind = (byte)'r';
     private const byte AliveKind = (byte)'a';
+    private const byte MovedKind = (byte)'m';
 
     /// <summary>Of all records.</summary>
     public static KeyRange Records { get; } = KeyRange.Prefix(Key.Of((byte[])[.. ReservedKeys.Prefix, RecordKind]));
@@ -21,6 +22,9 @@ internal static class ObjectKeys
 
     /// <summary>While it is there nothing of the object is deleted. It expires.</summary>
     public static Key Alive(Guid id) => Of(AliveKind, id);
+
+    /// <summary>Has the id that the upload of this id has moved to (<see cref="UploadPlace"/>). It expires.</summary>
+    public static Key Moved(Guid id) => Of(MovedKind, id);
 
     /// <param name="number">From 0.</param>
     public static Key Part(Guid id, int number)
@@ -35,7 +39,15 @@ internal static class ObjectKeys
 
     public static int NumberOf(Key part) => BinaryPrimitives.ReadInt32BigEndian(part.Span[^sizeof(int)..]);
 
-    public static Guid IdOf(Key record) => new(record.Span.Slice(ReservedKeys.Prefix.Length + 1, 16), bigEndian: true);
+    public static bool IsPart(Key key) => Is(PartKind, sizeof(int), key);
+
+    public static bool IsRecord(Key key) => Is(RecordKind, 0, key);
+
+    /// <param name="row">A record or a part.</param>
+    public static Guid IdOf(Key row) => new(row.Span.Slice(ReservedKeys.Prefix.Length + 1, 16), bigEndian: true);
+
+    private static bool Is(byte kind, int bytesBehindId, Key key) =>
+        key.Span.Length == ReservedKeys.Prefix.Length + 1 + 16 + bytesBehindId && ReservedKeys.Contains(key.Span) && key.Span[ReservedKeys.Prefix.Length] == kind;
 
     private static Key Of(byte kind, Guid id) => Key.Of((byte[])[.. ReservedKeys.Prefix, kind, .. id.ToByteArray(bigEndian: true)]);
 }

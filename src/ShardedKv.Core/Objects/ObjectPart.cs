@@ -18,5 +18,7 @@ internal static class ObjectPart
 
     /// <returns>Null: it is damaged.</returns>
     public static ReadOnlyMemory<byte>? Open(ReadOnlyMemory<byte> stored) =>
-        stored.Length > SumBytes && BinaryPrimitives.ReadUInt32BigEndian(stored.Span[^SumBytes..]) == Crc32C.Of(stored.Span[..^SumBytes]) ? stored[..^SumBytes] : null;
+        stored.Length > SumBytes && BinaryPrimitives.ReadUInt32BigEndian(stored.Span[^SumBytes..]) == Crc32C.Of(stored.Span[..^SumBytes])
+            ? stored[..^SumBytes]
+            : default(ReadOnlyMemory<byte>?);
 }

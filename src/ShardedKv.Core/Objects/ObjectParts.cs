@@ -27,19 +27,25 @@ internal sealed class ObjectParts(IKvStore store, Guid id)
         }
     }
 
-    /// <returns>Null: there is no such part.</returns>
-    /// <exception cref="ObjectException">It is damaged, or the store does not answer.</exception>
-    public async Task<ReadOnlyMemory<byte>?> FindAsync(int number, CancellationToken cancellation)
+    /// <summary>Stores a part where there is none of its number.</summary>
+    /// <param name="mayBeThere">Likely enough for a look before the bytes are sent.</param>
+    /// <returns>False: there is one with other bytes, which stays.</returns>
+    /// <exception cref="ObjectException">The store does not answer.</exception>
+    public async Task<bool> TryAddAsync(int number, ReadOnlyMemory<byte> bytes, bool mayBeThere, CancellationToken cancellation)
     {
-        // A part never changes: whichever replica has it will do.
-        var part = new Get(ObjectKeys.Part(id, number)) { Tier = ReadTier.Eventual };
-        var reply = await store.AskPatientlyAsync(part, cancellation).ConfigureAwait(false);
-        reply = reply is NotFound ? await store.AskPatientlyAsync(part with { Tier = ReadTier.Linearizable }, cancellation).ConfigureAwait(false) : reply;
-        return reply switch
+        var stored = ObjectPart.Seal(bytes.Span);
+        if (mayBeThere && await FindAsync(number, cancellation).ConfigureAwait(false) is { } there)
         {
-            Found { Value: var stored } => ObjectPart.Open(stored) ?? throw new ObjectException($"Part {number} of the object is damaged in the store. Restore the key from a backup.", reply),
-            NotFound => null,
-            _ => throw new ObjectException($"The store does not answer for part {number} of the object: {reply}. Try again later.", reply),
+            return there.Value.Span.SequenceEqual(stored);
+        }
+
+        return await store.AskPatientlyAsync(new CompareAndSet(ObjectKeys.Part(id, number), new IfAbsent(), stored), cancellation).ConfigureAwait(false) switch
+        {
+            Done => true,
+
+            // As a rule by this very request, whose first answer was lost.
+            ConditionFailed => await FindAsync(number, cancellation).ConfigureAwait(false) is { } found && found.Value.Span.SequenceEqual(stored),
+            var reply => throw ObjectException.Stuck($"Part {number} cannot be stored", reply),
         };
     }
 
@@ -70,7 +76,19 @@ internal sealed class ObjectParts(IKvStore store, Guid id)
         }
     }
 
-    private async Task<ReadOnlyMemory<byte>> ReadAsync(int number, CancellationToken cancellation) =>
-        await FindAsync(number, cancellation).ConfigureAwait(false)
-        ?? throw new ObjectException("The object was replaced or deleted while it was read. Read the key again.");
+    private async Task<ReadOnlyMemory<byte>> ReadAsync(int number, CancellationToken cancellation)
+    {
+        var found = await FindAsync(number, cancellation).ConfigureAwait(false) ?? throw new ObjectException("The object was replaced or deleted while it was read. Read the key again.");
+        return ObjectPart.Open(found.Value) ?? throw new ObjectException($"Part {number} of the object is damaged in the store. Restore the key from a backup.", found);
+    }
+
+    /// <returns>Null: there is no such part.</returns>
+    private async Task<Found?> FindAsync(int number, CancellationToken cancellation)
+    {
+        // A part never changes: whichever replica has it will do.
+        var part = new Get(ObjectKeys.Part(id, number)) { Tier = ReadTier.Eventual };
+        var reply = await store.AskPatientlyAsync(part, cancellation).ConfigureAwait(false);
+        reply = reply is NotFound ? await store.AskPatientlyAsync(part with { Tier = ReadTier.Linearizable }, cancellation).ConfigureAwait(false) : reply;
+        return reply is Found or NotFound ? reply as Found : throw new ObjectException($"The store does not answer for part {number} of the object: {reply}. Try again later.", reply);
+    }
 }

@@ -3,7 +3,7 @@ using ShardedKv.Core.Keys;
 namespace ShardedKv.Core.Objects;
 
 /// <summary>The value of <see cref="ObjectKeys.Record"/>: a byte, and the key that the object is for.</summary>
-/// <param name="IsGivenUp">Its parts are being deleted: the key can never become this object any more.</param>
+/// <param name="IsGivenUp">Its parts are being deleted: no upload can make it the key's value any more.</param>
 internal readonly record struct ObjectRecord(Key Owner, bool IsGivenUp)
 {
     private const byte Live = 1;

@@ -99,7 +99,7 @@ internal sealed class ObjectStream(ObjectParts parts, ObjectHead head) : Stream
         var number = (int)(_position / head.PartBytes);
         if (_ahead is null)
         {
-            _ahead = parts.ReadAsync(number, (int)((head.Length + head.PartBytes - 1) / head.PartBytes), CancellationToken.None).GetAsyncEnumerator(CancellationToken.None);
+            _ahead = parts.ReadAsync(number, head.Parts, CancellationToken.None).GetAsyncEnumerator(CancellationToken.None);
             _hash = _position == 0 ? IncrementalHash.CreateHash(HashAlgorithmName.SHA256) : null;
         }
 

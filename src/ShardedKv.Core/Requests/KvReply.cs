@@ -223,6 +223,6 @@ public enum RejectReason
     /// <summary><see cref="AcquireLock.WaitersMax"/> wait for the lock.</summary>
     LockLine = 17,
 
-    /// <summary>An <see cref="Append"/> or <see cref="PutHash"/> of a key whose value is an <see cref="ObjectHead"/>.</summary>
+    /// <summary>An <see cref="Append"/> or <see cref="PutHash"/> of a key whose value is an <see cref="ObjectHead"/>, or a write that has one as its value.</summary>
     IsObject = 18,
 }

@@ -11,6 +11,9 @@ public sealed record ObjectHead(Guid Id, long Length, int PartBytes, ReadOnlyMem
 {
     private const int ShaBytes = 32;
 
+    /// <summary>How many there are.</summary>
+    internal int Parts => (int)((Length + PartBytes - 1) / PartBytes);
+
     /// <summary>No value of a user begins so.</summary>
     private static ReadOnlySpan<byte> Mark => [0x00, 0x8F, 0x3A, 0xD6, 0x51, 0xE4, 0x0C, 0xB9, 0x72, 0x1D, 0xC8, 0x95, 0x4E, 0xA7, 0x36, 0xFB];
 

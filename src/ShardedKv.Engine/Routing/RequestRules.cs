@@ -17,7 +17,7 @@ internal static class RequestRules
         PutMany put => ManyRules.Refusal(put),
         Transaction transaction => TransactionRules.Refusal(transaction),
         _ => null,
-    } ?? LockRequestRules.Refusal(request) ?? (limits is null ? null : Bounds(request, limits));
+    } ?? LockRequestRules.Refusal(request) ?? ObjectRules.Refusal(request) ?? (limits is null ? null : Bounds(request, limits));
 
     /// <summary>Once the cluster is known.</summary>
     public static RejectReason? Refusal(KvRequest request, MetaState meta) =>

@@ -51,16 +51,41 @@ public sealed class LargeValueTests : IAsyncLifetime
     public async Task The_same_command_goes_on_with_an_upload_that_broke_off()
     {
         var parts = 0;
-        _store.Instead = request => request is Put && ++parts > 20 ? new Rejected(RejectReason.ValueBounds, "the test has enough") : null;
+        _store.Instead = request => request is CompareAndSet && ++parts > 20 ? new Rejected(RejectReason.ValueBounds, "the test has enough") : null;
         var broken = await _skv.RunAsync("put", "disk", "-f", "disk.img");
         Assert.Equal(3, broken.Code);
         Assert.Contains("the test has enough", broken.Error, StringComparison.Ordinal);
         Assert.IsType<NotFound>(await _region.AskAsync(new Get(Disk)));
 
-        (parts, _store.Instead) = (0, request => request is Put && ++parts < 0 ? new NotFound() : null);
+        (parts, _store.Instead) = (0, request => request is CompareAndSet && ++parts < 0 ? new NotFound() : null);
         Assert.Equal(0, (await _skv.RunAsync("put", "disk", "-f", "disk.img")).Code);
 
         Assert.InRange(parts, 15, 30);
         Assert.Equal((0, "same\n", ""), await _skv.BashAsync("skv get disk | cmp disk.img - && echo same"));
+    }
+
+    [Fact]
+    public async Task A_file_is_set_under_a_condition()
+    {
+        Assert.Equal(0, (await _skv.RunAsync("cas", "disk", "-f", "disk.img", "--if-absent")).Code);
+
+        var again = await _skv.RunAsync("cas", "disk", "-f", "disk.img", "--if-absent");
+
+        Assert.Equal(9, again.Code);
+        Assert.Contains("skv: The condition does not hold: the key is at revision", again.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_value_that_cannot_be_read_or_kept_leaves_a_reason_and_no_file()
+    {
+        await _skv.RunAsync("put", "disk", "-f", "disk.img");
+        var nowhere = await _skv.RunAsync("get", "disk", "-o", "no-such-folder/back.img");
+        _store.Instead = request => request is Get && request.Key != Disk ? new NotFound() : null;
+
+        var gone = await _skv.RunAsync("get", "disk", "-o", "back.img");
+
+        Assert.StartsWith("skv: The value cannot be written to 'no-such-folder/back.img'", nowhere.Error, StringComparison.Ordinal);
+        Assert.Equal((3, "skv: The object was replaced or deleted while it was read. Read the key again."), (gone.Code, gone.Error.Split('\n')[^2]));
+        Assert.Empty(Directory.GetFiles(_skv.Folder, "back.img*"));
     }
 }

@@ -124,6 +124,12 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
             return;
         }
 
+        if (exchange.Method == "PUT" && ObjectTransfer.CheckDigest(exchange, value) is { } wrong)
+        {
+            await exchange.ProblemAsync(wrong).ConfigureAwait(false);
+            return;
+        }
+
         if (!isWhole || KvWrites.Of(exchange.Method, target, key, condition, value) is not { } write)
         {
             await exchange.ProblemAsync(isWhole ? RequestProblems.MalformedNumber : _valueTooLong).ConfigureAwait(false);

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Security.Cryptography;
 using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
@@ -78,18 +79,36 @@ internal sealed class ObjectTransfer(IKvStore store)
         }
         catch (ObjectException failure)
         {
-            var problem = failure.Reply is Rejected { Reason: RejectReason.FeatureLevel } early ? ReplyProblems.Of(early)
-                : failure.Reply is { MaySendAgain: true }
-                ? new Problem(503, "upload-broken", "The upload broke off", failure.Message) { RetryAfter = TimeSpan.FromSeconds(1) }
-                : new Problem(409, "upload-refused", "The upload is refused", failure.Message);
-            await exchange.ProblemAsync(problem with { Close = true }).ConfigureAwait(false);
+            await exchange.ProblemAsync(ProblemOf(failure) with { Close = true }).ConfigureAwait(false);
         }
     }
 
     /// <summary><c>POST ?op=offset</c>: where an upload that broke off goes on.</summary>
     public async Task TellOffsetAsync(Exchange exchange, Key key, string upload)
     {
-        var offset = await store.FindUploadAsync(key, upload, exchange.Gone).ConfigureAwait(false);
-        await exchange.ContentAsync(Encoding.ASCII.GetBytes(offset.ToString(CultureInfo.InvariantCulture)), "text/plain").ConfigureAwait(false);
+        try
+        {
+            var offset = await store.FindUploadAsync(key, upload, exchange.Gone).ConfigureAwait(false);
+            await exchange.ContentAsync(Encoding.ASCII.GetBytes(offset.ToString(CultureInfo.InvariantCulture)), "text/plain").ConfigureAwait(false);
+        }
+        catch (ObjectException failure)
+        {
+            await exchange.ProblemAsync(ProblemOf(failure)).ConfigureAwait(false);
+        }
     }
+
+    /// <summary>A body that is short enough for a value is held against its <c>Repr-Digest</c> as a large one is.</summary>
+    /// <returns>Null: it has none, or the right one.</returns>
+    public static Problem? CheckDigest(Exchange exchange, ReadOnlySpan<byte> body) =>
+        exchange.ReprDigest.Count == 0 || DigestHeader.Read(exchange.ReprDigest) is not { } expected || SHA256.HashData(body).AsSpan().SequenceEqual(expected.Span) ? null
+        : Refused($"What has arrived has the SHA-256 {Convert.ToHexStringLower(SHA256.HashData(body))} instead of {Convert.ToHexStringLower(expected.Span)}. The key is as before; send it again.");
+
+    private static Problem Refused(string detail) => new(409, "upload-refused", "The upload is refused", detail);
+
+    private static Problem ProblemOf(ObjectException failure) => failure.Reply switch
+    {
+        Rejected { Reason: RejectReason.FeatureLevel } early => ReplyProblems.Of(early),
+        { MaySendAgain: true } => new Problem(503, "upload-broken", "The upload broke off", failure.Message) { RetryAfter = TimeSpan.FromSeconds(1) },
+        _ => Refused(failure.Message),
+    };
 }

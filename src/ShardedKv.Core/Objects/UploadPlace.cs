@@ -1,0 +1,101 @@
+using System.Security.Cryptography;
+using System.Text;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Core.Objects;
+
+#pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
+/// <summary>The id that an upload's parts are stored under, and the rows that keep <see cref="ObjectCleaner"/> from them.</summary>
+/// <remarks>A named upload has an id that follows from key and name, so that it is found again. Where that one cannot be used, the upload takes a random one, and a row under the first
+/// says so for as long as the upload lives.</remarks>
+internal sealed class UploadPlace
+{
+    /// <summary>How long the parts of an upload outlast its last sign of life.</summary>
+    private static readonly TimeSpan Lasts = TimeSpan.FromDays(1);
+
+    private readonly IKvStore _store;
+    private readonly Key _key;
+    private readonly Guid? _named;
+    private long? _signOfLife;
+
+    private UploadPlace(IKvStore store, Key key, Guid? named, Guid id) => (_store, _key, _named, Id, Parts) = (store, key, named, id, new ObjectParts(store, id));
+
+    public Guid Id { get; }
+
+    public ObjectParts Parts { get; }
+
+    /// <summary>The record's value for as long as the upload may end well.</summary>
+    public byte[] LiveRecord => new ObjectRecord(_key, IsGivenUp: false).Encode();
+
+    /// <summary>Writes nothing.</summary>
+    /// <param name="upload">Null: it has no name, and its place is new.</param>
+    /// <exception cref="ObjectException">The store does not answer.</exception>
+    public static async Task<UploadPlace> FindAsync(IKvStore store, Key key, string? upload, CancellationToken cancellation)
+    {
+        if (upload is null)
+        {
+            return new UploadPlace(store, key, null, Guid.NewGuid());
+        }
+
+        // The same key and name are the same upload everywhere, unless a later version cuts other parts.
+        var named = new Guid(SHA256.HashData([.. key.Span, 0, .. Encoding.UTF8.GetBytes($"{KvStoreObjects.PartBytes} {upload}")]).AsSpan(0, 16), bigEndian: true);
+        return new UploadPlace(store, key, named, await store.AskPatientlyAsync(new Get(ObjectKeys.Moved(named)), cancellation).ConfigureAwait(false) switch
+        {
+            Found { Value.Length: 16 } moved => new Guid(moved.Value.Span, bigEndian: true),
+            Found or NotFound => named,
+            var reply => throw ObjectException.Stuck("The upload cannot begin", reply),
+        });
+    }
+
+    /// <summary>A new and empty place for the same upload.</summary>
+    public UploadPlace Elsewhere() => new(_store, _key, _named, Guid.NewGuid());
+
+    /// <summary>Before the first part is written.</summary>
+    /// <returns>False: what is here was given up, and is being deleted.</returns>
+    /// <exception cref="ObjectException">The store does not answer.</exception>
+    public async Task<bool> TryTakeAsync(CancellationToken cancellation)
+    {
+        // A sign of life would keep what was given up for another day.
+        var record = ObjectKeys.Record(Id);
+        if (_named is not null && await _store.AskPatientlyAsync(new Get(record), cancellation).ConfigureAwait(false) is Found found && !IsLive(found.Value))
+        {
+            return false;
+        }
+
+        await LiveAsync(cancellation).ConfigureAwait(false);
+        return await _store.AskPatientlyAsync(new CompareAndSet(record, new IfAbsent(), LiveRecord), cancellation).ConfigureAwait(false) switch
+        {
+            Done => true,
+            ConditionFailed failed => failed.Current?.Value is not { } there || IsLive(there),
+            var reply => throw ObjectException.Stuck("The upload cannot begin", reply),
+        };
+    }
+
+    /// <summary>Says that the upload goes on, unless that was said within the last hour.</summary>
+    /// <exception cref="ObjectException">The store does not answer.</exception>
+    public async Task LiveAsync(CancellationToken cancellation)
+    {
+        if (_signOfLife is { } last && TimeProvider.System.GetElapsedTime(last) < Lasts / 24)
+        {
+            return;
+        }
+
+        _signOfLife = TimeProvider.System.GetTimestamp();
+        await KeepAsync(ObjectKeys.Alive(Id), default, cancellation).ConfigureAwait(false);
+        if (_named is { } named && named != Id)
+        {
+            await KeepAsync(ObjectKeys.Moved(named), Id.ToByteArray(bigEndian: true), cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private static bool IsLive(ReadOnlyMemory<byte> record) => ObjectRecord.Decode(record) is { IsGivenUp: false };
+
+    private async Task KeepAsync(Key key, ReadOnlyMemory<byte> value, CancellationToken cancellation)
+    {
+        if (await _store.AskPatientlyAsync(new Put(key, value) { ExpiresAfter = Lasts }, cancellation).ConfigureAwait(false) is not Done and var reply)
+        {
+            throw ObjectException.Stuck("The upload cannot go on", reply);
+        }
+    }
+}
