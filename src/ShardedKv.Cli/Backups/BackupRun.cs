@@ -1,16 +1,22 @@
 using System.Collections.Concurrent;
+using System.Collections.Immutable;
 using System.Security.Cryptography;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Core.Backups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Backups;
 
-/// <summary>Makes a backup: a file for each shard, then the manifest.</summary>
+/// <summary>Makes a backup: a file for each shard, then what they lack of large values, then the manifest.</summary>
 internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimeProvider time)
 {
     /// <summary>A node gives so many at once (ShardEndpoint.ExportsMax), and its disk has other work.</summary>
     private const int ShardsAtOnce = 4;
+
+    /// <summary>Once it has run: keys whose large value lacks parts in the backup, since the cluster had deleted them; ascending.</summary>
+    public IReadOnlyList<Key> Incomplete { get; private set; } = [];
 
     /// <exception cref="TransferException">It cannot be made; what was written of it is no backup.</exception>
     public async Task<BackupManifest> RunAsync(string path, CancellationToken cancellation)
@@ -18,17 +24,33 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
         var directory = BackupDirectory.Create(path);
         var taken = time.GetUtcNow();
         var configuration = await cluster.ConfigurationAsync(cancellation).ConfigureAwait(false);
-        var files = new ConcurrentBag<BackupFile>();
-        await view.RunAsync("backing up", configuration.Shards.Length, "shards", meter => Parallel.ForEachAsync(
-            configuration.Shards,
-            new ParallelOptions { MaxDegreeOfParallelism = ShardsAtOnce, CancellationToken = cancellation },
-            async (shard, token) =>
+        var files = new ConcurrentDictionary<int, (BackupFile File, BackupHeader Header)>();
+        var objects = new ObjectTally();
+        await ForEachAsync("backing up", configuration.Shards, async (shard, token) =>
+        {
+            var (file, header, seen) = await CopyAsync(directory, configuration, shard, token).ConfigureAwait(false);
+            files[shard.Shard] = (file, header);
+            lock (objects)
             {
-                files.Add(await WriteAsync(directory, configuration, shard, token).ConfigureAwait(false));
-                meter.Add(1);
-            })).ConfigureAwait(false);
+                objects.Add(seen);
+            }
+        }, cancellation).ConfigureAwait(false);
+
+        var missing = objects.Missing().ToLookup(one => ShardOf(one.Row, configuration));
+        if (missing.Count > 0)
+        {
+            var parts = new MissingParts(cluster, directory);
+            await ForEachAsync("adding large values that came meanwhile", [.. missing.Select(rows => rows.Key)], async (shard, token) =>
+            {
+                var (file, header) = files[shard.Shard];
+                header = header with { Revision = new Revision(Math.Max(1, header.Revision.Value)) };
+                files[shard.Shard] = (await RewriteAsync(directory, header, parts.Pieces(file.File, header, missing[shard], token)).ConfigureAwait(false), header);
+            }, cancellation).ConfigureAwait(false);
+            Incomplete = parts.Incomplete;
+        }
+
         var manifest = new BackupManifest(
-            BackupManifest.FormatNow, Guid.NewGuid(), taken, configuration, [.. files.OrderBy(file => file.Shard)]);
+            BackupManifest.FormatNow, Guid.NewGuid(), taken, configuration, [.. files.Values.Select(made => made.File).OrderBy(file => file.Shard)]);
         await directory.WriteAsync(BackupManifest.FileName, file =>
         {
             file.Write(manifest.Write());
@@ -37,29 +59,68 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
         return manifest;
     }
 
-    private Task<BackupFile> WriteAsync(
+    private Task ForEachAsync(string title, ImmutableArray<ShardDocument> shards, Func<ShardDocument, CancellationToken, Task> work, CancellationToken cancellation) =>
+        view.RunAsync(title, shards.Length, "shards", meter => Parallel.ForEachAsync(
+            shards,
+            new ParallelOptions { MaxDegreeOfParallelism = ShardsAtOnce, CancellationToken = cancellation },
+            async (shard, token) =>
+            {
+                await work(shard, token).ConfigureAwait(false);
+                meter.Add(1);
+            }));
+
+    private Task<(BackupFile File, BackupHeader Header, ObjectTally Seen)> CopyAsync(
         BackupDirectory directory, ConfigurationDocument configuration, ShardDocument shard, CancellationToken cancellation) =>
         cluster.ExportAsync(
             shard.Shard,
             async (reader, token) =>
             {
-                var name = BackupFile.NameOf(shard.Shard);
                 using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-                await directory.WriteAsync(name, async file =>
+                var seen = new ObjectTally();
+                await directory.WriteAsync(BackupFile.NameOf(shard.Shard), async file =>
                 {
                     while (await reader.MoveNextAsync(token).ConfigureAwait(false))
                     {
                         sha.AppendData(reader.Piece.Span);
+                        seen.Saw(reader.Rows);
                         file.Write(reader.Piece);
                     }
                 }).ConfigureAwait(false);
-                var (header, sum) = (reader.Check.Header!, reader.Check.Sum);
-                Check(header, configuration, shard);
-                return new BackupFile(
-                    shard.Shard, name, reader.Length, sum.Rows, header.Revision.Value, BackupFile.HashOf(sum),
-                    Convert.ToHexStringLower(sha.GetHashAndReset()));
+                Check(reader.Check.Header!, configuration, shard);
+                return (FileOf(reader.Check, reader.Length, sha), reader.Check.Header!, seen);
             },
             cancellation);
+
+    /// <param name="pieces">Of a whole export, which replaces the shard's file.</param>
+    private static async Task<BackupFile> RewriteAsync(BackupDirectory directory, BackupHeader header, IEnumerable<byte[]> pieces)
+    {
+        using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var (check, length) = (new ExportCheck(), 0L);
+        await directory.WriteAsync(BackupFile.NameOf(header.Shard.Value), file =>
+        {
+            foreach (var piece in pieces)
+            {
+                // The first is the file's mark, and no block.
+                _ = length == 0 ? [] : check.Take(piece);
+                sha.AppendData(piece);
+                file.Write(piece);
+                length += piece.Length;
+            }
+
+            return Task.CompletedTask;
+        }).ConfigureAwait(false);
+        return FileOf(check, length, sha);
+    }
+
+    private static BackupFile FileOf(ExportCheck export, long length, IncrementalHash sha) => new(
+        export.Header!.Shard.Value, BackupFile.NameOf(export.Header.Shard.Value), length, export.Sum.Rows, export.Header.Revision.Value, BackupFile.HashOf(export.Sum),
+        Convert.ToHexStringLower(sha.GetHashAndReset()));
+
+    private static ShardDocument ShardOf(Key key, ConfigurationDocument configuration)
+    {
+        var place = RoutingKey.Of(key.Span, configuration.Limits.Hashing);
+        return configuration.Shards.First(shard => shard.Range.Contains(place));
+    }
 
     private static void Check(BackupHeader header, ConfigurationDocument configuration, ShardDocument shard)
     {

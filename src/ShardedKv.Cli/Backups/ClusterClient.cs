@@ -3,6 +3,7 @@ using System.Text.Json;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 
@@ -13,6 +14,7 @@ namespace ShardedKv.Cli.Backups;
 internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) : IDisposable
 {
     private readonly ClusterHttp _cluster = new(options);
+    private readonly KvClient _keys = new(options with { Timeout = patience });
 
     /// <exception cref="TransferException">No node can be reached, which is said at once; or none knows it for longer than the patience lasts.</exception>
     public async Task<ConfigurationDocument> ConfigurationAsync(CancellationToken cancellation)
@@ -75,8 +77,21 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             cancellation);
     }
 
+    /// <returns>Null: the key is absent.</returns>
+    /// <exception cref="TransferException">No node says it, for longer than the patience lasts.</exception>
+    public async Task<Found?> GetAsync(Key key, CancellationToken cancellation) => await _keys.AskAsync(new Get(key), null, cancellation).ConfigureAwait(false) switch
+    {
+        { Reply: Found found } => found,
+        { Reply: NotFound } => null,
+        var answer => throw new TransferException(ExitCode.Unavailable, $"the key {key} cannot be had from any node for {patience.TotalSeconds} s: {answer.Problem?.ToString() ?? answer.Reply.ToString()}"),
+    };
+
     /// <inheritdoc />
-    public void Dispose() => _cluster.Dispose();
+    public void Dispose()
+    {
+        _cluster.Dispose();
+        _keys.Dispose();
+    }
 
     /// <summary>Begins with the leader of the shard's group, if it is known.</summary>
     private async Task<T> AskAsync<T>(string what, int? shard, Func<Attempt, Task<Verdict<T>>> ask, CancellationToken cancellation)

@@ -38,11 +38,18 @@ internal static class BackupVerb
         var time = TimeProvider.System;
         var began = time.GetTimestamp();
         using var cluster = new ClusterClient(options, patience);
-        var manifest = await new BackupRun(cluster, ProgressView.ForConsole(), time).RunAsync(path, cancellation).ConfigureAwait(false);
+        var run = new BackupRun(cluster, ProgressView.ForConsole(), time);
+        var manifest = await run.RunAsync(path, cancellation).ConfigureAwait(false);
         await Output.LineAsync(string.Create(
             CultureInfo.InvariantCulture,
             $"{manifest.Rows} keys in {manifest.Shards.Length} shards, {manifest.Shards.Sum(file => file.Bytes)} bytes, "
             + $"in {time.GetElapsedTime(began).TotalSeconds:f1} s: backup {manifest.Backup} in {Path.GetFullPath(path)}")).ConfigureAwait(false);
-        return ExitCode.Ok;
+        foreach (var key in run.Incomplete)
+        {
+            await Console.Error.WriteLineAsync($"skv: The backup lacks parts of the large value of {key}, which was replaced or deleted hours ago while the backup ran. Make it again.")
+                .ConfigureAwait(false);
+        }
+
+        return run.Incomplete.Count == 0 ? ExitCode.Ok : ExitCode.Failed;
     }
 }

@@ -97,7 +97,7 @@ public sealed class StoreInProcess : IStoreDoor, IAsyncDisposable
             {
                 Restore restore => Apply(GroupCommandCodec.Encode(restore)),
                 Get get => Read(get),
-                Scan or GetMany or PutMany => Gather(request),
+                Scan or GetMany or PutMany or Transaction => Gather(request),
                 _ => Write(request),
             });
         }
