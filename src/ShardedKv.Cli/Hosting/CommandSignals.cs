@@ -8,7 +8,9 @@ internal sealed class CommandSignals : IDisposable
 {
     private readonly CancellationTokenSource _interrupted = new();
     private readonly PosixSignalRegistration[] _registrations;
+    private readonly Lock _gate = new();
     private Action<PosixSignal>? _passOn;
+    private PosixSignal? _early;
 
     public CommandSignals() => _registrations =
     [
@@ -22,8 +24,19 @@ internal sealed class CommandSignals : IDisposable
     /// <summary>What a process ends with that such a signal ended; null while none came before the command.</summary>
     public int? Code { get; private set; }
 
-    /// <summary>From now on the command runs.</summary>
-    public void PassOn(Action<PosixSignal> signal) => _passOn = signal;
+    /// <summary>From now on the command runs. It gets a signal that came while it was started, too.</summary>
+    public void PassOn(Action<PosixSignal> signal)
+    {
+        lock (_gate)
+        {
+            _passOn = signal;
+        }
+
+        if (_early is { } early)
+        {
+            signal(early);
+        }
+    }
 
     /// <inheritdoc />
     public void Dispose()
@@ -35,7 +48,14 @@ internal sealed class CommandSignals : IDisposable
     private void Take(PosixSignalContext context, int code)
     {
         context.Cancel = true;
-        if (_passOn is not { } passOn)
+        Action<PosixSignal>? passOn;
+        lock (_gate)
+        {
+            passOn = _passOn;
+            _early ??= passOn is null ? context.Signal : null;
+        }
+
+        if (passOn is null)
         {
             Code ??= code;
             _interrupted.Cancel();

@@ -10,10 +10,8 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
 {
     private const string TokenVariable = "SKV_LOCK_TOKEN";
 
-    // As shells have them.
+    // As shells have it.
     private const int NotFound = 127;
-    private const int Terminate = 15;
-    private const int HangUp = 1;
 
     /// <param name="grace">How long the command has to end by itself once the lock is lost.</param>
     /// <returns>What to exit with.</returns>
@@ -32,7 +30,8 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
             return NotFound;
         }
 
-        signals.PassOn(signal => Signal(process, signal == PosixSignal.SIGHUP ? HangUp : Terminate));
+        var tree = new ProcessTree(process);
+        signals.PassOn(signal => tree.Signal(signal == PosixSignal.SIGHUP ? ProcessTree.HangUp : ProcessTree.Terminate));
         try
         {
             await process.WaitForExitAsync(held.Lost).ConfigureAwait(false);
@@ -41,41 +40,12 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
         catch (OperationCanceledException)
         {
             await Console.Error.WriteLineAsync("skv: The lock could not be renewed in time, and somebody else may get it; the command is ended.").ConfigureAwait(false);
+            return (int)ExitCode.LockTaken;
         }
-
-        Signal(process, Terminate);
-        using var end = new CancellationTokenSource(grace);
-        try
+        finally
         {
-            await process.WaitForExitAsync(end.Token).ConfigureAwait(false);
-        }
-        catch (OperationCanceledException)
-        {
-            process.Kill(entireProcessTree: true);
-            await process.WaitForExitAsync(CancellationToken.None).ConfigureAwait(false);
-        }
-
-        return (int)ExitCode.LockTaken;
-    }
-
-    private static void Signal(Process process, int signal)
-    {
-        if (process.HasExited)
-        {
-            return;
-        }
-
-        if (OperatingSystem.IsWindows())
-        {
-            process.Kill();
-        }
-        else
-        {
-            _ = Send(process.Id, signal);
+            // Before the lock is released.
+            await tree.EndAsync(grace).ConfigureAwait(false);
         }
     }
-
-    [DllImport("libc", EntryPoint = "kill")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
-    private static extern int Send(int process, int signal);
 }

@@ -53,22 +53,23 @@ public sealed class LockVerbTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_command_whose_lock_is_lost_is_ended()
+    public async Task A_command_whose_lock_is_lost_is_ended_with_what_it_has_started()
     {
-        using var runs = _skv.Start("lock", "nightly", "--for", "2s", "--", "sh", "-c", "trap 'echo ends; exit 0' TERM; echo begins; while :; do sleep 0.1; done");
+        using var runs = _skv.Start("lock", "nightly", "--for", "20s", "--", "sh", "-c", "trap 'echo ends; exit 0' TERM; sleep 600 & echo begins; wait");
         Assert.Equal("begins", await runs.StandardOutput.ReadLineAsync().WaitAsync(Soon));
 
         _store.Instead = request => request is RenewLock ? new LockLost() : null;
 
-        Assert.Equal("ends", await runs.StandardOutput.ReadLineAsync().WaitAsync(Soon));
+        // The output ends with the last process that has it open.
+        Assert.Equal("ends\n", await runs.StandardOutput.ReadToEndAsync().WaitAsync(Soon));
         await runs.WaitForExitAsync().WaitAsync(Soon);
         Assert.Equal(14, runs.ExitCode);
     }
 
     [Fact]
-    public async Task A_signal_goes_to_the_command_which_ends_as_it_pleases()
+    public async Task A_signal_goes_to_the_command_which_ends_as_it_pleases_and_leaves_nothing_running()
     {
-        using var runs = _skv.Start("lock", "nightly", "--", "sh", "-c", "trap 'exit 9' TERM; echo begins; while :; do sleep 0.1; done");
+        using var runs = _skv.Start("lock", "nightly", "--", "sh", "-c", "trap 'exit 9' TERM; (trap '' TERM; echo begins; exec sleep 600) & wait");
         Assert.Equal("begins", await runs.StandardOutput.ReadLineAsync().WaitAsync(Soon));
 
         using (Process.Start("kill", ["-TERM", $"{runs.Id}"]))
@@ -76,7 +77,7 @@ public sealed class LockVerbTests : IAsyncLifetime
             await runs.WaitForExitAsync().WaitAsync(Soon);
         }
 
-        Assert.Equal(9, runs.ExitCode);
+        Assert.Equal((9, ""), (runs.ExitCode, await runs.StandardOutput.ReadToEndAsync().WaitAsync(Soon)));
         Assert.Equal("free\n", (await _skv.RunAsync("lock", "nightly")).Output);
     }
 }
