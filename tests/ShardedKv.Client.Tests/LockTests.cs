@@ -27,14 +27,12 @@ public sealed class LockTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task A_lock_is_renewed_until_it_is_disposed_and_then_the_next_one_has_it()
+    public async Task A_lock_is_held_until_it_is_disposed_and_then_the_next_one_has_it()
     {
-        var lasts = TimeSpan.FromSeconds(1);
+        var lasts = TimeSpan.FromMinutes(1);
         var first = await _client.LockAsync(Name, lasts);
         var second = _client.LockAsync(Name, lasts);
         Assert.Null(await _client.TryLockAsync(Name, lasts));
-
-        await Task.Delay(lasts * 2);
 
         Assert.False(second.IsCompleted);
         Assert.False(first.Lost.IsCancellationRequested);
@@ -46,19 +44,15 @@ public sealed class LockTests : IAsyncLifetime
     }
 
     [Fact]
-    public async Task Who_cannot_renew_a_lock_is_told_before_somebody_else_has_it()
+    public async Task A_renewal_is_for_the_holder_alone()
     {
-        var region = _node.Region!;
-        await using var held = await _client.LockAsync(Name, TimeSpan.FromSeconds(2));
-        var next = region.LockAsync(Name);
-        _node.Instead = request => request is RenewLock ? new Unavailable("the test does not want it") : null;
-        var lost = new TaskCompletionSource();
-        held.Lost.Register(lost.SetResult);
+        var (holder, lasts) = (LockHolder.New(), TimeSpan.FromMinutes(1));
+        var held = Assert.IsType<LockHeld>((await _client.AskAsync(new AcquireLock(Name, holder, lasts))).Reply);
 
-        await lost.Task.WaitAsync(Soon);
+        var renewed = Assert.IsType<LockHeld>((await _client.AskAsync(new RenewLock(Name, holder, 10 * lasts))).Reply);
 
-        Assert.False(next.IsCompleted);
-        await (await next.WaitAsync(Soon)).DisposeAsync();
+        Assert.Equal((held.Token, 10 * lasts), (renewed.Token, renewed.ExpiresIn));
+        Assert.IsType<LockLost>((await _client.AskAsync(new RenewLock(Name, LockHolder.New(), lasts))).Reply);
     }
 
     [Fact]

@@ -43,7 +43,7 @@ public class ClusterTests(ITestOutputHelper output)
         Assert.Equal(Keys, writers.Acknowledged);
         await told.ReachedAsync(Keys);
         Signals.Send(watch.Id, Signals.Interrupt);
-        await watch.WaitForExitAsync();
+        await watch.WaitForExitAsync().WaitAsync(TimeSpan.FromSeconds(30));
         Assert.Equal((130, 0), (watch.ExitCode, told.Repeated));
 
         var witness = cluster.Addresses.First(address => address != cluster.AddressOf(busiest));

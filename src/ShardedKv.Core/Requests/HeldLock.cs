@@ -12,7 +12,7 @@ public sealed class HeldLock : IAsyncDisposable
     private readonly Task _renewals;
 
     /// <param name="asked">A timestamp from just before the lock was asked for.</param>
-    internal HeldLock(IKvStore store, AcquireLock request, LockHeld held, long asked)
+    internal HeldLock(IKvStore store, AcquireLock request, LockHeld held, long asked, TimeProvider time)
     {
         _store = store;
         _request = request;
@@ -20,8 +20,8 @@ public sealed class HeldLock : IAsyncDisposable
         Lost = _lost.Token;
 
         // Where it has waited, the lock came to it at some time since. It is renewed at once, and then known by when it was asked for.
-        var hasWaited = TimeProvider.System.GetElapsedTime(asked) > request.For / 3;
-        _renewals = RenewAsync(hasWaited ? TimeProvider.System.GetTimestamp() : asked, hasWaited ? held.ExpiresIn : request.For, hasWaited);
+        var hasWaited = time.GetElapsedTime(asked) > request.For / 3;
+        _renewals = RenewAsync(time, hasWaited ? time.GetTimestamp() : asked, hasWaited ? held.ExpiresIn : request.For, hasWaited);
     }
 
     public LockToken Token { get; }
@@ -45,9 +45,8 @@ public sealed class HeldLock : IAsyncDisposable
     }
 
     /// <param name="since">The lock lasts from then on, or longer.</param>
-    private async Task RenewAsync(long since, TimeSpan lasts, bool isAtOnce)
+    private async Task RenewAsync(TimeProvider time, long since, TimeSpan lasts, bool isAtOnce)
     {
-        var time = TimeProvider.System;
         lasts -= _request.For / 10;
         var pause = isAtOnce ? TimeSpan.Zero : _request.For / 3;
         while (true)

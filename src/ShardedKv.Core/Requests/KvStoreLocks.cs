@@ -34,7 +34,7 @@ public static class KvStoreLocks
                 switch (reply)
                 {
                     case LockHeld held:
-                        return new HeldLock(store, request, held, asked);
+                        return new HeldLock(store, request, held, asked, TimeProvider.System);
                     case LockTaken or { MaySendAgain: true }:
                         break;
                     default:
@@ -65,7 +65,7 @@ public static class KvStoreLocks
 
         return reply switch
         {
-            LockHeld held => new HeldLock(store, request, held, asked),
+            LockHeld held => new HeldLock(store, request, held, asked, TimeProvider.System),
             LockTaken => null,
             _ => throw new LockException(reply),
         };

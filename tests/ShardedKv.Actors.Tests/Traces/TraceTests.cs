@@ -27,9 +27,13 @@ public sealed class TraceTests
         foreach (var node in (int[])[0, 1, 2])
         {
             Assert.IsType<Done>(await cluster[node].Store.AskAsync(new Put(key, "value"u8.ToArray())));
+
+            // A follower that lags would write two entries at once, with one span.
+            await spans.EndedAsync("log", 3 * (node + 1));
         }
 
-        await spans.EndedAsync("log", 9);
+        await spans.EndedAsync("put", 3);
+        await spans.EndedAsync("commit", 3);
         var puts = spans.Of("put");
         var commits = spans.Of("commit");
         Assert.All(puts, put => Assert.Equal((order.SpanId, "ok", "1"), (put.ParentSpanId, put.GetTagItem("shardedkv.outcome"), put.GetTagItem("shardedkv.attempts")?.ToString())));

@@ -3,51 +3,63 @@ using System.Net.Sockets;
 
 namespace ShardedKv.Testing.Processes;
 
-/// <summary>Blocks of neighbouring ports that nothing listens on, found by binding. None is given twice by one process: who has it may not listen yet.</summary>
+/// <summary>Blocks of neighbouring ports that stay free until a test's nodes listen on them, which takes seconds, and while one is restarted.</summary>
+/// <remarks>They lie below 32768, from where on Linux gives ports to whoever connects or asks for any. This process listens on the port before each block for as long as it lives, which keeps
+/// other test processes off it. Every second thousand is left to the nodes' links, which listen 1000 above remoting.</remarks>
 public static class FreePorts
 {
-    private const int TriesMax = 200;
+    private const int SlotPorts = 25;
 
-    private static readonly HashSet<int> Given = [];
+    private static readonly int[] Thousands = [12_000, 14_000, 16_000, 18_000, 20_000, 26_000, 28_000, 30_000];
+    private static readonly List<TcpListener> Guards = [];
 
     /// <summary>Two blocks of <paramref name="count"/> ports, the first for HTTP, the second for remoting.</summary>
     public static (int Http, int Remote) Blocks(int count)
     {
-        for (var attempt = 0; attempt < TriesMax; attempt++)
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(count, (SlotPorts - 1) / 2);
+        int[] slots = [.. Thousands.SelectMany(thousand => Enumerable.Range(0, 1000 / SlotPorts).Select(slot => thousand + (slot * SlotPorts)))];
+
+        // Not the same ones as the process before, whose nodes may still be ending.
+        Random.Shared.Shuffle(slots);
+        lock (Guards)
         {
-            var first = Any();
-            var block = Enumerable.Range(first, 2 * count).ToArray();
-            lock (Given)
+            foreach (var slot in slots)
             {
-                if (block[^1] <= IPEndPoint.MaxPort && !block.Any(Given.Contains) && block.All(IsFree))
+                if (Listen(slot) is not { } guard)
                 {
-                    Given.UnionWith(block);
-                    return (first, first + count);
+                    continue;
+                }
+
+                Guards.Add(guard);
+                if (Enumerable.Range(slot + 1, 2 * count).All(IsFree))
+                {
+                    return (slot + 1, slot + 1 + count);
                 }
             }
         }
 
-        throw new InvalidOperationException($"No {2 * count} neighbouring free ports after {TriesMax} tries.");
-    }
-
-    private static int Any()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return ((IPEndPoint)listener.LocalEndpoint).Port;
+        throw new InvalidOperationException($"None of the {slots.Length} blocks of ports between {Thousands[0]} and {Thousands[^1] + 1000} is free.");
     }
 
     private static bool IsFree(int port)
     {
-        using var listener = new TcpListener(IPAddress.Loopback, port);
+        using var listener = Listen(port);
+        return listener is not null;
+    }
+
+    /// <returns>Null: it is taken.</returns>
+    private static TcpListener? Listen(int port)
+    {
+        var listener = new TcpListener(IPAddress.Loopback, port);
         try
         {
             listener.Start();
-            return true;
+            return listener;
         }
         catch (SocketException)
         {
-            return false;
+            listener.Dispose();
+            return null;
         }
     }
 }
