@@ -64,10 +64,24 @@ switch (args)
             return 0;
         }
 
-    case ["expiry", .. var rest] when rest is [] || (rest is [var number] && int.TryParse(number, NumberStyles.None, CultureInfo.InvariantCulture, out var parsed) && parsed is > 0 and <= 1_000_000):
+    case ["expiry", .. var rest] when Count(rest, otherwise: 50_000, max: 1_000_000) is { } keys:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
-            await ExpiryMeasurement.RunAsync(rest is [var keys] ? int.Parse(keys, CultureInfo.InvariantCulture) : 50_000, folder.Sub("data"), Console.Out);
+            await ExpiryMeasurement.RunAsync(keys, folder.Sub("data"), Console.Out);
+            return 0;
+        }
+
+    case ["steady-expiry", .. var rest] when Count(rest, otherwise: 64, max: 1_000) is { } clients:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await SteadyExpiryMeasurement.RunAsync(clients, folder.Sub("data"), Console.Out);
+            return 0;
+        }
+
+    case ["large", .. var rest] when LargeValueMeasurement.Read(rest) is var (mebibytes, settings):
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await LargeValueMeasurement.RunAsync(mebibytes, settings, folder, Console.Out);
             return 0;
         }
 
@@ -115,6 +129,17 @@ switch (args)
         return await CommandLine.RunAsync(args);
 
     default:
-        Console.Error.WriteLine(string.Join("\n\n", "One of these:", MovesOptions.Usage, EtcdOptions.Usage, BuildsComparison.Usage, DoorsMeasurement.Usage, ScanComparison.Usage, WatchComparison.Usage, TransactionsComparison.Usage, LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage));
+        Console.Error.WriteLine(string.Join(
+            "\n\n", "One of these:", MovesOptions.Usage, EtcdOptions.Usage, BuildsComparison.Usage, DoorsMeasurement.Usage, ScanComparison.Usage, WatchComparison.Usage,
+            TransactionsComparison.Usage, LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, SteadyExpiryMeasurement.Usage,
+            LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage));
         return 1;
 }
+
+// Null: the arguments are not one number from 1 to max, or none.
+static int? Count(string[] arguments, int otherwise, int max) => arguments switch
+{
+    [] => otherwise,
+    [var text] when int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count > 0 && count <= max => count,
+    _ => null,
+};

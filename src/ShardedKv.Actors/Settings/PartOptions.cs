@@ -38,6 +38,7 @@ internal static class PartOptions
         BytesMin = read.Bytes("replica.compaction.bytes-min", 1_024, 1L << 34),
         TailEntriesMax = read.Int("replica.compaction.tail-entries-max", 0, 100_000_000),
         TailBytesMax = read.Bytes("replica.compaction.tail-bytes-max", 0, 1L << 34),
+        TailBytesMin = read.Bytes("replica.compaction.tail-bytes-min", 0, 1L << 34),
         HeldBytesMax = read.Bytes("replica.compaction.held-bytes-max", 0, 1L << 40),
     };
 

@@ -6,7 +6,7 @@ namespace ShardedKv.Core.Objects;
 /// <summary>A part as it is stored: its bytes, and behind them their CRC-32C.</summary>
 internal static class ObjectPart
 {
-    private const int SumBytes = sizeof(uint);
+    public const int SumBytes = sizeof(uint);
 
     public static byte[] Seal(ReadOnlySpan<byte> bytes)
     {

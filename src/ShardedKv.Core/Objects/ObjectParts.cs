@@ -28,12 +28,12 @@ internal sealed class ObjectParts(IKvStore store, Guid id)
     }
 
     /// <summary>Stores a part where there is none of its number.</summary>
+    /// <param name="stored">Sealed (<see cref="ObjectPart"/>).</param>
     /// <param name="mayBeThere">Likely enough for a look before the bytes are sent.</param>
     /// <returns>False: there is one with other bytes, which stays.</returns>
     /// <exception cref="ObjectException">The store does not answer.</exception>
-    public async Task<bool> TryAddAsync(int number, ReadOnlyMemory<byte> bytes, bool mayBeThere, CancellationToken cancellation)
+    public async Task<bool> TryAddAsync(int number, byte[] stored, bool mayBeThere, CancellationToken cancellation)
     {
-        var stored = ObjectPart.Seal(bytes.Span);
         if (mayBeThere && await FindAsync(number, cancellation).ConfigureAwait(false) is { } there)
         {
             return there.Value.Span.SequenceEqual(stored);

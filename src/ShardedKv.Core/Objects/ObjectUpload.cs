@@ -17,8 +17,10 @@ internal sealed class ObjectUpload(IKvStore store, Key key, ObjectPut with) : ID
     /// <exception cref="ObjectException">The upload broke off.</exception>
     public async Task<KvReply> RunAsync(Stream content, CancellationToken cancellation)
     {
-        var first = await ReadPartAsync(content, cancellation).ConfigureAwait(false);
-        var next = first.Length < KvStoreObjects.PartBytes ? [] : await ReadPartAsync(content, cancellation).ConfigureAwait(false);
+        // Two buffers for the whole content. One part is read ahead, to tell a value from an object.
+        var (buffer, other) = (new byte[KvStoreObjects.PartBytes], new byte[KvStoreObjects.PartBytes]);
+        var first = await ReadPartAsync(content, buffer, cancellation).ConfigureAwait(false);
+        var next = first.Length < KvStoreObjects.PartBytes ? default : await ReadPartAsync(content, other, cancellation).ConfigureAwait(false);
         if (with.Offset == 0 && next.Length == 0)
         {
             return await PutValueAsync(first, cancellation).ConfigureAwait(false);
@@ -31,10 +33,11 @@ internal sealed class ObjectUpload(IKvStore store, Key key, ObjectPut with) : ID
         var length = with.Offset;
         while (first.Length > 0)
         {
-            _hash.AppendData(first);
-            await parts.WriteAsync((int)(length / KvStoreObjects.PartBytes), first, cancellation).ConfigureAwait(false);
+            _hash.AppendData(first.Span);
+            await parts.WriteAsync((int)(length / KvStoreObjects.PartBytes), ObjectPart.Seal(first.Span), cancellation).ConfigureAwait(false);
             length += first.Length;
-            (first, next) = (next, next.Length < KvStoreObjects.PartBytes ? [] : await ReadPartAsync(content, cancellation).ConfigureAwait(false));
+            (first, next) = (next, next.Length < KvStoreObjects.PartBytes ? default : await ReadPartAsync(content, buffer, cancellation).ConfigureAwait(false));
+            (buffer, other) = (other, buffer);
         }
 
         await parts.FlushAsync(cancellation).ConfigureAwait(false);
@@ -43,17 +46,13 @@ internal sealed class ObjectUpload(IKvStore store, Key key, ObjectPut with) : ID
 
     public void Dispose() => _hash.Dispose();
 
-    private static async Task<byte[]> ReadPartAsync(Stream content, CancellationToken cancellation)
-    {
-        var part = GC.AllocateUninitializedArray<byte>(KvStoreObjects.PartBytes);
-        var read = await content.ReadAtLeastAsync(part, part.Length, throwOnEndOfStream: false, cancellation).ConfigureAwait(false);
-        return read == part.Length ? part : part[..read];
-    }
+    private static async Task<ReadOnlyMemory<byte>> ReadPartAsync(Stream content, byte[] buffer, CancellationToken cancellation) =>
+        buffer.AsMemory(0, await content.ReadAtLeastAsync(buffer, buffer.Length, throwOnEndOfStream: false, cancellation).ConfigureAwait(false));
 
     /// <summary>What is short enough for a value is one.</summary>
-    private async Task<KvReply> PutValueAsync(byte[] value, CancellationToken cancellation)
+    private async Task<KvReply> PutValueAsync(ReadOnlyMemory<byte> value, CancellationToken cancellation)
     {
-        _hash.AppendData(value);
+        _hash.AppendData(value.Span);
         CheckSum(_hash.GetHashAndReset());
         KvWrite put = with.Condition is { } condition ? new CompareAndSet(key, condition, value) { ExpiresAfter = with.ExpiresAfter } : new Put(key, value) { ExpiresAfter = with.ExpiresAfter };
         var reply = await store.AskPatientlyAsync(put with { Id = with.Id ?? new RequestId(Guid.NewGuid()), Holding = with.Holding }, cancellation).ConfigureAwait(false);

@@ -9,18 +9,19 @@ namespace ShardedKv.Core.Objects;
 /// <param name="progress">Hears where a part ends that is stored.</param>
 internal sealed class PartWriter(UploadPlace place, int end, IProgress<long>? progress) : IDisposable
 {
-    private readonly Queue<(int Number, ReadOnlyMemory<byte> Bytes, Task<bool> IsStored)> _writes = [];
+    private readonly Queue<(int Number, byte[] Part, Task<bool> IsStored)> _writes = [];
 
     public UploadPlace Place { get; private set; } = place;
 
     /// <summary>Waits while too many are under way.</summary>
     /// <param name="number">All parts before it were written, or were there.</param>
+    /// <param name="part">Sealed (<see cref="ObjectPart"/>).</param>
     /// <exception cref="ObjectException">This part or an earlier one cannot be stored.</exception>
-    public async Task WriteAsync(int number, ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    public async Task WriteAsync(int number, byte[] part, CancellationToken cancellation)
     {
         await Place.LiveAsync(cancellation).ConfigureAwait(false);
         await WaitAsync(ObjectParts.AtOnce - 1, cancellation).ConfigureAwait(false);
-        _writes.Enqueue((number, bytes, StoreAsync(number, bytes, cancellation)));
+        _writes.Enqueue((number, part, StoreAsync(number, part, cancellation)));
     }
 
     /// <summary>Waits until all are stored.</summary>
@@ -51,12 +52,12 @@ internal sealed class PartWriter(UploadPlace place, int end, IProgress<long>? pr
         }
     }
 
-    private async Task<bool> StoreAsync(int number, ReadOnlyMemory<byte> bytes, CancellationToken cancellation)
+    private async Task<bool> StoreAsync(int number, byte[] part, CancellationToken cancellation)
     {
-        var isStored = await Place.Parts.TryAddAsync(number, bytes, mayBeThere: number < end, cancellation).ConfigureAwait(false);
+        var isStored = await Place.Parts.TryAddAsync(number, part, mayBeThere: number < end, cancellation).ConfigureAwait(false);
         if (isStored)
         {
-            progress?.Report((number * (long)KvStoreObjects.PartBytes) + bytes.Length);
+            progress?.Report((number * (long)KvStoreObjects.PartBytes) + part.Length - ObjectPart.SumBytes);
         }
 
         return isStored;
@@ -73,12 +74,12 @@ internal sealed class PartWriter(UploadPlace place, int end, IProgress<long>? pr
         var number = 0;
         await foreach (var part in same.ReadAsync(0, unwritten[0].Number, cancellation).ConfigureAwait(false))
         {
-            await WriteAsync(number++, part, cancellation).ConfigureAwait(false);
+            await WriteAsync(number++, ObjectPart.Seal(part.Span), cancellation).ConfigureAwait(false);
         }
 
         foreach (var write in unwritten)
         {
-            await WriteAsync(write.Number, write.Bytes, cancellation).ConfigureAwait(false);
+            await WriteAsync(write.Number, write.Part, cancellation).ConfigureAwait(false);
         }
     }
 }

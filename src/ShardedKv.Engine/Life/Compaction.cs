@@ -8,8 +8,9 @@ internal static class Compaction
 {
     /// <param name="durable">The store holds all up to there durably, and the replica knows it as applied.</param>
     /// <param name="heldFrom">What follows each of them is needed, by a snapshot that is being made or fetched, or by a copy of a shard.</param>
+    /// <param name="followers">Of a leader; else none.</param>
     /// <returns>The log's next start; null: it stays.</returns>
-    public static LogIndex? Due(CompactionOptions options, LogSizes log, LogIndex durable, ImmutableArray<LogIndex> heldFrom)
+    public static LogIndex? Due(CompactionOptions options, LogSizes log, LogIndex durable, ImmutableArray<LogIndex> heldFrom, ImmutableArray<FollowerStatus> followers)
     {
         if (durable <= log.Start)
         {
@@ -17,7 +18,13 @@ internal static class Compaction
         }
 
         var kept = new LogIndex(Math.Max(log.TailStart(durable, options.TailBytesMax).Value, durable.Value - options.TailEntriesMax));
-        var tail = kept;
+        var tail = log.TailStart(durable, options.TailBytesMin);
+        foreach (var follower in followers)
+        {
+            tail = LogIndex.Min(tail, follower.Match);
+        }
+
+        tail = tail > kept ? tail : kept;
         foreach (var held in heldFrom)
         {
             // One that has fallen too far behind must not cost the others theirs.

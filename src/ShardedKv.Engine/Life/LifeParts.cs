@@ -110,7 +110,7 @@ internal sealed class LifeParts
 
     public void CompactWhenDue()
     {
-        if (Options.Compaction is { } compaction && Compaction.Due(compaction, Log, Store.Durable, HeldFrom) is { } start)
+        if (Options.Compaction is { } compaction && Compaction.Due(compaction, Log, Store.Durable, HeldFrom, Replica.Status.Followers) is { } start)
         {
             Replica.Compact(start);
         }

@@ -22,17 +22,17 @@ public static class LogRepair
     {
         var numbers = LogSegments.Find(files, out _);
         var index = new StreamIndex();
-        var buffer = Array.Empty<byte>();
+        using var buffer = new SegmentBytes();
         ScannedSegment? last = null;
         for (var i = 0; i < numbers.Count; i++)
         {
             var next = i + 1 < numbers.Count ? LogSegments.ReadHeader(files, numbers[i + 1]) : null;
-            last = ScannedSegment.Read(files, numbers[i], last, next, index, ref buffer);
+            last = ScannedSegment.Read(files, numbers[i], last, next, index, buffer);
         }
 
         if (last is not null && !isCheck)
         {
-            WriteAnew(files, last, buffer);
+            WriteAnew(files, last, buffer.Last);
         }
 
         var marked = SyncMark.IsLeft(files);
@@ -51,14 +51,14 @@ public static class LogRepair
         return work(new DiskLogFiles(path));
     }
 
-    private static void WriteAnew(ILogFiles files, ScannedSegment last, byte[] bytes)
+    private static void WriteAnew(ILogFiles files, ScannedSegment last, ReadOnlySpan<byte> bytes)
     {
         var name = SegmentHeader.NameOf(last.Header.Number);
         var unfinished = name + Durably.UnfinishedSuffix;
         files.Delete(unfinished);
         using (var file = files.Create(unfinished, last.End))
         {
-            file.Write(0, bytes.AsSpan(0, last.End));
+            file.Write(0, bytes.Slice(0, last.End));
             file.Sync();
         }
 

@@ -17,11 +17,16 @@ internal sealed class Memtable(LogPosition begunAt)
     private const int EntryOverheadBytes = 136;
     private const int VersionOverheadBytes = 56;
 
+    // Such a value fills pages of its own.
+    private const int LargeValueBytesMin = 16 * 1024;
+    private const int LargeValuesShare = 8;
+
     private readonly MemtableEntry head = MemtableEntry.Head();
     private readonly MemtableEntry[] predecessors = new MemtableEntry[MemtableEntry.HeightMax];
     private MemtableEntry?[] slots = new MemtableEntry?[64];
     private DeletedRange[] deletedRanges = [];
     private PublishedPosition published = new(begunAt);
+    private long largeBytes;
 
     /// <summary>Position of the newest batch that readers may see; where the table was begun when it holds none.</summary>
     public LogPosition Applied => Volatile.Read(ref published).Position;
@@ -33,6 +38,10 @@ internal sealed class Memtable(LogPosition begunAt)
     public bool IsEmpty => Applied == begunAt;
 
     public int Count { get; private set; }
+
+    /// <summary>An eighth of the bound is in large values. Small rows are gathered so that they share pages; large ones gain nothing by waiting, and are in the log's memory too
+    /// until they are flushed.</summary>
+    public bool IsWorthFlushing(long bytesMax) => largeBytes * LargeValuesShare >= bytesMax;
 
     /// <summary>Adds a batch, then publishes it as a whole. The caller has checked that its index is above <see cref="Applied"/>.</summary>
     public void Add(StoreBatch batch)
@@ -115,6 +124,7 @@ internal sealed class Memtable(LogPosition begunAt)
     {
         var kept = OwnMemory(value);
         Bytes += VersionOverheadBytes + (kept?.Length ?? 0);
+        largeBytes += kept is { Length: >= LargeValueBytesMin } large ? large.Length : 0;
 
         var hash = KeyHash.Of(key);
         if (EntryOf(slots, key, hash) is { } entry)

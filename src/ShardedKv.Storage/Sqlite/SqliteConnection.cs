@@ -80,6 +80,9 @@ internal sealed class SqliteConnection : IDisposable
         }
     }
 
+    /// <summary>Lets go of the pages that this connection keeps in memory, as far as no statement stands on them.</summary>
+    public void EmptyCache() => Execute("PRAGMA shrink_memory");
+
     /// <summary>Ends a transaction that a failure left open; SQLite may have ended it by itself.</summary>
     public void RollBack()
     {

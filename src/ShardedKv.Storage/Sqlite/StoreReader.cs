@@ -12,6 +12,10 @@ internal sealed class StoreReader : IDisposable
 {
     private const int PageBytesMax = 256 * 1024;
 
+    // The pages of such values are seldom read again soon, and would take the whole of every connection's cache. It is emptied after so many bytes of them, as every flush empties it.
+    private const int PassingValueBytesMin = 32 * 1024;
+    private const int PassingBytesMax = 1024 * 1024;
+
     private readonly SqliteConnection connection;
     private readonly SqliteStatement begin;
     private readonly SqliteStatement end;
@@ -27,6 +31,7 @@ internal sealed class StoreReader : IDisposable
 
     // From the first row on that has its value there.
     private SqliteStatement? large;
+    private int passingBytes;
 
     public StoreReader(string path)
     {
@@ -145,9 +150,10 @@ internal sealed class StoreReader : IDisposable
 
         large ??= connection.Prepare(LargeValues.Select);
         large.Bind(1, row.Number(column));
+        byte[] value;
         try
         {
-            return large.Step()
+            value = large.Step()
                 ? StoredRow.Read(connection.Path, key, large.Bytes(0))
                 : throw StoreException.Damaged(connection.Path, $"The value of key {Convert.ToHexString(key)} is missing");
         }
@@ -155,5 +161,14 @@ internal sealed class StoreReader : IDisposable
         {
             large.Reset();
         }
+
+        passingBytes += value.Length >= PassingValueBytesMin ? value.Length : 0;
+        if (passingBytes >= PassingBytesMax)
+        {
+            passingBytes = 0;
+            connection.EmptyCache();
+        }
+
+        return value;
     }
 }

@@ -64,7 +64,9 @@ internal sealed class MemtableQueue
             var before = state.Active.Bytes;
             state.Active.Add(batch);
             account.Added(state.Active.Bytes - before);
-            if (state.Active.Bytes >= options.MemtableBytesMax)
+
+            // While the disk is busy large values gather, too: a slow one would otherwise have a sync for every few of them.
+            if (state.Active.Bytes >= options.MemtableBytesMax || (state.FrozenCount == 0 && state.Active.IsWorthFlushing(options.MemtableBytesMax)))
             {
                 TryFreeze();
             }
@@ -97,7 +99,7 @@ internal sealed class MemtableQueue
 
                 var age = state.Active.IsEmpty ? 0 : Environment.TickCount64 - activeSince;
                 var left = (long)options.MemtableAgeMax.TotalMilliseconds - age;
-                if (!state.Active.IsEmpty && (flushAsked || closing || failure is not null || left <= 0))
+                if (!state.Active.IsEmpty && (flushAsked || closing || failure is not null || left <= 0 || state.Active.IsWorthFlushing(options.MemtableBytesMax)))
                 {
                     TryFreeze();
                     continue;

@@ -7,7 +7,8 @@ namespace ShardedKv.Storage;
 /// one batch.</summary>
 public sealed record OrderedStoreOptions
 {
-    /// <summary>The active memtable is frozen and flushed at this size, overhead included. One batch may pass it.</summary>
+    /// <summary>The active memtable is frozen and flushed at this size, overhead included; when no other waits, also at an eighth of it in values of 16 KiB and more.
+    /// One batch may pass it.</summary>
     public long MemtableBytesMax { get; init; } = 8 * 1024 * 1024;
 
     /// <summary>The active memtable is frozen and flushed at the latest this long after its first write.</summary>

@@ -162,6 +162,18 @@ public sealed class CompactionTests
         Assert.IsType<MakeSnapshot>(Assert.Single(Drive.Drain(life)));
     }
 
+    /// <summary>A hundred entries of 10 bytes, of which the tail has 5 in any case and 30 at most.</summary>
+    [Theory]
+    [InlineData(null, 95), InlineData(100, 95), InlineData(96, 95), InlineData(80, 80), InlineData(69, 70), InlineData(0, 70)]
+    public void More_than_a_short_tail_stays_only_for_a_follower_that_lacks_it(int? slowest, long start)
+    {
+        var options = new CompactionOptions { EntriesMin = 1, TailBytesMin = 50, TailBytesMax = 300 };
+        var log = new LogSizes(new LogIndex(0), [.. Enumerable.Range(1, 100).Select(index => new Entry(new LogIndex(index), new Term(1), EntryKind.Normal, new byte[10]))]);
+        FollowerStatus[] followers = slowest is { } match ? [new(Second, new LogIndex(100)), new(new ReplicaId(3), new LogIndex(match))] : [];
+
+        Assert.Equal(new LogIndex(start), Compaction.Due(options, log, durable: new LogIndex(100), heldFrom: [], [.. followers]));
+    }
+
     private static void CommitUpTo(ReplicaLife life, long index)
     {
         while (life.Status.LastLog.Index.Value < index)

@@ -17,11 +17,14 @@ public sealed class SegmentBytesTests
         var expected = new byte[Length];
         new byte[] { 1, 2, 3 }.CopyTo(expected, 100);
         expected[1 << 20] = 4;
-        var fresh = Array.Empty<byte>();
-        var used = Enumerable.Repeat((byte)0xFF, Length + 100).ToArray();
+        using var before = disk.Create("before", Length + 100);
+        before.Write(0, Enumerable.Repeat((byte)0xFF, Length + 100).ToArray());
+        using var fresh = new SegmentBytes();
+        using var used = new SegmentBytes();
+        used.Read(before, Length + 100, out _);
 
-        Assert.True(SegmentBytes.Read(file, Length, ref fresh, out var written).SequenceEqual(expected));
-        Assert.True(SegmentBytes.Read(file, Length, ref used, out _).SequenceEqual(expected));
+        Assert.True(fresh.Read(file, Length, out var written).SequenceEqual(expected));
+        Assert.True(used.Read(file, Length, out _).SequenceEqual(expected));
         Assert.InRange(written, (1 << 20) + 1, Length - 1);
     }
 }

@@ -188,6 +188,20 @@ public sealed class SqliteOrderedStoreTests : IDisposable
         Assert.Equal(model.Applied, await advanced.Task.WaitAsync(TimeSpan.FromSeconds(30)));
     }
 
+    [Fact]
+    public async Task Large_values_become_durable_at_an_eighth_of_a_memtable_and_small_ones_wait()
+    {
+        var advanced = new TaskCompletionSource<LogPosition>(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with { MemtableBytesMax = 800_000 });
+        store.DurableAdvanced += position => advanced.TrySetResult(position);
+
+        store.Write(model.Next(1, [.. Enumerable.Range(0, 20).Select(key => ($"small{key}", (string?)new string('x', 10_000)))]));
+        store.Write(model.Next(1, ("a", new string('x', 50_000))));
+        store.Write(model.Next(1, ("b", new string('x', 50_000))));
+
+        Assert.Equal(model.Applied, await advanced.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+    }
+
     [Theory]
     [InlineData(1, 2), InlineData(2, 2), InlineData(3, 1)]
     public void A_batch_that_does_not_follow_the_last_is_refused(long index, long term)

@@ -61,20 +61,20 @@ internal static class LogRecovery
     private static RecoveredLog Read(ILogFiles files, SegmentedLogOptions options, IReadOnlyList<long> numbers)
     {
         var index = new StreamIndex();
-        var buffer = Array.Empty<byte>();
+        using var buffer = new SegmentBytes();
         ScannedSegment? last = null;
         for (var i = 0; i < numbers.Count; i++)
         {
             var next = i + 1 < numbers.Count ? LogSegments.ReadHeader(files, numbers[i + 1]) : null;
-            last = ScannedSegment.Read(files, numbers[i], last, next, index, ref buffer);
+            last = ScannedSegment.Read(files, numbers[i], last, next, index, buffer);
         }
 
-        return Settle(files, options, index, last!, buffer);
+        return Settle(files, options, index, last!, buffer.Last);
     }
 
     // What is found is taken for durable from here on, so it is made so. Only the last batch can be unsynced, and it is written again: after
     // a sync that failed, a page may read back that is on no disk, and a further sync would pass over it.
-    private static RecoveredLog Settle(ILogFiles files, SegmentedLogOptions options, StreamIndex index, ScannedSegment last, byte[] bytes)
+    private static RecoveredLog Settle(ILogFiles files, SegmentedLogOptions options, StreamIndex index, ScannedSegment last, ReadOnlySpan<byte> bytes)
     {
         var number = last.Header.Number;
         var file = files.Open(SegmentHeader.NameOf(number), writable: true);
@@ -87,7 +87,7 @@ internal static class LogRecovery
 
             if (last.LastBatch > 0)
             {
-                file.Write(last.LastBatch, bytes.AsSpan(last.LastBatch, last.End - last.LastBatch));
+                file.Write(last.LastBatch, bytes[last.LastBatch..last.End]);
             }
 
             var capacity = Math.Max(options.SegmentBytes, last.End);

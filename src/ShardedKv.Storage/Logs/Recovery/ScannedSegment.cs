@@ -14,7 +14,7 @@ internal sealed record ScannedSegment(SegmentHeader Header, int End, int LastBat
     /// <param name="previous">The header and end of the segment before; null for the first.</param>
     /// <param name="next">The header of the segment after; null for the newest.</param>
     public static ScannedSegment Read(
-        ILogFiles files, long number, ScannedSegment? previous, SegmentHeader? next, StreamIndex index, ref byte[] buffer)
+        ILogFiles files, long number, ScannedSegment? previous, SegmentHeader? next, StreamIndex index, SegmentBytes buffer)
     {
         var path = files.PathOf(SegmentHeader.NameOf(number));
         using var file = files.Open(SegmentHeader.NameOf(number), writable: false);
@@ -24,7 +24,7 @@ internal sealed record ScannedSegment(SegmentHeader Header, int End, int LastBat
         }
 
         var length = (int)file.Length;
-        var bytes = SegmentBytes.Read(file, length, ref buffer, out var written);
+        var bytes = buffer.Read(file, length, out var written);
         var header = SegmentHeader.Decode(bytes, path);
         Check(header, number, previous, path);
         index.AddSegment(number, length);
