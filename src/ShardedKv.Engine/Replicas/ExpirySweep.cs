@@ -9,7 +9,8 @@ namespace ShardedKv.Core.Replicas;
 /// <summary>Has a group's log say which keys have expired, at the replica that leads: looks for them once their time has come, a portion at a time, and for the next as soon as that one
 /// is applied.</summary>
 /// <remarks>Clients' writes wait behind a portion. How long it takes depends on the values' sizes, which nobody knows before, and on what else the machine does. So the first one is
-/// small, and each says how large the next may be.</remarks>
+/// small, and each says how large the next may be. On a busy machine even small portions are slow, and clients would put keys faster than they go: once removals are late, they get
+/// more time.</remarks>
 internal sealed class ExpirySweep
 {
     /// <summary>Keys in the first portion, and in the smallest.</summary>
@@ -18,6 +19,13 @@ internal sealed class ExpirySweep
     /// <summary>From the commit of a portion until it is applied. After less the next one is larger, after more it is smaller and waits for a tick.</summary>
     public static readonly TimeSpan AppliedWithin = TimeSpan.FromMilliseconds(5);
 
+    /// <summary>The same while the first key has been over for <see cref="LateAfter"/>.</summary>
+    public static readonly TimeSpan AppliedWithinWhenLate = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>Leaves time to catch up within the second in which a key is to be removed.</summary>
+    public static readonly TimeSpan LateAfter = TimeSpan.FromMilliseconds(200);
+
+    private bool isLate;
     private bool isLooking;
     private ProposalTag? proposed;
     private LogIndex applied;
@@ -25,18 +33,28 @@ internal sealed class ExpirySweep
     private MonotonicTime committed;
     private int keys = KeysMin;
 
+    private bool IsUnderWay => isLooking || proposed is not null || applied < awaited;
+
     /// <param name="first">When the first key expires, as of the newest applied entry; null: none does.</param>
     /// <returns>Null: there is nothing to look for, or not now.</returns>
-    public FindExpired? Next(bool leads, LogTime? now, LogTime? first)
+    public FindExpired? Tick(bool leads, LogTime? now, LogTime? first)
     {
-        if (!leads || isLooking || proposed is not null || applied < awaited || now is not { } time)
+        isLate = now?.UnixMilliseconds - first?.UnixMilliseconds >= LateAfter.TotalMilliseconds;
+        if (first <= now)
         {
-            return null;
+            return Next(leads, now);
         }
 
-        if (!(first <= time))
+        keys = IsUnderWay ? keys : KeysMin;
+        return null;
+    }
+
+    /// <summary>Without asking when the first key expires, which only a tick says.</summary>
+    /// <returns>Null: not now.</returns>
+    public FindExpired? Next(bool leads, LogTime? now)
+    {
+        if (!leads || IsUnderWay || now is not { } time)
         {
-            keys = KeysMin;
             return null;
         }
 
@@ -70,7 +88,7 @@ internal sealed class ExpirySweep
             return false;
         }
 
-        var isQuick = now.Milliseconds - committed.Milliseconds <= AppliedWithin.TotalMilliseconds;
+        var isQuick = now.Milliseconds - committed.Milliseconds <= (isLate ? AppliedWithinWhenLate : AppliedWithin).TotalMilliseconds;
         keys = isQuick ? Math.Min(keys * 2, RemoveExpired.KeysMax) : Math.Max(keys / 2, KeysMin);
         return isQuick;
     }

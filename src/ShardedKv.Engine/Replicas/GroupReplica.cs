@@ -111,7 +111,7 @@ internal sealed class GroupReplica<TOrigin>
         members.Reconcile(status, now);
         FollowShards(status);
         handOffs.Tick(now);
-        LookForExpired(status, firstExpiry);
+        Look(expired.Tick(status.Role == ReplicaRole.Leader, life.LogTime, firstExpiry));
     }
 
     /// <summary>The cluster is another.</summary>
@@ -186,8 +186,8 @@ internal sealed class GroupReplica<TOrigin>
         FollowShards(status);
         if (expired.Applied(index, now))
         {
-            // There may be more. When the first of them is over only the next tick says.
-            LookForExpired(status, default(LogTime));
+            // There may be more.
+            Look(expired.Next(status.Role == ReplicaRole.Leader, life.LogTime));
         }
     }
 
@@ -300,9 +300,9 @@ internal sealed class GroupReplica<TOrigin>
         return false;
     }
 
-    private void LookForExpired(ReplicaStatus status, LogTime? first)
+    private void Look(FindExpired? look)
     {
-        if (expired.Next(status.Role == ReplicaRole.Leader, life.LogTime, first) is { } look)
+        if (look is not null)
         {
             effects.Enqueue(look);
         }

@@ -1,5 +1,7 @@
+using ShardedKv.Core.Life;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Replicas;
 
@@ -34,31 +36,41 @@ public sealed class ExpirySweepTests
     }
 
     /// <summary>Clients' writes wait behind it, and nobody knows how large the values are that go.</summary>
-    [Fact]
-    public void A_portion_is_as_large_as_the_time_allows_that_the_one_before_took()
+    [Theory, InlineData(199, 5), InlineData(200, 100)]
+    public void A_portion_is_as_large_as_the_time_allows_that_the_one_before_took_which_is_more_once_removals_are_late(int overFor, int allowed)
     {
-        var leader = new ReplicaUnderTest();
-        leader.Tick(firstExpiry: 0);
-        var look = leader.Single<FindExpired>();
+        var sweep = new ExpirySweep();
+        var (now, first) = (new LogTime(10_000), new LogTime(10_000 - overFor));
+        var look = sweep.Tick(leads: true, now, first)!;
         List<int> sizes = [];
-        foreach (var took in new[] { 0, 5, 0, 0, 0, 0, 0, 6, 40, 0 })
+        foreach (var (place, took) in new[] { 0, allowed, 0, 0, 0, 0, 0, allowed + 1, 8 * allowed, 0 }.Index())
         {
             sizes.Add(look.KeysMax);
-            leader.Replica.ExpiredFound(Removal);
-            var entry = Assert.Single(leader.Effects().OfType<ApplyEntry<string>>(), apply => !apply.Tags.IsEmpty).Entry;
-            leader.Pass(took);
-            leader.Replica.Applied(entry.Index, null);
-            var next = leader.Effects().OfType<FindExpired>().SingleOrDefault();
-            Assert.Equal(took > 5, next is null);
-            leader.Tick(firstExpiry: 0);
-            look = next ?? leader.Single<FindExpired>();
+            var (tag, entry) = (new ProposalTag(place + 1), new LogIndex(place + 1));
+            sweep.Found(tag);
+            sweep.Committed([tag], entry, new MonotonicTime(0));
+            Assert.Equal(took <= allowed, sweep.Applied(entry, new MonotonicTime(took)));
+            look = sweep.Tick(leads: true, now, first)!;
         }
 
         Assert.Equal([16, 32, 64, 128, 256, 512, 1024, 1024, 512, 256], sizes);
-        leader.Replica.ExpiredFound(null);
-        leader.Tick(firstExpiry: 1_000_000);
+        sweep.Found(null);
+        Assert.Null(sweep.Tick(leads: true, now, first: now.After(1)));
+        Assert.Equal(16, sweep.Tick(leads: true, now, first)!.KeysMax);
+    }
+
+    [Fact]
+    public void After_a_quick_portion_the_next_does_not_wait_for_a_tick()
+    {
+        var leader = new ReplicaUnderTest();
         leader.Tick(firstExpiry: 0);
-        Assert.Equal(16, leader.Single<FindExpired>().KeysMax);
+        leader.Single<FindExpired>();
+        leader.Replica.ExpiredFound(Removal);
+        var entry = Assert.Single(leader.Effects().OfType<ApplyEntry<string>>(), apply => !apply.Tags.IsEmpty).Entry;
+
+        leader.Replica.Applied(entry.Index, null);
+
+        Assert.Equal(32, leader.Single<FindExpired>().KeysMax);
     }
 
     [Fact]
