@@ -66,18 +66,3 @@ internal static partial class MutantRun
     [GeneratedRegex(@"^(?<seeds>\d+) seeds, 0 failed", RegexOptions.Multiline | RegexOptions.RightToLeft)]
     private static partial Regex Totals();
 }
-
-/// <summary>What a campaign said to a mutant.</summary>
-internal abstract record MutantVerdict
-{
-    private MutantVerdict()
-    {
-    }
-
-    /// <param name="Property">The check that noticed.</param>
-    /// <param name="Seeds">How many it took; null when the process did not live to tell.</param>
-    public sealed record Found(string Property, long? Seeds, string Sentence) : MutantVerdict;
-
-    /// <param name="Seeds">That were clean.</param>
-    public sealed record Survived(long Seeds) : MutantVerdict;
-}

@@ -8,6 +8,8 @@ internal sealed class MutantWorkshop : IDisposable
 {
     private static readonly string[] Projects = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine"];
 
+    private const string Tests = "ShardedKv.Engine.Tests";
+
     private readonly string _root;
     private readonly string _scratch = Directory.CreateTempSubdirectory("shardedkv-mutants-").FullName;
 
@@ -25,12 +27,7 @@ internal sealed class MutantWorkshop : IDisposable
             Copy(file);
         }
 
-        foreach (var file in Directory.EnumerateFiles(AppContext.BaseDirectory))
-        {
-            Directory.CreateDirectory(ProgramFolder);
-            File.Copy(file, Path.Combine(ProgramFolder, Path.GetFileName(file)));
-        }
-
+        CopyFiles(AppContext.BaseDirectory, ProgramFolder);
         var (built, output) = Build(Projects[^1], dependencies: true);
         if (!built)
         {
@@ -71,6 +68,31 @@ internal sealed class MutantWorkshop : IDisposable
         }
     }
 
+    /// <summary>The engine's unit tests over the bug that is planted now; they are built when first asked for.</summary>
+    /// <returns>The path of their assembly.</returns>
+    /// <exception cref="InvalidOperationException">They do not build.</exception>
+    public string UnitTests()
+    {
+        var folder = Path.Combine(_scratch, "tests");
+        if (!Directory.Exists(folder))
+        {
+            var project = Path.Combine(_root, "tests", Tests);
+            if (Build(project, []) is (false, var output))
+            {
+                throw new InvalidOperationException($"{Tests} does not build:\n{output}");
+            }
+
+            CopyFiles(Path.Combine(project, "bin", "Release", "net10.0"), folder);
+        }
+
+        foreach (var project in Projects)
+        {
+            File.Copy(Path.Combine(ProgramFolder, $"{project}.dll"), Path.Combine(folder, $"{project}.dll"), overwrite: true);
+        }
+
+        return Path.Combine(folder, $"{Tests}.dll");
+    }
+
     public void Dispose() => Directory.Delete(_scratch, recursive: true);
 
     private static IEnumerable<string> Sources(string folder) =>
@@ -78,6 +100,15 @@ internal sealed class MutantWorkshop : IDisposable
         let parts = Path.GetRelativePath(folder, file).Split(Path.DirectorySeparatorChar)
         where parts[0] is not ("bin" or "obj")
         select file;
+
+    private static void CopyFiles(string from, string to)
+    {
+        Directory.CreateDirectory(to);
+        foreach (var file in Directory.EnumerateFiles(from))
+        {
+            File.Copy(file, Path.Combine(to, Path.GetFileName(file)));
+        }
+    }
 
     /// <summary>This program's own, sound one.</summary>
     private void Deploy(string project) =>
@@ -93,14 +124,13 @@ internal sealed class MutantWorkshop : IDisposable
     }
 
     /// <summary>Without the analyzers: a bug may look odd.</summary>
-    private (bool Built, string Output) Build(string project, bool dependencies)
+    private (bool Built, string Output) Build(string project, bool dependencies) => Build(
+        Path.Combine(_scratch, "src", project),
+        ["-p:TreatWarningsAsErrors=false", "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false", .. dependencies ? [] : new[] { "--no-dependencies", "--no-restore" }]);
+
+    private static (bool Built, string Output) Build(string folder, string[] options)
     {
-        string[] arguments =
-        [
-            "build", Path.Combine(_scratch, "src", project), "-c", "Release", "--nologo", "-v", "q", "-p:TreatWarningsAsErrors=false",
-            "-p:RunAnalyzers=false", "-p:EnforceCodeStyleInBuild=false", .. dependencies ? [] : new[] { "--no-dependencies", "--no-restore" },
-        ];
-        using var build = Process.Start(new ProcessStartInfo("dotnet", arguments) { RedirectStandardOutput = true })!;
+        using var build = Process.Start(new ProcessStartInfo("dotnet", ["build", folder, "-c", "Release", "--nologo", "-v", "q", .. options]) { RedirectStandardOutput = true })!;
         var output = build.StandardOutput.ReadToEnd();
         build.WaitForExit();
         return (build.ExitCode == 0, output);

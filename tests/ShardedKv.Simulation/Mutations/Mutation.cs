@@ -11,10 +11,15 @@ internal sealed record Mutation(string Name, string File, string Breaks, string 
     /// <summary>Shown by these; other worlds have nothing to do with it.</summary>
     public WorldKind Worlds { get; init; }
 
+    /// <summary>Part of the names of the engine's unit tests that fail on it, where other parts of a whole cluster make up for it; null: the simulator finds it.</summary>
+    public string? FoundBy { get; init; }
+
+    private const string FoundByName = "found by: ";
     private const string FindMark = "\n--- find\n";
     private const string ReplaceMark = "\n--- replace\n";
 
-    /// <summary>A file of the catalogue: the lines "file: …" and "breaks: …", maybe "worlds: moves" or "worlds: members", then the two texts, each after its mark.</summary>
+    /// <summary>A file of the catalogue: the lines "file: …" and "breaks: …", maybe "worlds: moves" or "worlds: members" and "found by: …", then the two texts, each after
+    /// its mark.</summary>
     /// <exception cref="FormatException">It has another form.</exception>
     public static Mutation Read(string path)
     {
@@ -35,6 +40,7 @@ internal sealed record Mutation(string Name, string File, string Breaks, string 
             text[Math.Min(replace + ReplaceMark.Length, text.Length)..^1])
         {
             Worlds = head.Contains("worlds: members") ? WorldKind.Members : head.Contains("worlds: moves") ? WorldKind.Moves : WorldKind.Any,
+            FoundBy = head.FirstOrDefault(line => line.StartsWith(FoundByName, StringComparison.Ordinal))?[FoundByName.Length..],
         };
     }
 

@@ -13,6 +13,7 @@ internal static class MutationCommand
         """
           --mutations   plant the bugs of Mutations/Catalogue one by one and tell which check finds each; with
             --only A,B  these alone
+            --from A    this one and those after it, to go on with a run that was stopped
             --seed N    the first seed (default 1)
             --seeds K   how many seeds each at most (default 1000)
             --seconds S how long each at most (default 60)
@@ -25,12 +26,14 @@ internal static class MutationCommand
         var given = Parse(arguments);
         var root = MutationCatalogue.RepositoryRoot();
         var only = given.GetValueOrDefault("--only")?.Split(',');
-        Mutation[] mutations = [.. MutationCatalogue.Read(root).Where(mutation => only is null || only.Contains(mutation.Name))];
-        if (mutations.Length == 0)
+        var from = given.GetValueOrDefault("--from");
+        var catalogue = MutationCatalogue.Read(root);
+        if ((only ?? []).Append(from).FirstOrDefault(name => name is not null && catalogue.All(mutation => mutation.Name != name)) is { } unknown)
         {
-            throw new FormatException("--only names no mutation");
+            throw new FormatException($"{unknown} is not in Mutations/Catalogue; name a file there, without .txt");
         }
 
+        Mutation[] mutations = [.. catalogue.SkipWhile(mutation => from is not null && mutation.Name != from).Where(mutation => only is null || only.Contains(mutation.Name))];
         var seed = (ulong)Number(given, "--seed", 1);
         var seeds = Number(given, "--seeds", 1000);
         var time = TimeSpan.FromSeconds(Number(given, "--seconds", 60));
@@ -41,7 +44,7 @@ internal static class MutationCommand
         foreach (var mutation in mutations)
         {
             workshop.Plant(mutation);
-            var verdict = Hunt(workshop, mutation.Worlds, seed, seeds, time);
+            var verdict = mutation.FoundBy is { } tests ? MutantTests.Run(workshop.UnitTests(), tests) : Hunt(workshop, mutation.Worlds, seed, seeds, time);
             found += verdict is MutantVerdict.Found ? 1 : 0;
             output.WriteLine($"| {mutation.Name} | {mutation.Breaks} | {Tell(verdict)} |");
         }
@@ -92,7 +95,7 @@ internal static class MutationCommand
         var given = new Dictionary<string, string>(StringComparer.Ordinal);
         for (var place = 0; place < arguments.Length; place += 2)
         {
-            if (arguments[place] is not ("--only" or "--seed" or "--seeds" or "--seconds") || place + 1 == arguments.Length)
+            if (arguments[place] is not ("--only" or "--from" or "--seed" or "--seeds" or "--seconds") || place + 1 == arguments.Length)
             {
                 throw new FormatException($"{arguments[place]} is not an option of {Name}, or lacks its value; see --help");
             }
