@@ -7,10 +7,21 @@ internal static class RestCheck
     /// <summary>So long regions follow shards that nobody watches any more.</summary>
     private static readonly TimeSpan WatchedMax = TimeSpan.FromMinutes(3);
 
+    /// <summary>Longer than a watcher waits for its last answer, and than a replica keeps a question that no change answers.</summary>
+    private static readonly TimeSpan HeldMax = TimeSpan.FromSeconds(6);
+
     public static void Run(World world)
     {
+        // Waiting for the regions would be a third of a seed's cost.
+        world.Time.RunUntil(world.Time.Now + HeldMax, () => false);
+        foreach (var region in world.Regions)
+        {
+            region.Leap(WatchedMax);
+        }
+
         // What was sent long ago, or asked for last by an operator, may still be under way.
         world.Time.RunUntil(world.Time.Now + WatchedMax, () => world.Regions.All(region => region.IsAtRest));
+        world.Time.RunUntil(world.Time.Now + HeldMax, () => false);
         world.Time.RunUntil(world.Time.Now + world.Scenario.Network.LateMax, () => false);
         Pass(world);
         var (elections, terms, committed, packets) = (world.Checks.Elections, Terms(world), world.Checks.Committed, world.Network.Sent);

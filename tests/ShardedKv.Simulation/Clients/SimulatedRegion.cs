@@ -3,6 +3,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Time;
@@ -20,6 +21,7 @@ internal sealed class SimulatedRegion
     private readonly NodeClock _clock;
     private readonly Router<ClientCall> _router;
     private int _sessions;
+    private long _leaptMilliseconds;
 
     public SimulatedRegion(World world, int endpoint)
     {
@@ -45,15 +47,20 @@ internal sealed class SimulatedRegion
     /// <summary>Beside the router, to replicas that it would not choose.</summary>
     public DirectReads Reads { get; }
 
+    private MonotonicTime Now => new(_clock.Now.Milliseconds + _leaptMilliseconds);
+
+    /// <summary>Its time passes at once, as for a process that has stood still.</summary>
+    public void Leap(TimeSpan time) => _leaptMilliseconds += (long)time.TotalMilliseconds;
+
     public void Learn(MetaState meta)
     {
-        _router.Configure(meta, _clock.Now);
+        _router.Configure(meta, Now);
         CarryOut();
     }
 
     public void Accept(ClientCall call, TimeSpan deadline)
     {
-        _router.Accept(call, call.Call.Request, deadline, _clock.Now);
+        _router.Accept(call, call.Call.Request, deadline, Now);
         CarryOut();
     }
 
@@ -62,7 +69,7 @@ internal sealed class SimulatedRegion
         switch (packet)
         {
             case ReplyPacket reply:
-                _router.Replied(reply.Correlation, ReplyCodec.Decode(reply.Bytes), _clock.Now);
+                _router.Replied(reply.Correlation, ReplyCodec.Decode(reply.Bytes), Now);
                 CarryOut();
                 break;
             case ReadReplyPacket reply:
@@ -75,7 +82,7 @@ internal sealed class SimulatedRegion
 
     public void NodeLost(NodeName node)
     {
-        _router.NodeLost(node, _clock.Now);
+        _router.NodeLost(node, Now);
         CarryOut();
     }
 
@@ -83,7 +90,7 @@ internal sealed class SimulatedRegion
     {
         if (_router.Waiting > 0)
         {
-            _router.Tick(_clock.Now);
+            _router.Tick(Now);
             CarryOut();
         }
 
