@@ -95,7 +95,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
                 // Nodes write to everybody whom they hear; the rest is for nodes.
                 break;
             case LookAround:
-                Knock();
+                Greet();
                 Ask();
                 Follow();
                 break;
@@ -111,7 +111,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         }
     }
 
-    private void Knock()
+    private void Greet()
     {
         if (_peers.There.Count == 0)
         {

@@ -42,11 +42,11 @@ internal sealed class ClientSearch : UntypedActor, IWithTimers
                 _post.Take(found);
                 foreach (var address in _post.Contacts)
                 {
-                    _post.Send(address, new GatheringLetter.Question());
+                    _post.Send(address, new GatheringMessage.Question());
                 }
 
                 break;
-            case string text when _post.Open(text) is (var from, GatheringLetter.Greeting { Cluster.IsEmpty: false } greeting):
+            case string text when _post.Open(text) is (var from, GatheringMessage.Greeting { Cluster.IsEmpty: false } greeting):
                 // Whoever answers is there; the others may have moved since the cluster was founded.
                 _client.Tell(new NodesFound([from, .. greeting.Cluster.Where(node => node.Name != from.Name)]));
                 Context.Stop(Self);

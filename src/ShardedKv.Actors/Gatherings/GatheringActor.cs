@@ -80,9 +80,9 @@ internal sealed class GatheringActor(
                 _post.Take(found);
                 break;
             case string text:
-                if (_post.Open(text) is var (from, letter))
+                if (_post.Open(text) is var (from, read))
                 {
-                    _gathering.Read(from, letter, clock.Now);
+                    _gathering.Read(from, read, clock.Now);
                     CarryOut();
                 }
 
@@ -130,7 +130,7 @@ internal sealed class GatheringActor(
                     directory.SaveGathering(GatheringWire.Encode(keep.Record));
                     break;
                 case GatheringEffect.Send send:
-                    _post.Send(send.Address, send.Letter);
+                    _post.Send(send.Address, send.Message);
                     break;
                 case GatheringEffect.Found found:
                     Begin(found.Nodes);

@@ -55,12 +55,12 @@ internal sealed class GatheringPost(IActorContext context, GatheringOptions opti
         }
     }
 
-    public void Send(string address, GatheringLetter letter)
+    public void Send(string address, GatheringMessage message)
     {
         var protocol = ((ExtendedActorSystem)context.System).Provider.DefaultAddress.Protocol;
         if (ActorPath.TryParse($"{protocol}://{context.System.Name}@{address}/system/{GatheringActor.ActorName}", out var path))
         {
-            context.ActorSelection(path).Tell(GatheringWire.Encode(self, letter));
+            context.ActorSelection(path).Tell(GatheringWire.Encode(self, message));
         }
         else
         {
@@ -69,7 +69,7 @@ internal sealed class GatheringPost(IActorContext context, GatheringOptions opti
     }
 
     /// <returns>Null: it is no such message.</returns>
-    public (FirstNode From, GatheringLetter Letter)? Open(string text)
+    public (FirstNode From, GatheringMessage Message)? Open(string text)
     {
         try
         {
@@ -77,7 +77,7 @@ internal sealed class GatheringPost(IActorContext context, GatheringOptions opti
         }
         catch (JsonException unreadable)
         {
-            log.Warning("A letter of {0} cannot be read: {1}", context.Sender.Path.Address, unreadable.Message);
+            log.Warning("A message of {0} cannot be read: {1}", context.Sender.Path.Address, unreadable.Message);
             return null;
         }
     }

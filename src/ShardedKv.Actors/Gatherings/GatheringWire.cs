@@ -1,4 +1,5 @@
 using System.Text.Json;
+using System.Text.Json.Serialization;
 using ShardedKv.Core.Bootstrap;
 
 namespace ShardedKv.Actors.Gatherings;
@@ -8,16 +9,16 @@ internal static class GatheringWire
 {
     private static readonly JsonSerializerOptions Json = new() { RespectNullableAnnotations = true, RespectRequiredConstructorParameters = true };
 
-    public static string Encode(FirstNode from, GatheringLetter letter) => JsonSerializer.Serialize(new Envelope(from, letter), Json);
+    public static string Encode(FirstNode from, GatheringMessage message) => JsonSerializer.Serialize(new Envelope(from, message), Json);
 
     /// <exception cref="JsonException">The text is no such message.</exception>
-    public static (FirstNode From, GatheringLetter Letter) Decode(string text) =>
-        JsonSerializer.Deserialize<Envelope>(text, Json) is { From.Name.Value.Length: > 0 } envelope ? (envelope.From, envelope.Letter) : throw new JsonException("nobody is named as its sender");
+    public static (FirstNode From, GatheringMessage Message) Decode(string text) =>
+        JsonSerializer.Deserialize<Envelope>(text, Json) is { From.Name.Value.Length: > 0 } envelope ? (envelope.From, envelope.Message) : throw new JsonException("nobody is named as its sender");
 
     public static string Encode(GatheringRecord record) => JsonSerializer.Serialize(record, Json);
 
     /// <exception cref="JsonException">The text is no record.</exception>
     public static GatheringRecord DecodeRecord(string text) => JsonSerializer.Deserialize<GatheringRecord>(text, Json) ?? throw new JsonException("null is no record");
 
-    private sealed record Envelope(FirstNode From, GatheringLetter Letter);
+    private sealed record Envelope(FirstNode From, [property: JsonPropertyName("Letter")] GatheringMessage Message);
 }

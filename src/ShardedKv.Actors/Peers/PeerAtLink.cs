@@ -70,7 +70,7 @@ internal sealed class PeerAtLink(TimeSpan proof, ILoggingAdapter log)
         {
             log.Error("Node {0} belongs to cluster {1}, this node to {2}; nothing is taken from it", peer.Node, peer.Cluster, self.Cluster);
         }
-        else if (Trust == PeerTrust.Letters && before != Trust)
+        else if (Trust == PeerTrust.NodeMessages && before != Trust)
         {
             log.Info(
                 _known!.Incarnation == peer.Incarnation

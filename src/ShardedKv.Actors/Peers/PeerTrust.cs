@@ -8,7 +8,7 @@ internal enum PeerTrust
 
     /// <summary>It comes with another data directory than the cluster knows, or from an address that nobody knows: only what it says as a node, so that the cluster
     /// can take it in as a new one. As the replicas that it had it could vote twice.</summary>
-    Letters = 1,
+    NodeMessages = 1,
 
     All = 2,
 }
@@ -19,7 +19,7 @@ internal static class PeerTrusts
     public static PeerTrust Judge(PeerIdentity self, PeerIdentity peer, KnownPeer? known) => peer switch
     {
         { Cluster: { } theirs } when self.Cluster is { } ours && ours != theirs => PeerTrust.None,
-        _ when known is not null && (known.Incarnation != peer.Incarnation || !known.IsAt(peer.Address)) => PeerTrust.Letters,
+        _ when known is not null && (known.Incarnation != peer.Incarnation || !known.IsAt(peer.Address)) => PeerTrust.NodeMessages,
         _ => PeerTrust.All,
     };
 }

@@ -65,9 +65,9 @@ internal sealed class Gathering
         }
     }
 
-    public void Read(FirstNode from, GatheringLetter letter, MonotonicTime now)
+    public void Read(FirstNode from, GatheringMessage message, MonotonicTime now)
     {
-        if (letter is GatheringLetter.Question)
+        if (message is GatheringMessage.Question)
         {
             Tell(from, Greeting(isAnswer: true), now);
             return;
@@ -79,7 +79,7 @@ internal sealed class Gathering
             return;
         }
 
-        if (letter is GatheringLetter.Greeting greeting)
+        if (message is GatheringMessage.Greeting greeting)
         {
             Read(from, greeting, now);
         }
@@ -89,7 +89,7 @@ internal sealed class Gathering
         }
         else
         {
-            Vote(from, letter, now);
+            Vote(from, message, now);
         }
 
         if (!_isFound)
@@ -100,9 +100,9 @@ internal sealed class Gathering
 
     public bool TryNextEffect([NotNullWhen(true)] out GatheringEffect? effect) => _effects.TryDequeue(out effect);
 
-    private GatheringLetter.Greeting Greeting(bool isAnswer) => new(_total, _record.Decided, isAnswer);
+    private GatheringMessage.Greeting Greeting(bool isAnswer) => new(_total, _record.Decided, isAnswer);
 
-    private void Read(FirstNode from, GatheringLetter.Greeting greeting, MonotonicTime now)
+    private void Read(FirstNode from, GatheringMessage.Greeting greeting, MonotonicTime now)
     {
         if (from != _self && !_isFound)
         {
@@ -137,37 +137,37 @@ internal sealed class Gathering
         {
             _round = Math.Max(_round, _record.Promised.Round) + 1;
             _attempt = new GatheringAttempt(new Ballot(_round, _self.Name), fresh, _sight.Majority, now);
-            TellAll(fresh, new GatheringLetter.Prepare(_attempt.Ballot), now);
+            TellAll(fresh, new GatheringMessage.Prepare(_attempt.Ballot), now);
         }
 
         WaitingFor ??= $"{fresh[0].Name} to propose the first nodes";
     }
 
-    private void Vote(FirstNode from, GatheringLetter letter, MonotonicTime now)
+    private void Vote(FirstNode from, GatheringMessage message, MonotonicTime now)
     {
-        switch (letter)
+        switch (message)
         {
-            case GatheringLetter.Prepare or GatheringLetter.Accept when !_sight.MayVote(now):
+            case GatheringMessage.Prepare or GatheringMessage.Accept when !_sight.MayVote(now):
                 break;
-            case GatheringLetter.Prepare prepare when prepare.Ballot > _record.Promised:
+            case GatheringMessage.Prepare prepare when prepare.Ballot > _record.Promised:
                 Keep(_record with { Promised = prepare.Ballot });
-                Tell(from, new GatheringLetter.Promise(prepare.Ballot, _record.Accepted), now);
+                Tell(from, new GatheringMessage.Promise(prepare.Ballot, _record.Accepted), now);
                 break;
-            case GatheringLetter.Accept accept when accept.Proposal.Ballot >= _record.Promised:
+            case GatheringMessage.Accept accept when accept.Proposal.Ballot >= _record.Promised:
                 Keep(_record with { Promised = accept.Proposal.Ballot, Accepted = accept.Proposal });
-                Tell(from, new GatheringLetter.Accepted(accept.Proposal.Ballot), now);
+                Tell(from, new GatheringMessage.Accepted(accept.Proposal.Ballot), now);
                 break;
-            case GatheringLetter.Prepare or GatheringLetter.Accept:
-                Tell(from, new GatheringLetter.Refused(_record.Promised), now);
+            case GatheringMessage.Prepare or GatheringMessage.Accept:
+                Tell(from, new GatheringMessage.Refused(_record.Promised), now);
                 break;
-            case GatheringLetter.Promise promise:
+            case GatheringMessage.Promise promise:
                 if (_attempt is { } attempt && attempt.Promised(from, promise) is { } proposal)
                 {
-                    TellAll(attempt.Fresh, new GatheringLetter.Accept(proposal), now);
+                    TellAll(attempt.Fresh, new GatheringMessage.Accept(proposal), now);
                 }
 
                 break;
-            case GatheringLetter.Accepted accepted:
+            case GatheringMessage.Accepted accepted:
                 if (_attempt?.Accepted(from, accepted) is { } chosen)
                 {
                     Decide(chosen.Nodes);
@@ -178,7 +178,7 @@ internal sealed class Gathering
                 }
 
                 break;
-            case GatheringLetter.Refused refused:
+            case GatheringMessage.Refused refused:
                 _round = Math.Max(_round, refused.Promised.Round);
                 break;
         }
@@ -217,24 +217,24 @@ internal sealed class Gathering
         _effects.Enqueue(new GatheringEffect.Keep(record));
     }
 
-    private void TellAll(ImmutableArray<FirstNode> nodes, GatheringLetter letter, MonotonicTime now)
+    private void TellAll(ImmutableArray<FirstNode> nodes, GatheringMessage message, MonotonicTime now)
     {
         foreach (var node in nodes)
         {
-            Tell(node, letter, now);
+            Tell(node, message, now);
         }
     }
 
     // A node's own vote is a vote like any other.
-    private void Tell(FirstNode to, GatheringLetter letter, MonotonicTime now)
+    private void Tell(FirstNode to, GatheringMessage message, MonotonicTime now)
     {
         if (to != _self)
         {
-            _effects.Enqueue(new GatheringEffect.Send(to.Address, letter));
+            _effects.Enqueue(new GatheringEffect.Send(to.Address, message));
         }
         else if (_record.Decided.IsEmpty)
         {
-            Vote(_self, letter, now);
+            Vote(_self, message, now);
         }
     }
 }

@@ -21,7 +21,7 @@ internal sealed class GatheringAttempt(Ballot ballot, ImmutableArray<FirstNode> 
     public MonotonicTime Since => since;
 
     /// <returns>What to propose, once a majority has promised. Null: not yet, or it was said before.</returns>
-    public Proposal? Promised(FirstNode from, GatheringLetter.Promise promise)
+    public Proposal? Promised(FirstNode from, GatheringMessage.Promise promise)
     {
         if (promise.Ballot != ballot || _proposal is not null || !fresh.Contains(from) || !_promised.Add(from.Name))
         {
@@ -38,6 +38,6 @@ internal sealed class GatheringAttempt(Ballot ballot, ImmutableArray<FirstNode> 
     }
 
     /// <returns>What is decided, once a majority has accepted it. Null: not yet.</returns>
-    public Proposal? Accepted(FirstNode from, GatheringLetter.Accepted accepted) =>
+    public Proposal? Accepted(FirstNode from, GatheringMessage.Accepted accepted) =>
         accepted.Ballot == ballot && fresh.Contains(from) && _accepted.Add(from.Name) && _accepted.Count == majority ? _proposal : null;
 }

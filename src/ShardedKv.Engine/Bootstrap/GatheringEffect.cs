@@ -12,7 +12,7 @@ internal abstract record GatheringEffect
     /// <summary>Make it durable before anything that follows.</summary>
     public sealed record Keep(GatheringRecord Record) : GatheringEffect;
 
-    public sealed record Send(string Address, GatheringLetter Letter) : GatheringEffect;
+    public sealed record Send(string Address, GatheringMessage Message) : GatheringEffect;
 
     /// <summary>These are the first nodes, here and everywhere. Once.</summary>
     public sealed record Found(ImmutableArray<FirstNode> Nodes) : GatheringEffect;

@@ -18,7 +18,7 @@ public sealed record ControllerFacts
     /// no two clocks are compared.</summary>
     public TimeSpan PlanAge { get; init; }
 
-    /// <summary>Groups that have no tenure of a shard and no duty to collect, as of the configuration that they had reached then.</summary>
+    /// <summary>Groups that have no generation of a shard and no duty to collect, as of the configuration that they had reached then.</summary>
     public IReadOnlyDictionary<GroupId, ConfigNumber> EmptyAt { get; init; } = ImmutableDictionary<GroupId, ConfigNumber>.Empty;
 
     /// <summary>For how long nothing was heard of a node; one that is not named was heard of just now. Each controller counts from its own beginning, on its own monotonic clock: of a

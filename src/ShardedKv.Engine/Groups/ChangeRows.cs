@@ -5,7 +5,7 @@ using ShardedKv.Core.Store;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>The last changes of one tenure, for those who watch its shard: rows that move with it, one or more for each entry.</summary>
+/// <summary>The last changes of one generation, for those who watch its shard: rows that move with it, one or more for each entry.</summary>
 /// <remarks>
 /// Revisions have no gaps, so a reader sees by itself where changes are missing: what was let go, and what a restore has brought. The rows are in no hash, since letting them go would
 /// cost reading them. Rejected: to keep them in memory alone. A watcher that was away during a restart or a move would have lost its place.
@@ -51,7 +51,7 @@ internal sealed class ChangeRows(byte[] prefix, KeptChanges? kept)
         }
     }
 
-    /// <summary>All rows of the tenure are dropped.</summary>
+    /// <summary>All rows of the generation are dropped.</summary>
     public void Clear()
     {
         added.Clear();

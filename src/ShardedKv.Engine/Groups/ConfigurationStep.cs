@@ -26,10 +26,10 @@ internal static class ConfigurationStep
 
         foreach (var lost in moves.Lost)
         {
-            var tenure = state.ShardGenerations.Of(lost.Shard).Last(tenure => tenure.Generation <= current.Number);
-            Invariant.Holds(tenure.LostAt is null, "what the configuration gives to a group has a tenure there that goes on");
-            tenure.Lose(number, lost.Group, index);
-            state.ShardGenerations.Touch(tenure);
+            var generation = state.ShardGenerations.Of(lost.Shard).Last(generation => generation.Generation <= current.Number);
+            Invariant.Holds(generation.LostAt is null, "what the configuration gives to a group has a generation there that goes on");
+            generation.Lose(number, lost.Group, index);
+            state.ShardGenerations.Touch(generation);
         }
 
         foreach (var gained in moves.Gained)
@@ -95,21 +95,21 @@ internal static class ConfigurationStep
         // A hand-off waits for those of its shard before it, which go on meanwhile; the one with the lowest number waits for none.
         if (moves.Gained.FirstOrDefault(gained => IsFull(gained.Shard, next.Number, state)) is { } full)
         {
-            return $"{full.Shard} has {HandOffBounds.TenuresMax} tenures here that are not collected";
+            return $"{full.Shard} has {HandOffBounds.TenuresMax} generations here that are not collected";
         }
 
-        return Unfulfilled(next.Number, moves, state).FirstOrDefault(tenure => tenure.IsStagedTo) is { } busy
+        return Unfulfilled(next.Number, moves, state).FirstOrDefault(generation => generation.IsStagedTo) is { } busy
             ? $"{busy.Shard} was staged to in the same entry, and would be dropped"
             : null;
     }
 
     private static bool IsFull(ShardId shard, ConfigNumber number, GroupState state) =>
-        state.ShardGenerations.Of(shard).Count(tenure => tenure.Generation != number) >= HandOffBounds.TenuresMax;
+        state.ShardGenerations.Of(shard).Count(generation => generation.Generation != number) >= HandOffBounds.TenuresMax;
 
     /// <summary>What was announced for that number and does not come.</summary>
     private static ShardGeneration[] Unfulfilled(ConfigNumber number, ShardMoves moves, GroupState state) =>
     [
-        .. state.ShardGenerations.All.Where(tenure =>
-            tenure.Generation == number && tenure.State == ShardState.Staging && moves.Gained.All(gained => gained.Shard != tenure.Shard)),
+        .. state.ShardGenerations.All.Where(generation =>
+            generation.Generation == number && generation.State == ShardState.Staging && moves.Gained.All(gained => gained.Shard != generation.Shard)),
     ];
 }

@@ -4,7 +4,7 @@ using ShardedKv.Core.Store;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>The values of one tenure, or its locks, and beside them a row for each that expires, in the order of their times: so that those that are over are found without a search.
+/// <summary>The values of one generation, or its locks, and beside them a row for each that expires, in the order of their times: so that those that are over are found without a search.
 /// Every such row is written through here.</summary>
 /// <remarks>The rows by time follow from the values alone. A copy of a shard leaves them out, makes them anew at its target, and has the same hash. Rejected: rows that are
 /// judged only when their time comes. They would cost a write no look at what it replaces, and a key that is renewed each second for an hour would have 3,600 of them.
@@ -72,7 +72,7 @@ internal sealed class ExpiryRows(byte[] prefix, byte[]? start = null)
         scope.Batch.Delete(stored);
     }
 
-    /// <summary>All rows of the tenure are dropped.</summary>
+    /// <summary>All rows of the generation are dropped.</summary>
     public void Clear() => (start, isFirstGone) = (null, false);
 
     /// <summary>Ends an entry.</summary>

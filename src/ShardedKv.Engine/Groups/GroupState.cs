@@ -92,13 +92,13 @@ internal sealed class GroupState
 
     public void HandOffsChanged() => handOffsChanged = true;
 
-    /// <summary>Ends an entry's commands: writes each tenure that it touched.</summary>
+    /// <summary>Ends an entry's commands: writes each generation that it touched.</summary>
     public void Flush(ApplyScope scope)
     {
         scope.Batch.Put(StoreKeys.LogTime, GroupRecord.EncodeLogTime(LogTime));
-        foreach (var tenure in ShardGenerations.TakeTouched())
+        foreach (var generation in ShardGenerations.TakeTouched())
         {
-            tenure.Flush(LogTime, Limits, scope);
+            generation.Flush(LogTime, Limits, scope);
         }
 
         FindFirstTimes();
@@ -117,11 +117,11 @@ internal sealed class GroupState
     private void FindFirstTimes()
     {
         var (first, unfinished) = (long.MaxValue, long.MaxValue);
-        foreach (var tenure in Serving)
+        foreach (var generation in Serving)
         {
-            first = tenure.Values.First is { } time ? Math.Min(first, time.UnixMilliseconds - tenure.TimeOffset) : first;
-            first = tenure.Locks.First is { } passes ? Math.Min(first, passes.UnixMilliseconds - tenure.TimeOffset) : first;
-            unfinished = tenure.Transactions.FirstDue(Limits) is { } due ? Math.Min(unfinished, due.UnixMilliseconds - tenure.TimeOffset) : unfinished;
+            first = generation.Values.First is { } time ? Math.Min(first, time.UnixMilliseconds - generation.TimeOffset) : first;
+            first = generation.Locks.First is { } passes ? Math.Min(first, passes.UnixMilliseconds - generation.TimeOffset) : first;
+            unfinished = generation.Transactions.FirstDue(Limits) is { } due ? Math.Min(unfinished, due.UnixMilliseconds - generation.TimeOffset) : unfinished;
         }
 
         Volatile.Write(ref firstUnfinished, unfinished);
@@ -133,19 +133,19 @@ internal sealed class GroupState
         since,
         Configuration.Number,
         Limits,
-        [.. Serving.Select(tenure => OwnedShard.Of(tenure.Shard, tenure.Range, tenure.Generation, tenure.TimeOffset, tenure.Newest, tenure.Values, tenure.Locks))]);
+        [.. Serving.Select(generation => OwnedShard.Of(generation.Shard, generation.Range, generation.Generation, generation.TimeOffset, generation.Newest, generation.Values, generation.Locks))]);
 
     private HandOffView ViewOfHandOffs() => new(
         Group,
         Configuration,
-        [.. Serving.Select(tenure => tenure.Shard).Order()],
+        [.. Serving.Select(generation => generation.Shard).Order()],
         [
-            .. ShardGenerations.All.Where(tenure => tenure.State == ShardState.Staging)
-                .Select(tenure => new StagingShard(tenure.Shard, tenure.Generation, tenure.From!.Value, tenure.Copy)),
+            .. ShardGenerations.All.Where(generation => generation.State == ShardState.Staging)
+                .Select(generation => new StagingShard(generation.Shard, generation.Generation, generation.From!.Value, generation.Copy)),
         ],
         [
-            .. ShardGenerations.All.Where(tenure => tenure.State == ShardState.Frozen)
-                .Select(tenure => new FrozenShard(tenure.Shard, tenure.Generation, tenure.LostAt!.Value, tenure.To!.Value)),
+            .. ShardGenerations.All.Where(generation => generation.State == ShardState.Frozen)
+                .Select(generation => new FrozenShard(generation.Shard, generation.Generation, generation.LostAt!.Value, generation.To!.Value)),
         ],
         Duties.All());
 }

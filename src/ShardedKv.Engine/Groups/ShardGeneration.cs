@@ -64,7 +64,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     /// <summary>The newest restore into the shard; null when there was none.</summary>
     public RestoreMark? Restored { get; private set; } = record.Restored;
 
-    /// <summary>The entry being applied has changed the tenure.</summary>
+    /// <summary>The entry being applied has changed the generation.</summary>
     public bool IsTouched { get; set; }
 
     /// <summary>The entry being applied has brought or dropped copied rows: what the store says of them, their hash included, holds no more.</summary>
@@ -214,5 +214,5 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
     }
 }
 
-/// <summary>What a tenure keeps in memory of its writes' effects.</summary>
+/// <summary>What a generation keeps in memory of its writes' effects.</summary>
 internal readonly record struct SavedShard(Revision Revision, (byte[]? Start, bool IsFirstGone) Values, int Changes);

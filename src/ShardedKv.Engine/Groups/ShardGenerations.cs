@@ -6,10 +6,10 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>All tenures of a group, by shard and generation.</summary>
+/// <summary>All generations of shards that a group has, by shard and number.</summary>
 internal sealed class ShardGenerations
 {
-    private readonly SortedDictionary<(ShardId Shard, ConfigNumber Generation), ShardGeneration> tenures = [];
+    private readonly SortedDictionary<(ShardId Shard, ConfigNumber Generation), ShardGeneration> generations = [];
     private readonly List<ShardGeneration> touched = [];
 
     public static ShardGenerations Load(IStoreSnapshot snapshot)
@@ -17,12 +17,12 @@ internal sealed class ShardGenerations
         var loaded = new ShardGenerations();
         foreach (var (shard, record) in Records(snapshot))
         {
-            var tenure = new ShardGeneration(shard, record);
-            tenure.Newest.Publish(record.Revision, record.HasLocks, snapshot.Applied.Index);
-            tenure.Values.Load(snapshot);
-            tenure.Locks.Load(snapshot);
-            tenure.Transactions.Load(snapshot);
-            loaded.tenures.Add((shard, record.Generation), tenure);
+            var generation = new ShardGeneration(shard, record);
+            generation.Newest.Publish(record.Revision, record.HasLocks, snapshot.Applied.Index);
+            generation.Values.Load(snapshot);
+            generation.Locks.Load(snapshot);
+            generation.Transactions.Load(snapshot);
+            loaded.generations.Add((shard, record.Generation), generation);
         }
 
         return loaded;
@@ -40,51 +40,51 @@ internal sealed class ShardGenerations
         StoreKeys.Shard(KeyspaceId.Default, shard, new ConfigNumber(long.MaxValue))).Select(stored => stored.Record);
 
     /// <returns>Null: there is none.</returns>
-    public ShardGeneration? Find(ShardId shard, ConfigNumber generation) => tenures.GetValueOrDefault((shard, generation));
+    public ShardGeneration? Find(ShardId shard, ConfigNumber generation) => generations.GetValueOrDefault((shard, generation));
 
     /// <summary>The oldest first.</summary>
-    public IEnumerable<ShardGeneration> Of(ShardId shard) => tenures.Values.Where(tenure => tenure.Shard == shard);
+    public IEnumerable<ShardGeneration> Of(ShardId shard) => generations.Values.Where(generation => generation.Shard == shard);
 
-    public IEnumerable<ShardGeneration> All => tenures.Values;
+    public IEnumerable<ShardGeneration> All => generations.Values;
 
-    /// <returns>The tenure that a configuration ended; null: it ended none, or that is collected.</returns>
-    public ShardGeneration? LostBy(ShardId shard, ConfigNumber number) => Of(shard).FirstOrDefault(tenure => tenure.LostAt == number);
+    /// <returns>The generation that a configuration ended; null: it ended none, or that is collected.</returns>
+    public ShardGeneration? LostBy(ShardId shard, ConfigNumber number) => Of(shard).FirstOrDefault(generation => generation.LostAt == number);
 
     public ShardGeneration Add(ShardId shard, ShardRecord record)
     {
-        var tenure = new ShardGeneration(shard, record);
-        tenures.Add((shard, record.Generation), tenure);
-        Touch(tenure);
-        return tenure;
+        var generation = new ShardGeneration(shard, record);
+        generations.Add((shard, record.Generation), generation);
+        Touch(generation);
+        return generation;
     }
 
     /// <summary>With all its data, at a cost that does not depend on how much that is.</summary>
-    public void Remove(ShardGeneration tenure, StoreBatch batch)
+    public void Remove(ShardGeneration generation, StoreBatch batch)
     {
-        Invariant.Holds(!tenure.IsStagedTo, "an entry that writes to a shard does not delete it as well");
-        tenures.Remove((tenure.Shard, tenure.Generation));
-        touched.Remove(tenure);
-        batch.Delete(StoreKeys.Shard(KeyspaceId.Default, tenure.Shard, tenure.Generation));
-        DeleteRows(tenure, batch);
+        Invariant.Holds(!generation.IsStagedTo, "an entry that writes to a shard does not delete it as well");
+        generations.Remove((generation.Shard, generation.Generation));
+        touched.Remove(generation);
+        batch.Delete(StoreKeys.Shard(KeyspaceId.Default, generation.Shard, generation.Generation));
+        DeleteRows(generation, batch);
     }
 
-    public static void DeleteRows(ShardGeneration tenure, StoreBatch batch)
+    public static void DeleteRows(ShardGeneration generation, StoreBatch batch)
     {
-        tenure.Values.Clear();
-        tenure.Locks.Clear();
-        tenure.Changes.Clear();
-        tenure.Transactions.Clear();
-        var (first, end) = StoreKeys.DataOf(KeyspaceId.Default, tenure.Shard, tenure.Generation);
+        generation.Values.Clear();
+        generation.Locks.Clear();
+        generation.Changes.Clear();
+        generation.Transactions.Clear();
+        var (first, end) = StoreKeys.DataOf(KeyspaceId.Default, generation.Shard, generation.Generation);
         batch.DeleteRange(first, end);
     }
 
     /// <summary>Its record, and what else the entry changes of it, is written when the entry ends.</summary>
-    public void Touch(ShardGeneration tenure)
+    public void Touch(ShardGeneration generation)
     {
-        if (!tenure.IsTouched)
+        if (!generation.IsTouched)
         {
-            tenure.IsTouched = true;
-            touched.Add(tenure);
+            generation.IsTouched = true;
+            touched.Add(generation);
         }
     }
 
@@ -103,7 +103,7 @@ internal sealed class ShardGenerations
 
     /// <summary>Sorted by range.</summary>
     public ImmutableArray<ShardGeneration> Serving() =>
-        [.. tenures.Values.Where(tenure => tenure.State == ShardState.Serving).OrderBy(tenure => tenure.Range.First)];
+        [.. generations.Values.Where(generation => generation.State == ShardState.Serving).OrderBy(generation => generation.Range.First)];
 
     private static IEnumerable<(ShardId Shard, ShardRecord Record)> Read(IStoreSnapshot snapshot, byte[] first, byte[] end)
     {

@@ -6,7 +6,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;
 
-/// <summary>The record, in its group's store, of one tenure: of a shard in one generation (ShardRow of store.proto).</summary>
+/// <summary>The record, in its group's store, of one generation of a shard (ShardRow of store.proto).</summary>
 /// <param name="Restored">The newest restore into the shard; null when there was none.</param>
 internal sealed record ShardRecord(
     ShardState State, ConfigNumber Generation, RoutingRange Range, Revision Revision, RestoreMark? Restored = null)

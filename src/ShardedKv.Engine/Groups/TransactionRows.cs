@@ -17,7 +17,7 @@ internal sealed record PreparedPart(LogTime Time, ReadOnlyMemory<byte> Step);
 /// <param name="Waiting">One key of each shard that has not resolved its part, as far as is known.</param>
 internal sealed record DecidedTransaction(LogTime Time, ReadOnlyMemory<byte> Key, Decision Decision, List<ReadOnlyMemory<byte>> Waiting);
 
-/// <summary>The transactions that one tenure has a part in or has decided. Few at any time, so they are all in memory; the rows move with their shard.</summary>
+/// <summary>The transactions that one generation has a part in or has decided. Few at any time, so they are all in memory; the rows move with their shard.</summary>
 /// <param name="preparedPrefix">Of the rows by transaction.</param>
 /// <param name="lockPrefix">Of a row for each locked key, for readers of a snapshot.</param>
 /// <param name="decidedPrefix">Of the rows by transaction.</param>
@@ -54,7 +54,7 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
         }
     }
 
-    /// <summary>All rows of the tenure are dropped.</summary>
+    /// <summary>All rows of the generation are dropped.</summary>
     public void Clear()
     {
         prepared.Clear();

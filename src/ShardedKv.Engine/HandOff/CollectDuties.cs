@@ -7,7 +7,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>To whom a group owes the word that it has their shards. Rows of their own (CollectDutyRow of store.proto): a duty outlives the tenure that
+/// <summary>To whom a group owes the word that it has their shards. Rows of their own (CollectDutyRow of store.proto): a duty outlives the generation that
 /// it came with, which may be lost again meanwhile.</summary>
 internal sealed class CollectDuties
 {

@@ -4,7 +4,7 @@ using ShardedKv.Core.Keys;
 namespace ShardedKv.Core.HandOff;
 
 /// <summary>What a hand-off logs in one of its two groups. Closed. Each names its hand-off and may come late and repeatedly: what it is about is
-/// that shard's tenure alone, whatever configuration its group is at.</summary>
+/// that shard's generation alone, whatever configuration its group is at.</summary>
 public abstract record HandOffCommand
 {
     private protected HandOffCommand(ShardId shard, ConfigNumber number)
@@ -19,7 +19,7 @@ public abstract record HandOffCommand
     public ConfigNumber Number { get; }
 }
 
-/// <summary>Target: takes rows of the source, if the copy is exactly as far as it was when they were asked for. The first makes the tenure when the
+/// <summary>Target: takes rows of the source, if the copy is exactly as far as it was when they were asked for. The first makes the generation when the
 /// configuration is only announced.</summary>
 /// <param name="Expected">Null: nothing is copied yet.</param>
 /// <param name="Rows">In the order of their keys. More than one: at most <see cref="HandOffBounds.ChunkBytesMax"/> encoded.</param>

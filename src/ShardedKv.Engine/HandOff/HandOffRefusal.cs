@@ -2,10 +2,10 @@ namespace ShardedKv.Core.HandOff;
 
 public enum HandOffRefusal
 {
-    /// <summary>The group is not as far yet, or the command comes in one entry with another for the same tenure. To be sent again.</summary>
+    /// <summary>The group is not as far yet, or the command comes in one entry with another for the same generation. To be sent again.</summary>
     NotReady = 1,
 
-    /// <summary>There is no such tenure that takes the command, and will not be.</summary>
+    /// <summary>There is no such generation that takes the command, and will not be.</summary>
     Gone = 2,
 
     /// <summary>The copy is elsewhere than the command expects.</summary>

@@ -4,7 +4,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>Decides each command of a hand-off. Each is about the one tenure that it names, never about what the group is at otherwise,
+/// <summary>Decides each command of a hand-off. Each is about the one generation that it names, never about what the group is at otherwise,
 /// so one that comes late or again does what is still to do, or nothing.</summary>
 internal static class HandOffRules
 {
@@ -29,29 +29,29 @@ internal static class HandOffRules
             return HandOffRefusal.NotReady;
         }
 
-        if (state.ShardGenerations.Find(install.Shard, install.Number) is not { } tenure)
+        if (state.ShardGenerations.Find(install.Shard, install.Number) is not { } generation)
         {
             return HandOffRefusal.Gone;
         }
 
-        if (tenure.State != ShardState.Staging)
+        if (generation.State != ShardState.Staging)
         {
             return null;
         }
 
         // Its hash is known as the store had it before the entry.
-        if (tenure.IsStagedTo)
+        if (generation.IsStagedTo)
         {
             return HandOffRefusal.NotReady;
         }
 
         var manifest = install.Manifest;
-        if (manifest.Range != tenure.Range)
+        if (manifest.Range != generation.Range)
         {
             return HandOffRefusal.Malformed;
         }
 
-        if (state.Hashes.Of(new(KeyspaceId.Default, tenure.Shard, tenure.Generation)) != manifest.Hash)
+        if (state.Hashes.Of(new(KeyspaceId.Default, generation.Shard, generation.Generation)) != manifest.Hash)
         {
             return HandOffRefusal.HashDiffers;
         }
@@ -62,27 +62,27 @@ internal static class HandOffRules
             state.Advance(manifest.Time);
         }
 
-        tenure.Install(manifest, index, state.LogTime);
-        tenure.Transactions.Load(scope.Before);
-        state.ShardGenerations.Touch(tenure);
-        state.Duties.Add(tenure.Shard, tenure.Generation, tenure.From!.Value, scope.Batch);
+        generation.Install(manifest, index, state.LogTime);
+        generation.Transactions.Load(scope.Before);
+        state.ShardGenerations.Touch(generation);
+        state.Duties.Add(generation.Shard, generation.Generation, generation.From!.Value, scope.Batch);
         state.OwnershipChanged(index);
         return null;
     }
 
     private static HandOffRefusal? Collect(Collect collect, GroupState state, ApplyScope scope)
     {
-        if (state.ShardGenerations.LostBy(collect.Shard, collect.Number) is not { } tenure)
+        if (state.ShardGenerations.LostBy(collect.Shard, collect.Number) is not { } generation)
         {
             return state.Configuration.Number < collect.Number ? HandOffRefusal.NotReady : null;
         }
 
-        if (tenure.State != ShardState.Frozen || tenure.IsTouched)
+        if (generation.State != ShardState.Frozen || generation.IsTouched)
         {
             return HandOffRefusal.NotReady;
         }
 
-        state.ShardGenerations.Remove(tenure, scope.Batch);
+        state.ShardGenerations.Remove(generation, scope.Batch);
         state.HandOffsChanged();
         return null;
     }

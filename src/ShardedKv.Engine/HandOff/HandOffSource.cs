@@ -149,16 +149,16 @@ internal static class HandOffSource
         return StoreKeys.SessionsEnd;
     }
 
-    /// <returns>Null: <paramref name="record"/> is the tenure that the configuration ends, or that it will end.</returns>
+    /// <returns>Null: <paramref name="record"/> is the generation that the configuration ends, or that it will end.</returns>
     private static PullRefusal? Find(ShardId shard, ConfigNumber number, ConfigNumber at, IStoreSnapshot snapshot, out ShardRecord? record)
     {
         ShardRecord[] records = [.. ShardGenerations.RecordsOf(shard, snapshot)];
         record = at >= number
-            ? records.FirstOrDefault(tenure => tenure.LostAt == number)
-            : records.LastOrDefault(tenure => tenure.LostAt is null && tenure.Generation <= at);
+            ? records.FirstOrDefault(generation => generation.LostAt == number)
+            : records.LastOrDefault(generation => generation.LostAt is null && generation.Generation <= at);
         if (at.Next() < number)
         {
-            // Which of its tenures that configuration ends is not known yet.
+            // Which of its generations that configuration ends is not known yet.
             return PullRefusal.NotReady;
         }
 

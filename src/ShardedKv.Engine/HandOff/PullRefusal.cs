@@ -6,7 +6,7 @@ public enum PullRefusal
     /// <summary>The source has not come to the configuration before that one, or has the shard not yet itself, or is behind what was copied.</summary>
     NotReady = 1,
 
-    /// <summary>The source has no such tenure: that hand-off has ended, or never was.</summary>
+    /// <summary>The source has no such generation: that hand-off has ended, or never was.</summary>
     NotHere = 2,
 
     /// <summary>The log begins after what was asked for: the copy has to begin again.</summary>

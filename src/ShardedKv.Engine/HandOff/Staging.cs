@@ -4,8 +4,8 @@ using ShardedKv.Core.Store;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>Brings copied rows into a tenure that is not served yet. A part is taken when the copy is exactly where it was when the part was asked
-/// for. One entry brings or drops rows of a tenure once: deleted ranges and writes of one batch have no order.</summary>
+/// <summary>Brings copied rows into a generation that is not served yet. A part is taken when the copy is exactly where it was when the part was asked
+/// for. One entry brings or drops rows of a generation once: deleted ranges and writes of one batch have no order.</summary>
 internal static class Staging
 {
     public static HandOffRefusal? Stage(Stage stage, GroupState state, ApplyScope scope)
@@ -16,62 +16,62 @@ internal static class Staging
             return HandOffRefusal.Malformed;
         }
 
-        var tenure = state.ShardGenerations.Find(stage.Shard, stage.Number);
-        if (tenure is null && Announced(stage, state, out tenure) is { } refusal)
+        var generation = state.ShardGenerations.Find(stage.Shard, stage.Number);
+        if (generation is null && Announced(stage, state, out generation) is { } refusal)
         {
             return refusal;
         }
 
-        if (tenure!.State != ShardState.Staging)
+        if (generation!.State != ShardState.Staging)
         {
             return HandOffRefusal.Gone;
         }
 
-        if (tenure.IsStagedTo)
+        if (generation.IsStagedTo)
         {
             return HandOffRefusal.NotReady;
         }
 
-        if (!Equals(tenure.Copy, stage.Expected))
+        if (!Equals(generation.Copy, stage.Expected))
         {
             return HandOffRefusal.CursorMoved;
         }
 
-        Write(stage, tenure, scope);
-        tenure.Staged(Kept(stage.Next));
-        state.ShardGenerations.Touch(tenure);
+        Write(stage, generation, scope);
+        generation.Staged(Kept(stage.Next));
+        state.ShardGenerations.Touch(generation);
         state.HandOffsChanged();
         return null;
     }
 
     public static HandOffRefusal? StageAgain(StageAgain again, GroupState state, ApplyScope scope)
     {
-        if (state.ShardGenerations.Find(again.Shard, again.Number) is not { State: ShardState.Staging } tenure)
+        if (state.ShardGenerations.Find(again.Shard, again.Number) is not { State: ShardState.Staging } generation)
         {
             return HandOffRefusal.Gone;
         }
 
-        if (tenure.IsStagedTo)
+        if (generation.IsStagedTo)
         {
             return HandOffRefusal.NotReady;
         }
 
-        if (!Equals(tenure.Copy, again.Expected))
+        if (!Equals(generation.Copy, again.Expected))
         {
             return HandOffRefusal.CursorMoved;
         }
 
-        ShardGenerations.DeleteRows(tenure, scope.Batch);
-        tenure.Staged(null);
-        state.ShardGenerations.Touch(tenure);
+        ShardGenerations.DeleteRows(generation, scope.Batch);
+        generation.Staged(null);
+        state.ShardGenerations.Touch(generation);
         state.HandOffsChanged();
         return null;
     }
 
-    /// <summary>The first rows of a shard whose move is only announced make its tenure; what comes of it the next configuration says.</summary>
-    private static HandOffRefusal? Announced(Stage stage, GroupState state, out ShardGeneration? tenure)
+    /// <summary>The first rows of a shard whose move is only announced make its generation; what comes of it the next configuration says.</summary>
+    private static HandOffRefusal? Announced(Stage stage, GroupState state, out ShardGeneration? generation)
     {
-        tenure = null;
+        generation = null;
         var current = state.Configuration;
         if (stage.Number != current.Number.Next() || current.Number.Value == 0 || stage.Expected is not null)
         {
@@ -88,18 +88,18 @@ internal static class Staging
             return HandOffRefusal.NotReady;
         }
 
-        tenure = state.ShardGenerations.Add(
+        generation = state.ShardGenerations.Add(
             stage.Shard, new ShardRecord(ShardState.Staging, stage.Number, assignment.Range, default) { From = assignment.Group });
         return null;
     }
 
-    private static void Write(Stage stage, ShardGeneration tenure, ApplyScope scope)
+    private static void Write(Stage stage, ShardGeneration generation, ApplyScope scope)
     {
-        var prefix = StoreKeys.ShardPrefix(KeyspaceId.Default, tenure.Shard, tenure.Generation);
+        var prefix = StoreKeys.ShardPrefix(KeyspaceId.Default, generation.Shard, generation.Generation);
         if (stage.SessionsFrom is { } from)
         {
             // The source forgets its oldest sessions without a word in its log; the first that it has says which.
-            var first = StoreKeys.SessionPrefix(KeyspaceId.Default, tenure.Shard, tenure.Generation);
+            var first = StoreKeys.SessionPrefix(KeyspaceId.Default, generation.Shard, generation.Generation);
             foreach (var (key, _) in scope.Before.Scan(first, StoreKeys.Join(prefix, from.Span)))
             {
                 scope.Batch.Delete(key.ToArray());
@@ -109,7 +109,7 @@ internal static class Staging
         foreach (var row in stage.Rows)
         {
             var key = StoreKeys.Join(prefix, row.Key.Span);
-            var expiring = StoreKeys.IsValue(key) ? tenure.Values : StoreKeys.IsNamedLock(key) ? tenure.Locks : null;
+            var expiring = StoreKeys.IsValue(key) ? generation.Values : StoreKeys.IsNamedLock(key) ? generation.Locks : null;
             switch (row.Value)
             {
                 // Copied: a slice would keep the whole entry alive.

@@ -8,7 +8,7 @@ namespace ShardedKv.Core.Groups;
 /// <remarks>Of one replica. Pure: time comes in with each call. One caller at a time.</remarks>
 public sealed class ConfigurationFollower
 {
-    // A group that has too many tenures of a shard refuses: asked again with each entry, it would do nothing else.
+    // A group that has too many generations of a shard refuses: asked again with each entry, it would do nothing else.
     private const long RefusedPause = 200;
 
     // The proposal may have been refused at the door, or cut from the log with the term that it was made in.

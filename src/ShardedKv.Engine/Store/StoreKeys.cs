@@ -92,7 +92,7 @@ public static class StoreKeys
     public static (byte[] First, byte[] End) ValuesOf(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
         (ShardPrefix(keyspace, shard, generation), Join(ShardPrefix(keyspace, shard, generation), ValuesEnd));
 
-    /// <summary>The key of a tenure's record.</summary>
+    /// <summary>The key of a generation's record.</summary>
     internal static byte[] Shard(KeyspaceId keyspace, ShardId shard, ConfigNumber generation) =>
         RecordOf(ShardsFirst, keyspace, shard, generation);
 

@@ -94,16 +94,16 @@ public sealed class GatheringTests
         var newer = new Ballot(5, nodes[1].Name);
         var first = new Gathering(nodes[0], total: 3, GatheringRecord.None, isMember: false, now);
         first.Look([nodes[1].Address], now);
-        first.Read(nodes[1], new GatheringLetter.Greeting(3, [], IsAnswer: true), now);
-        first.Read(nodes[1], new GatheringLetter.Prepare(newer), now);
+        first.Read(nodes[1], new GatheringMessage.Greeting(3, [], IsAnswer: true), now);
+        first.Read(nodes[1], new GatheringMessage.Prepare(newer), now);
         while (first.TryNextEffect(out _))
         {
         }
 
-        first.Read(nodes[2], new GatheringLetter.Accept(new Proposal(new Ballot(4, nodes[2].Name), [nodes[2]])), now);
+        first.Read(nodes[2], new GatheringMessage.Accept(new Proposal(new Ballot(4, nodes[2].Name), [nodes[2]])), now);
 
         Assert.True(first.TryNextEffect(out var effect));
-        Assert.Equal(new GatheringEffect.Send("host3:1", new GatheringLetter.Refused(newer)), effect);
+        Assert.Equal(new GatheringEffect.Send("host3:1", new GatheringMessage.Refused(newer)), effect);
         Assert.False(first.TryNextEffect(out _));
     }
 

@@ -14,7 +14,7 @@ internal sealed class GatheringWorld
     private readonly int _total;
     private readonly Member[] _members;
     private readonly Dictionary<Ballot, HashSet<Member>> _acceptors = [];
-    private readonly List<(long Due, string To, FirstNode From, GatheringLetter Letter)> _letters = [];
+    private readonly List<(long Due, string To, FirstNode From, GatheringMessage Message)> _letters = [];
     private long _now;
 
     public GatheringWorld(int seed, int total, int nodes)
@@ -96,12 +96,12 @@ internal sealed class GatheringWorld
     private void Step()
     {
         _now += StepMilliseconds;
-        foreach (var letter in _letters.Where(letter => letter.Due <= _now).ToList())
+        foreach (var message in _letters.Where(message => message.Due <= _now).ToList())
         {
-            _letters.Remove(letter);
-            if (Array.Find(_members, member => member.Self.Address == letter.To) is { Gathering: { } gathering } to)
+            _letters.Remove(message);
+            if (Array.Find(_members, member => member.Self.Address == message.To) is { Gathering: { } gathering } to)
             {
-                gathering.Read(letter.From, letter.Letter, new MonotonicTime(_now));
+                gathering.Read(message.From, message.Message, new MonotonicTime(_now));
                 CarryOut(to);
             }
         }
@@ -151,7 +151,7 @@ internal sealed class GatheringWorld
                 case GatheringEffect.Send send:
                     for (var copies = IsCalm ? 1 : _chance.Next(10) switch { 0 => 0, 1 => 2, _ => 1 }; copies > 0; copies--)
                     {
-                        _letters.Add((_now + (IsSlow && !member.Found.IsDefault ? _chance.Next(1_000, 2_900) : IsCalm ? 1 : _chance.Next(1, 900)), send.Address, member.Self, send.Letter));
+                        _letters.Add((_now + (IsSlow && !member.Found.IsDefault ? _chance.Next(1_000, 2_900) : IsCalm ? 1 : _chance.Next(1, 900)), send.Address, member.Self, send.Message));
                     }
 
                     break;

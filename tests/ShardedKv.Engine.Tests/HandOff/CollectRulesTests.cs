@@ -13,7 +13,7 @@ namespace ShardedKv.Engine.Tests.HandOff;
 public sealed class CollectRulesTests
 {
     [Fact]
-    public void A_collect_deletes_the_frozen_tenure_of_that_number_and_nothing_else()
+    public void A_collect_deletes_the_frozen_generation_of_that_number_and_nothing_else()
     {
         var (source, _) = Moving();
         source.Apply(GroupUnderTest.Put(9, OtherKey, "stays"));

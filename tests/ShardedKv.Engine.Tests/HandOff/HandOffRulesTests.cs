@@ -173,11 +173,11 @@ public sealed class HandOffRulesTests
         Assert.IsType<PulledRows>(target.Answer(new PullRows(Shard, new ConfigNumber(3), default, default)));
     }
 
-    /// <summary>Two tenures of one shard in one group, and everything about the first comes late.</summary>
+    /// <summary>Two generations of one shard in one group, and everything about the first comes late.</summary>
 
     [Trait("Scenario", "29")]
     [Fact]
-    public void From_a_to_b_to_a_what_is_late_changes_nothing_of_the_newer_tenure()
+    public void From_a_to_b_to_a_what_is_late_changes_nothing_of_the_newer_generation()
     {
         var first = new MovingGroup(1).At(MovingGroup.Configuration(1, 1, 1));
         first.Apply(GroupUnderTest.Put(1, MovedKey, "old"));
@@ -198,11 +198,11 @@ public sealed class HandOffRulesTests
     }
 
     [Fact]
-    public void A_group_with_too_many_tenures_of_a_shard_stays_where_it_is_until_one_is_collected()
+    public void A_group_with_too_many_generations_of_a_shard_stays_where_it_is_until_one_is_collected()
     {
         var group = new MovingGroup(1).At(MovingGroup.Configuration(1, 1, 1));
         long number = 1;
-        for (var tenures = 1; tenures < HandOffBounds.TenuresMax; tenures++)
+        for (var generations = 1; generations < HandOffBounds.TenuresMax; generations++)
         {
             group.At(MovingGroup.Configuration(++number, 2, 1), MovingGroup.Configuration(++number, 1, 1));
         }
@@ -210,7 +210,7 @@ public sealed class HandOffRulesTests
         group.At(MovingGroup.Configuration(++number, 2, 1));
         var full = group.Configure(MovingGroup.Configuration(++number, 1, 1));
 
-        Assert.Equal(new ConfigurationRefused(new ConfigNumber(number - 1), "s0 has 8 tenures here that are not collected"), full);
+        Assert.Equal(new ConfigurationRefused(new ConfigNumber(number - 1), "s0 has 8 generations here that are not collected"), full);
         Assert.Equal("NotReady", group.Apply(new Stage(Shard, new ConfigNumber(number), null, Whole, [], null)));
         Assert.Equal("done", group.Apply(new Collect(Shard, Two)));
         group.At(MovingGroup.Configuration(number, 1, 1));

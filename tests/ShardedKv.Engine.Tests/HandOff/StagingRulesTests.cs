@@ -65,7 +65,7 @@ public sealed class StagingRulesTests
     }
 
     [Fact]
-    public void The_first_part_of_an_announced_shard_makes_its_tenure_which_goes_on_when_the_configuration_comes()
+    public void The_first_part_of_an_announced_shard_makes_its_generation_which_goes_on_when_the_configuration_comes()
     {
         var target = new MovingGroup(2).At(MovingGroup.Configuration(1, 1, 2));
 

@@ -11,30 +11,30 @@ namespace ShardedKv.Core.Bootstrap;
 [JsonDerivedType(typeof(Accept), "accept")]
 [JsonDerivedType(typeof(Accepted), "accepted")]
 [JsonDerivedType(typeof(Refused), "refused")]
-internal abstract record GatheringLetter
+internal abstract record GatheringMessage
 {
-    private GatheringLetter()
+    private GatheringMessage()
     {
     }
 
     /// <summary>A client, which has no part in the gathering, asks whether there is a cluster. Answered with a <see cref="Greeting"/>.</summary>
-    public sealed record Question : GatheringLetter;
+    public sealed record Question : GatheringMessage;
 
     /// <summary>The sender is there.</summary>
     /// <param name="Total">The nodes that there are at the first start, as the sender's settings have it.</param>
     /// <param name="Cluster">Nodes of the cluster that the sender knows; empty: it knows none.</param>
     /// <param name="IsAnswer">It wants none.</param>
-    public sealed record Greeting(int Total, ImmutableArray<FirstNode> Cluster, bool IsAnswer) : GatheringLetter;
+    public sealed record Greeting(int Total, ImmutableArray<FirstNode> Cluster, bool IsAnswer) : GatheringMessage;
 
-    public sealed record Prepare(Ballot Ballot) : GatheringLetter;
+    public sealed record Prepare(Ballot Ballot) : GatheringMessage;
 
     /// <param name="Bound">What the sender has accepted before. Null: nothing.</param>
-    public sealed record Promise(Ballot Ballot, Proposal? Bound) : GatheringLetter;
+    public sealed record Promise(Ballot Ballot, Proposal? Bound) : GatheringMessage;
 
-    public sealed record Accept(Proposal Proposal) : GatheringLetter;
+    public sealed record Accept(Proposal Proposal) : GatheringMessage;
 
-    public sealed record Accepted(Ballot Ballot) : GatheringLetter;
+    public sealed record Accepted(Ballot Ballot) : GatheringMessage;
 
     /// <param name="Promised">What the sender has promised to somebody else.</param>
-    public sealed record Refused(Ballot Promised) : GatheringLetter;
+    public sealed record Refused(Ballot Promised) : GatheringMessage;
 }
