@@ -230,7 +230,11 @@ public sealed class ListedMoveTests
         var scenario = ListedWorld.Of(seed, replicas: 3, clients);
         return scenario with
         {
-            Groups = 3, Spares = 6, GroupsApart = true, Shards = 10, Load = scenario.Load with { Keys = Math.Max(clients, 10) },
+            Groups = 3,
+            Spares = 6,
+            GroupsApart = true,
+            Shards = 10,
+            Load = scenario.Load with { Keys = Math.Max(clients, 10) },
         };
     }
 }

@@ -137,17 +137,17 @@ public static class MessageCodec
             case AppendEntriesKind:
                 return AppendCodec.Read(from, to, term, ref input);
             case AppendAcceptedKind:
-            {
-                var round = input.ReadVarint();
-                return new AppendAccepted(new LogIndex(input.ReadVarint()), round) { From = from, To = to, Term = term };
-            }
+                {
+                    var round = input.ReadVarint();
+                    return new AppendAccepted(new LogIndex(input.ReadVarint()), round) { From = from, To = to, Term = term };
+                }
 
             case AppendRejectedKind:
-            {
-                var round = input.ReadVarint();
-                var previous = new LogIndex(input.ReadVarint());
-                return new AppendRejected(previous, input.ReadPosition(), round) { From = from, To = to, Term = term };
-            }
+                {
+                    var round = input.ReadVarint();
+                    var previous = new LogIndex(input.ReadVarint());
+                    return new AppendRejected(previous, input.ReadPosition(), round) { From = from, To = to, Term = term };
+                }
 
             case RequestTransferVoteKind:
                 return new RequestVote(input.ReadPosition()) { From = from, To = to, Term = term, Transfer = true };
@@ -158,30 +158,30 @@ public static class MessageCodec
             case TimeoutNowKind:
                 return new TimeoutNow { From = from, To = to, Term = term };
             case InstallSnapshotKind:
-            {
-                var id = new SnapshotId(input.ReadVarint());
-                var position = input.ReadPosition();
-                var membership = MembershipCodec.ReadMembership(ref input);
-                return new InstallSnapshot(new SnapshotReference(from, id, position, membership)) { From = from, To = to, Term = term };
-            }
+                {
+                    var id = new SnapshotId(input.ReadVarint());
+                    var position = input.ReadPosition();
+                    var membership = MembershipCodec.ReadMembership(ref input);
+                    return new InstallSnapshot(new SnapshotReference(from, id, position, membership)) { From = from, To = to, Term = term };
+                }
 
             case SnapshotRefusedKind:
                 return new SnapshotRefused(new SnapshotId(input.ReadVarint())) { From = from, To = to, Term = term };
             case QuiesceKind:
-            {
-                var attempt = input.ReadVarint();
-                return new Quiesce(input.ReadPosition(), attempt) { From = from, To = to, Term = term };
-            }
+                {
+                    var attempt = input.ReadVarint();
+                    return new Quiesce(input.ReadPosition(), attempt) { From = from, To = to, Term = term };
+                }
 
             case QuiesceAgreedKind:
                 return new QuiesceAgreed(input.ReadVarint()) { From = from, To = to, Term = term };
             case RequestReadIndexKind:
                 return new RequestReadIndex(input.ReadVarint()) { From = from, To = to, Term = term };
             case ReadIndexReplyKind:
-            {
-                var request = input.ReadVarint();
-                return new ReadIndexReply(request, new LogIndex(input.ReadVarint())) { From = from, To = to, Term = term };
-            }
+                {
+                    var request = input.ReadVarint();
+                    return new ReadIndexReply(request, new LogIndex(input.ReadVarint())) { From = from, To = to, Term = term };
+                }
 
             default:
                 throw new MessageFormatException($"kind {kind} is not known");

@@ -38,7 +38,10 @@ internal static class ShellTranscript
     {
         var start = new ProcessStartInfo("sh", ["-c", line])
         {
-            WorkingDirectory = directory, RedirectStandardInput = true, RedirectStandardOutput = true, RedirectStandardError = true,
+            WorkingDirectory = directory,
+            RedirectStandardInput = true,
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
         };
         start.Environment["PATH"] = $"{programs}:{start.Environment["PATH"]}";
         foreach (var (name, value) in environment)

@@ -151,7 +151,10 @@ public sealed class LabFaultTests
             {
                 cluster.Faults = Unreliable with
                 {
-                    LongDelayPercent = 67, LongDelayOfAnswersOnly = true, LongDelayMin = 200, LongDelayMax = 2200,
+                    LongDelayPercent = 67,
+                    LongDelayOfAnswersOnly = true,
+                    LongDelayMin = 200,
+                    LongDelayMax = 2200,
                 };
             }
 

@@ -24,13 +24,16 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
     private const int ReadBytes = 64 * 1024;
 
     private static readonly Problem TooManyExports = new(
-        503, "busy", "Busy", $"{ExportsMax} exports run on this node; nothing was done.") { RetryAfter = TimeSpan.FromSeconds(1) };
+        503, "busy", "Busy", $"{ExportsMax} exports run on this node; nothing was done.")
+    { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static readonly Problem ShardGone = new(
-        503, "wrong-shard", "The shard is moving", "The shard is not served here now.") { RetryAfter = TimeSpan.FromSeconds(1) };
+        503, "wrong-shard", "The shard is moving", "The shard is not served here now.")
+    { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static readonly Problem NobodyKnown = new(
-        503, "no-leader", "No leader", "The shard's group is on other nodes, and none with an HTTP address is known.") { RetryAfter = TimeSpan.FromSeconds(1) };
+        503, "no-leader", "No leader", "The shard's group is on other nodes, and none with an HTTP address is known.")
+    { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static readonly Problem OtherShard = new(
         400, "malformed", "Not understood", "The body is of another shard than the path.");

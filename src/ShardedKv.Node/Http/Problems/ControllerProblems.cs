@@ -23,7 +23,8 @@ internal static class ControllerProblems
         $"It was never asked for, or is forgotten: the last {ClusterRecord.FinishedMax} finished ones are kept.");
 
     public static Problem BodyTooLong(int bytesMax) => new(
-        413, "body-too-large", "The body is too large", $"An operation has at most {bytesMax} bytes.") { Close = true };
+        413, "body-too-large", "The body is too large", $"An operation has at most {bytesMax} bytes.")
+    { Close = true };
 
     public static Problem Malformed(string detail) => new(400, "malformed", "Not understood", detail);
 
@@ -37,7 +38,8 @@ internal static class ControllerProblems
     /// <summary>The weaker read is the way out for a caller that cannot wait.</summary>
     public static Problem NotConfirmed(string reason) => new(
         503, "not-confirmed", "Not confirmed",
-        $"{Sentence(reason)} Ask again, or ask with read=eventual for what this node knows, which may be old.") { RetryAfter = ElectionTime };
+        $"{Sentence(reason)} Ask again, or ask with read=eventual for what this node knows, which may be old.")
+    { RetryAfter = ElectionTime };
 
     public static Problem Refused(string reason) => new(409, "refused", "Refused", Sentence(reason));
 
