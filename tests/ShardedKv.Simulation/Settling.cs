@@ -16,8 +16,8 @@ internal sealed class Settling(World world)
     /// <summary>The same where shards move: those of one shard come one after the other, and each may take dozens of messages and answers.</summary>
     private static readonly TimeSpan MovesBound = TimeSpan.FromSeconds(600);
 
-    /// <summary>What is due later was given up, and is remembered for as long as a session lives.</summary>
-    private const long SoonMilliseconds = 60_000;
+    /// <summary>What is due later was given up, and is remembered for some lifetimes of a session. Longer than <see cref="RestCheck"/> looks on.</summary>
+    private const long SoonMilliseconds = 30_000;
 
     private static readonly TimeSpan Look = TimeSpan.FromMilliseconds(100);
 

@@ -25,6 +25,8 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
 {
     private const long PatienceMilliseconds = 2_000;
 
+    private const int AbortLifetimes = 4;
+
     private readonly Dictionary<Guid, PreparedPart> prepared = [];
     private readonly Dictionary<Guid, DecidedTransaction> decided = [];
     private readonly Dictionary<byte[], Guid> locks = new(StoreKeyComparer.Instance);
@@ -141,9 +143,11 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     /// <summary>Whoever has prepared it has had time enough.</summary>
     public static LogTime DueOf(PreparedPart part) => part.Time.After(PatienceMilliseconds);
 
-    /// <summary>That a transaction was given up is kept for as long as a late step of it could come.</summary>
+    /// <summary>That a transaction was given up is kept for as long as its commit could come.</summary>
+    /// <remarks>That is three lifetimes of a session. For one, the shard that has given its part up tells who asks again under the same id that it is prepared. For another, a region
+    /// goes on with the transaction, and may ask for the commit under a new session. For a third that question is taken. The fourth is for shards whose times run apart.</remarks>
     public static LogTime DueOf(DecidedTransaction decision, StoreLimits limits) =>
-        decision.Time.After(decision.Decision == Decision.Abort ? (long)limits.SessionLifetime.TotalMilliseconds + 1 : PatienceMilliseconds);
+        decision.Time.After(decision.Decision == Decision.Abort ? AbortLifetimes * (long)limits.SessionLifetime.TotalMilliseconds : PatienceMilliseconds);
 
     private static byte[] Row(LogTime time, Decision decision, ReadOnlyMemory<byte> step, List<ReadOnlyMemory<byte>> waiting)
     {

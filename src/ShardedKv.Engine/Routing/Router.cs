@@ -109,7 +109,7 @@ public sealed class Router<TClient>
     public void Accept(TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now)
     {
         var pending = new PendingRequest<TClient>(
-            _pending.NextNumber(), client, request, now.Milliseconds + (long)deadline.TotalMilliseconds);
+            _pending.NextNumber(), client, request, now.Milliseconds + (long)_options.DeadlineOf(request, deadline).TotalMilliseconds);
         var refusal = _pending.Count >= _options.RequestsMax || !_pending.TryBegin(request) ? new Busy(_options.RetryPauseMax) : (KvReply?)RequestRules.Refusal(request, _meta?.Limits);
         if (refusal is null)
         {

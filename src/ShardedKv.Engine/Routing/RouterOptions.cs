@@ -38,6 +38,9 @@ public sealed record RouterOptions
     internal TimeSpan PauseMaxAfter(KvReply reply) =>
         (reply is WrongShard || (reply is Busy busy && busy.RetryAfter <= RetryPause)) && RetryPause * 4 < RetryPauseMax ? RetryPause * 4 : RetryPauseMax;
 
+    /// <summary>Shards remember for a limited time that they have given a transaction up, so none goes on for longer than a session lives.</summary>
+    internal TimeSpan DeadlineOf(KvRequest request, TimeSpan wanted) => request is Transaction or GetMany && wanted > SessionLifetime ? SessionLifetime : wanted;
+
     internal TimeSpan TimeoutOf(KvRequest request) => request switch
     {
         Scan or GetMany { IsLong: true } => ScanTimeout,

@@ -39,6 +39,9 @@ internal sealed class BankBench
 
     public GroupUnderTest Group { get; }
 
+    /// <summary>What it is true of does not arrive.</summary>
+    public Func<KvRequest, bool> IsLost { get; set; } = _ => false;
+
     /// <summary>Keys of so many different shards.</summary>
     public static Key[] KeysOfShards(int count, int shards = 8)
     {
@@ -84,6 +87,11 @@ internal sealed class BankBench
         var place = _random.Next(_sent.Count);
         var (region, request) = _sent[place];
         _sent.RemoveAt(place);
+        if (IsLost(request.Request))
+        {
+            return true;
+        }
+
         KvReply reply;
         if (request.IsWrite)
         {

@@ -107,8 +107,8 @@ public sealed class TransactionTests
                 bench.Pass(50);
             }
 
-            // What was given up is remembered for an hour.
-            foreach (var time in (long[])[1_100, 1_100, 1_100, 1_100, 1_100, 1_100, 3_601_000, 1_100, 1_100, 3_601_000, 1_100])
+            // What was given up is remembered for four hours.
+            foreach (var time in (long[])[1_100, 1_100, 1_100, 1_100, 1_100, 1_100, 14_401_000, 1_100, 1_100, 14_401_000, 1_100])
             {
                 bench.Pass(time);
                 while (bench.Step())
@@ -166,6 +166,62 @@ public sealed class TransactionTests
             Assert.Equal("1 1 1 1", string.Join(' ', Texts(bench.Do(transaction))));
             Assert.Equal("1 1 1 1", string.Join(' ', Texts(bench.Do(new Transaction([], [.. Keys[..4].Select(key => new Get(key))], [])))));
         }
+    }
+
+    /// <summary>One shard gives its part up, and the one that decides notes so. The question to commit does not arrive for hours, and is asked again all the time.</summary>
+    [Theory, InlineData(59), InlineData(61), InlineData(121), InlineData(241), InlineData(301)]
+    public void No_part_is_done_of_a_transaction_that_was_given_up_however_late_its_commit_comes(int minutes)
+    {
+        _bench.IsLost = request => request is TransactionStep { Kind: StepKind.Commit };
+        _bench.Ask("one", new Transaction([], [new Increment(Keys[0]), new Increment(Keys[1])], []), deadline: TimeSpan.FromDays(1));
+
+        for (var minute = 0; minute < minutes; minute++)
+        {
+            while (_bench.Step())
+            {
+            }
+
+            _bench.Pass(60_000);
+        }
+
+        _bench.IsLost = _ => false;
+        while (_bench.Step())
+        {
+        }
+
+        // Within its hour it begins anew; after it nothing is done.
+        var expected = minutes < 60 ? "1 1" : " ";
+        Assert.Equal(expected, string.Join(' ', Texts(_bench.Do(new Transaction([], [new Get(Keys[0]), new Get(Keys[1])], [])))));
+    }
+
+    /// <summary>The shard that has given its part up still answers the first step as before, for an hour.</summary>
+    [Fact]
+    public void One_that_was_given_up_and_is_sent_again_at_the_end_of_its_hour_is_done_whole()
+    {
+        var transaction = new Transaction([], [new Increment(Keys[0]), new Increment(Keys[1])], []) { Id = RequestId.FromText("again") };
+        _bench.IsLost = request => request is TransactionStep { Kind: StepKind.Commit };
+        _bench.Ask("one", transaction);
+        for (var second = 0; second < 3_620; second++)
+        {
+            if (second == 3_590)
+            {
+                _bench.Ask("one", transaction, deadline: TimeSpan.FromMinutes(1));
+            }
+
+            while (_bench.Step())
+            {
+            }
+
+            _bench.Pass(1_000);
+        }
+
+        _bench.IsLost = _ => false;
+        _bench.Pass(1_000);
+        while (_bench.Step())
+        {
+        }
+
+        Assert.Equal("1 1", string.Join(' ', Texts(_bench.Do(new Transaction([], [new Get(Keys[0]), new Get(Keys[1])], [])))));
     }
 
     /// <summary>What nobody goes on with is done so that its sender can ask for the answer; but done it is, also where no answer is kept any more.</summary>

@@ -23,6 +23,9 @@ internal static class RestCheck
         world.Time.RunUntil(world.Time.Now + WatchedMax, () => world.Regions.All(region => region.IsAtRest));
         world.Time.RunUntil(world.Time.Now + HeldMax, () => false);
         world.Time.RunUntil(world.Time.Now + world.Scenario.Network.LateMax, () => false);
+
+        // A late message may have left something to finish.
+        new Settling(world).Run();
         Pass(world);
         var (elections, terms, committed, packets) = (world.Checks.Elections, Terms(world), world.Checks.Committed, world.Network.Sent);
         Pass(world);
