@@ -70,6 +70,19 @@ public sealed class NumberedWriteTests
         Assert.Equal("aa@v2", group.Text("k"));
     }
 
+    [Fact]
+    public void An_answer_that_the_client_lacks_outlasts_those_before_it()
+    {
+        var group = Serving(shards: 1);
+        group.Apply(Numbered(1, A));
+        var second = group.Apply(Numbered(2, A));
+
+        group.Apply(Numbered(3, A, done: 1));
+
+        Assert.Equal(second, group.Apply(Numbered(2, A, done: 1)));
+        Assert.Equal("aaa@v3", group.Text("k"));
+    }
+
     /// <summary>Two sessions of one client would not know of each other's writes. So a node that names another time is told the right one.</summary>
     [Fact]
     public void A_shard_has_one_session_of_a_client_whichever_node_it_comes_from()
