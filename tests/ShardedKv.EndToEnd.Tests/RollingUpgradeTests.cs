@@ -60,6 +60,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
         await ChangeAsync(http, nodes, nodes[1], Newer);
         await MoveBothWaysAsync(nodes, nodes[2]);
         await ReadAsync(http, nodes);
+        await LaterRequests.AreDoneUpToAsync(level, http, nodes[0].Address);
         await clients.MoreAsync(100);
 
         if (Older != Newer)
@@ -71,6 +72,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
 
         await ChangeAsync(http, nodes, nodes[2], Newer);
         await RisesAsync(http, nodes);
+        await LaterRequests.AreDoneUpToAsync(FeatureLevels.Known, http, nodes[0].Address);
         await clients.MoreAsync(100);
 
         var history = await clients.EndAsync();
