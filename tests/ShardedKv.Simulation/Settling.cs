@@ -90,7 +90,7 @@ internal sealed class Settling(World world)
             return $"{keeping.Disk} at {keeping.Machine.LogTime} keeps a key that expires at {keeping.Machine.FirstExpiry}";
         }
 
-        if (shells.FirstOrDefault(shell => shell.Machine.FirstUnfinished <= shell.Machine.LogTime.After(SoonMilliseconds)) is { } waiting)
+        if (shells.FirstOrDefault(shell => shell.Machine.FirstUnfinished <= shell.LogTime.After(SoonMilliseconds)) is { } waiting)
         {
             return $"{waiting.Disk} at {waiting.Machine.LogTime} has a transaction that is to be finished from {waiting.Machine.FirstUnfinished} on";
         }

@@ -54,6 +54,9 @@ internal sealed class GroupReplica<TOrigin>
 
     public ReplicaStatus Status => life.Status;
 
+    /// <summary>The group's time by this replica's clock; null before the first tick.</summary>
+    internal LogTime? LogTime => life.LogTime;
+
     /// <summary>As in <see cref="ReplicaLife"/>. Who leaves ticks out calls <see cref="Follow(LogTime?)"/> instead.</summary>
     public bool IsAsleep => life.IsAsleep;
 

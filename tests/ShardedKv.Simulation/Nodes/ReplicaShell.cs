@@ -6,6 +6,7 @@ using ShardedKv.Core.Life;
 using ShardedKv.Core.Members;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Replicas;
+using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Disks;
 using ShardedKv.Simulation.Network;
@@ -109,6 +110,9 @@ internal sealed class ReplicaShell
 
     /// <summary>What the group serves and hands over, as this replica has applied it.</summary>
     public ShardGroupMachine Machine => _context.Machine;
+
+    /// <summary>Goes on while the group is idle, which that of its machine does not.</summary>
+    public LogTime LogTime => _context.Replica.LogTime ?? Machine.LogTime;
 
     /// <summary>Some other node is thought lost.</summary>
     public void Suspect(ReplicaId replica) => Input(() => _context.Replica.NodeSuspected(replica));
