@@ -77,7 +77,9 @@ public enum ScanContent
 /// <param name="Next">There may be more: ask again with this as <see cref="Scan.After"/>. Null: that was all.</param>
 public sealed record Scanned(ImmutableArray<ScannedRow> Rows, long Count, Key? Next) : KvReply
 {
-    /// <summary>The moment that each shard was shown at, for reads with <see cref="ReadTier.Session"/> that are to be no older.</summary>
+    /// <summary>The moment that each shard was shown at, for reads with <see cref="ReadTier.Session"/> that are to be no older, and for a <see cref="Watch"/> that goes on from there.</summary>
+    /// <remarks>Keys that have expired and are not removed yet are left out. Only after a scan at <see cref="ReadTier.Session"/> does no replica show them to the session again; for that
+    /// its token may be one change ahead, and is none for a watch.</remarks>
     public SessionToken Seen { get; init; } = SessionToken.Empty;
 
     public override bool MaySendAgain => false;

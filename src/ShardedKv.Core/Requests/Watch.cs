@@ -32,7 +32,7 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
     /// <summary>Keys and values of an answer, about: it ends with the change that reaches it.</summary>
     public const int BytesMax = 1024 * 1024;
 
-    /// <summary>Changes after it are told: the <see cref="Watched.Next"/> of the answer before, the <see cref="Scanned.Seen"/> of a scan's first answer, or the token of a session. Null: those from now on.</summary>
+    /// <summary>Changes after it are told: the <see cref="Watched.Next"/> of the answer before, or the <see cref="Scanned.Seen"/> of a scan's first answer. Null: those from now on.</summary>
     public SessionToken? From { get; init; }
 
     public override bool IsWrite => false;

@@ -173,7 +173,7 @@ public sealed class ShardGroupMachine : IGroupMachine
         }
 
         var (shown, hides) = ShardScan.Read(request, served.ValuePrefix, GroupRecord.LoadLogTime(snapshot).After(served.TimeOffset), snapshot);
-        return shown with { Mark = KvReply.MarkOf(served.Shard, hides ? revision.Next() : revision) };
+        return shown with { Mark = KvReply.MarkOf(served.Shard, ShardScan.Seen(request, revision, hides)) };
     }
 
     private KvReply Read(GetLock request, IStoreSnapshot snapshot, LogTime now)

@@ -48,6 +48,11 @@ internal static class ShardScan
         }
     }
 
+    /// <summary>The revision that the answer is marked with.</summary>
+    /// <remarks>A watch goes on behind it, so it is the one that is shown: the next may be a write of any key. Only a scan in a session is told the next where it hides keys, as a
+    /// get is, so that no replica shows them to that session again (<see cref="ExpiryRules"/>).</remarks>
+    public static Revision Seen(Scan scan, Revision shown, bool hides) => hides && scan.Tier is ReadTier.SessionTier ? shown.Next() : shown;
+
     /// <summary>Whether a transaction has locked a key of the range.</summary>
     public static bool HasLocks(Scan scan, byte[] lockPrefix, IStoreSnapshot snapshot)
     {

@@ -41,6 +41,22 @@ public sealed class ExpiryTests
         Assert.IsType<TooStale>(_group.Machine.Read(new Get(Key.FromText("k")) { Tier = ReadTier.Session(SessionToken.Empty.With(mark)) }, before));
     }
 
+    /// <summary>A watch goes on behind a listing's mark, and the next revision may be a write of any key.</summary>
+    [Fact]
+    public void A_scan_that_hides_a_key_is_marked_with_the_revision_that_it_shows_unless_it_is_in_a_session()
+    {
+        Do(Of("k", "v", 1000));
+        Pass(1000);
+        using var snapshot = _group.Store.Snapshot();
+        var scan = new Scan(KeyRange.All) { Shard = new RoutingRange(0, RoutingRange.EndMax), ShardBytesMax = 1000 };
+
+        var listed = Assert.IsType<Scanned>(_group.Machine.Read(scan, snapshot));
+        var inSession = Assert.IsType<Scanned>(_group.Machine.Read(scan with { Tier = ReadTier.Session(SessionToken.Empty) }, snapshot));
+
+        Assert.Equal((0, new Revision(1)), (listed.Rows.Length, listed.Mark!.Value.Revision));
+        Assert.Equal((0, new Revision(2)), (inSession.Rows.Length, inSession.Mark!.Value.Revision));
+    }
+
     [Fact]
     public void What_only_a_clock_says_is_told_to_nobody_who_could_see_it_otherwise_later()
     {

@@ -5,8 +5,8 @@ using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Checks;
 
-/// <summary>An answer to a scan shows each shard as one revision left it: every key that it had then, once, in order, and none besides. A shard that hides keys because their
-/// time has passed is marked with the revision after that one.</summary>
+/// <summary>An answer to a scan shows each shard as one revision left it: every key that it had then, once, in order, and none besides. It may leave out keys whose time
+/// has passed. That very revision is in the answer's token, behind which a watch goes on.</summary>
 internal sealed class ScanCheck(ReferenceStore reference, Configuration configuration, VirtualTime time)
 {
     /// <returns>Of each key that the answer speaks of, what a <see cref="Get"/> at that moment would have been told; nothing where values were not asked for.</returns>
@@ -24,21 +24,20 @@ internal sealed class ScanCheck(ReferenceStore reference, Configuration configur
         }
 
         // How many there are does not say which are hidden.
-        if (scan.Content == ScanContent.Count && covered.Any(key => reference.MayBeOver(key, RevisionOf(key, shown) - 1, time.Now) || reference.MayBeOver(key, RevisionOf(key, shown), time.Now)))
+        if (scan.Content == ScanContent.Count && covered.Any(key => MayBeHidden(key, shown)))
         {
             return [];
         }
 
         var rows = shown.Rows.Select(row => row.Key).ToHashSet();
-        var ahead = scan.Content == ScanContent.Count ? [] : covered.Where(key => rows.Contains(key) != (At(key, shown, []) is not null)).Select(ShardOf).ToHashSet();
-        var expected = covered.Where(key => At(key, shown, ahead) is not null && (rows.Contains(key) || !IsHidden(key, shown, ahead))).ToArray();
+        var expected = covered.Where(key => At(key, shown) is not null && (rows.Contains(key) || !MayBeHidden(key, shown))).ToArray();
         if (scan.Content == ScanContent.Count ? shown.Count != expected.Length : !expected.SequenceEqual(shown.Rows.Select(row => row.Key)))
         {
             throw new PropertyViolation(
                 Property.Scan, $"{scan} shows {shown.Count} keys, {string.Join(", ", shown.Rows.Select(row => row.Key))}, where {shown.Seen} had {string.Join(", ", expected)}");
         }
 
-        return scan.Content == ScanContent.Values ? covered.Select(key => (key, Reply(key, shown, ahead))).ToArray() : [];
+        return scan.Content == ScanContent.Values ? covered.Select(key => (key, Reply(key, shown))).ToArray() : [];
 
         bool IsBehind(Key key, Key place) => scan.Descending ? key < place : key > place;
     }
@@ -47,17 +46,15 @@ internal sealed class ScanCheck(ReferenceStore reference, Configuration configur
 
     private long RevisionOf(Key key, Scanned shown) => shown.Seen.Of(ShardOf(key)).Value;
 
-    /// <param name="ahead">The shards that are marked with the revision after that which they show.</param>
-    private string? At(Key key, Scanned shown, HashSet<ShardId> ahead) => reference.Value(key, RevisionOf(key, shown) - (ahead.Contains(ShardOf(key)) ? 1 : 0));
+    private string? At(Key key, Scanned shown) => reference.Value(key, RevisionOf(key, shown));
 
-    private bool IsHidden(Key key, Scanned shown, HashSet<ShardId> ahead) =>
-        ahead.Contains(ShardOf(key)) && reference.MayBeOver(key, RevisionOf(key, shown) - 1, time.Now);
+    private bool MayBeHidden(Key key, Scanned shown) => reference.MayBeOver(key, RevisionOf(key, shown), time.Now);
 
-    private KvReply Reply(Key key, Scanned shown, HashSet<ShardId> ahead)
+    private KvReply Reply(Key key, Scanned shown)
     {
         var revision = shown.Seen.Of(ShardOf(key));
         var mark = revision.Value == 0 ? default(ShardMark?) : new ShardMark(ShardOf(key), revision);
-        if (At(key, shown, ahead) is not { } value || shown.Rows.All(row => row.Key != key))
+        if (At(key, shown) is not { } value || shown.Rows.All(row => row.Key != key))
         {
             return new NotFound { Mark = mark };
         }
