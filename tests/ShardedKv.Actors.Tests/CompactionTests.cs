@@ -49,6 +49,9 @@ public sealed class CompactionTests
         }
 
         await cluster.StopAsync(2);
+
+        // One that it lacks has to go: a log that begins just behind its last entry would still serve it.
+        Assert.IsType<Done>(await cluster.AskUntilDoneAsync(0, Put(0, "missed")));
         long[] missed = [(await ReplicaDisk.EventsAsync(cluster, 0)).Last, (await ReplicaDisk.EventsAsync(cluster, 1)).Last];
         using var patience = new CancellationTokenSource(TestCluster.Patience);
         for (var i = 0; await IsThereAsync(cluster, missed); i++)
