@@ -37,7 +37,7 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
 
     public override bool IsWrite => false;
 
-    internal override bool MayBeHeld => true;
+    internal override bool MayBeHeld => From is not null;
 
     /// <summary>What is asked of one shard; null: of all.</summary>
     internal RoutingRange? Shard { get; init; }
