@@ -26,7 +26,7 @@ public sealed record ReplicaOptions
     /// <summary>Payload bytes in them; beyond it no further append is sent. One append always fits.</summary>
     public long InFlightBytesMax { get; init; } = 8L * 1024 * 1024;
 
-    /// <summary>Ticks a follower may take to install a snapshot before the leader begins with it again.</summary>
+    /// <summary>Ticks a follower may take to install a snapshot before the leader begins with it again. Each further attempt gets twice as many as the one before.</summary>
     public int SnapshotTicksMax { get; init; } = 6000;
 
     /// <summary>Idle ticks after which a group falls asleep; 0: never.</summary>

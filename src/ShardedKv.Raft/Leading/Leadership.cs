@@ -68,12 +68,12 @@ internal sealed class Leadership
         var installs = false;
         foreach (var follower in Followers.Span)
         {
-            if (_state.Ticks - follower.HeardTick >= _state.Options.ElectionTicksMax
-                || follower.InstallsSince(_state.Options.SnapshotTicksMax, _state.Ticks))
+            if (_state.Ticks - follower.HeardTick >= _state.Options.ElectionTicksMax)
             {
                 follower.GiveUp(First);
             }
 
+            follower.GiveUpLateSnapshot(_state.Options.SnapshotTicksMax, First, _state.Ticks);
             installs |= follower.State == ProgressState.Snapshot;
         }
 

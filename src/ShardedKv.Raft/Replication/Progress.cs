@@ -4,10 +4,14 @@ namespace ShardedKv.Raft;
 /// <remarks>A probe carries entries. One without them would save bytes where logs conflict, and cost each new leader a round trip.</remarks>
 internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlight, long tick)
 {
+    // With the default of two minutes that is more than a day.
+    private const int SnapshotDoublingsMax = 10;
+
     private bool _probeSent;
     private bool _askedSinceHeartbeat;
     private LogIndex _first;
     private long _snapshotTick;
+    private int _snapshotDoublings;
 
     public ReplicaId Replica => replica;
 
@@ -79,6 +83,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
             case ProgressState.Snapshot when match.Next() >= _first:
                 State = ProgressState.Replicate;
                 OfferDue = false;
+                _snapshotDoublings = 0;
                 break;
             case ProgressState.Snapshot:
                 OfferDue |= FirstSinceHeartbeat();
@@ -125,7 +130,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         }
     }
 
-    /// <summary>The follower has not answered for long, or not installed a snapshot for very long: what was sent is taken for lost.</summary>
+    /// <summary>The follower has not answered for long: what was sent is taken for lost.</summary>
     public void GiveUp(LogIndex first)
     {
         if (State != ProgressState.Probe)
@@ -134,7 +139,18 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
         }
     }
 
-    public bool InstallsSince(long ticks, long now) => State == ProgressState.Snapshot && now - _snapshotTick >= ticks;
+    /// <summary>A snapshot holds the log back, so one that is not installed in time is given up. The next gets twice as long: a store that takes longer to fetch would never arrive.</summary>
+    /// <param name="ticks">What the first one gets.</param>
+    /// <param name="first">The first index the leader's log can still send.</param>
+    /// <param name="now">The tick.</param>
+    public void GiveUpLateSnapshot(long ticks, LogIndex first, long now)
+    {
+        if (State == ProgressState.Snapshot && now - _snapshotTick >= ticks << _snapshotDoublings)
+        {
+            _snapshotDoublings = Math.Min(_snapshotDoublings + 1, SnapshotDoublingsMax);
+            GiveUp(first);
+        }
+    }
 
     /// <summary>The leader's log now begins at <paramref name="first"/>.</summary>
     public void Compacted(LogIndex first)

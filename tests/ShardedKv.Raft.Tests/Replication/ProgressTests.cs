@@ -168,11 +168,36 @@ public sealed class ProgressTests
     public void A_follower_that_needs_a_snapshot_is_given_up_after_long_and_probed_again()
     {
         var progress = Installing();
-        Assert.Equal((false, true), (progress.InstallsSince(100, 99), progress.InstallsSince(100, 100)));
+        progress.GiveUpLateSnapshot(100, I(11), now: 99);
+        Assert.Equal(ProgressState.Snapshot, progress.State);
 
-        progress.GiveUp(I(11));
+        progress.GiveUpLateSnapshot(100, I(11), now: 100);
 
         Assert.Equal((ProgressState.Probe, I(11), false, true), (progress.State, progress.Next, progress.OfferDue, progress.MaySend(I(11))));
+    }
+
+    [Fact]
+    public void Each_snapshot_gets_twice_the_time_of_the_one_that_was_given_up_until_the_follower_has_caught_up()
+    {
+        var progress = Installing();
+        Assert.Equal([100, 200, 400], [TicksUntilGivenUp(first: 11), TicksUntilGivenUp(first: 11), TicksUntilGivenUp(first: 11)]);
+
+        progress.Accepted(I(10));
+        progress.Compacted(I(21));
+
+        Assert.Equal(100, TicksUntilGivenUp(first: 21));
+
+        int TicksUntilGivenUp(int first)
+        {
+            progress.Rejected(I(first - 1), I(1), I(first), now: 0);
+            var ticks = 0;
+            while (progress.State == ProgressState.Snapshot)
+            {
+                progress.GiveUpLateSnapshot(100, I(first), ++ticks);
+            }
+
+            return ticks;
+        }
     }
 
     [Fact]
