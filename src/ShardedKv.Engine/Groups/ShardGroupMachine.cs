@@ -17,9 +17,6 @@ namespace ShardedKv.Core.Groups;
 /// it. Everything that decides an outcome is in the log or the store, so that replicas fed the same entries hold equal bytes.</summary>
 public sealed class ShardGroupMachine : IGroupMachine
 {
-    /// <summary>A transaction has locked a key, for some milliseconds.</summary>
-    private static readonly TimeSpan UntilResolved = TimeSpan.FromMilliseconds(5);
-
     /// <summary>Of earlier entries. Who misses one asks again some seconds later.</summary>
     private const int PassedLocksMax = 1_000;
 
@@ -125,7 +122,7 @@ public sealed class ShardGroupMachine : IGroupMachine
 
         if (hasLocks && IsCurrent(request.Tier) && snapshot.TryGet(StoreKeys.Value(owned.LockPrefix, request.Key.Span), out _))
         {
-            return new Busy(UntilResolved);
+            return TransactionWrites.Locked;
         }
 
         var prefix = owned.ValuePrefix;
@@ -169,7 +166,7 @@ public sealed class ShardGroupMachine : IGroupMachine
 
         if (hasLocks && IsCurrent(request.Tier) && ShardScan.HasLocks(request, served.LockPrefix, snapshot))
         {
-            return new Busy(UntilResolved);
+            return TransactionWrites.Locked;
         }
 
         var (shown, hides) = ShardScan.Read(request, served.ValuePrefix, GroupRecord.LoadLogTime(snapshot).After(served.TimeOffset), snapshot);
@@ -330,7 +327,7 @@ public sealed class ShardGroupMachine : IGroupMachine
         var shard = state.Serving[place];
         if (TransactionWrites.IsHeldUp(command.Request, shard))
         {
-            return new Busy(UntilResolved);
+            return TransactionWrites.Locked;
         }
 
         state.ShardGenerations.Touch(shard);

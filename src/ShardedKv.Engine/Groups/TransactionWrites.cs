@@ -19,6 +19,9 @@ internal static class TransactionWrites
     /// <summary>At once; the next look finds the others.</summary>
     private const int FoundMax = 256;
 
+    /// <summary>A transaction has locked the key, for some milliseconds. A region knows this answer from other ones by its time.</summary>
+    public static Busy Locked { get; } = new(TimeSpan.FromMilliseconds(5));
+
     /// <summary>Whether another transaction has locked a key of the request: it has to wait.</summary>
     public static bool IsHeldUp(in RequestView request, ShardGeneration shard)
     {
@@ -31,6 +34,14 @@ internal static class TransactionWrites
             _ => transactions.IsLocked(request.Key.Span),
         };
     }
+
+    /// <summary>Those that <see cref="IsHeldUp"/> looks at.</summary>
+    public static IEnumerable<ReadOnlyMemory<byte>> KeysOf(in RequestView request) => request.Kind switch
+    {
+        RequestKind.Transaction => TransactionCodec.Read(request.Value)?.PartKeys ?? [],
+        RequestKind.Batch => BatchCodec.TryRead(request.Value, out var operations) ? operations.Select(operation => operation.Key) : [],
+        _ => [request.Key],
+    };
 
     public static StoredReply Apply(in RequestView request, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {

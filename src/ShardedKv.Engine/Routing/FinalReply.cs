@@ -1,3 +1,4 @@
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
@@ -14,6 +15,9 @@ internal static class FinalReply
 
         // There will be no room by then, and at the deadline it could not be said that nothing was done.
         Busy busy when !request.MayBeDone && now.Milliseconds + busy.RetryAfter.TotalMilliseconds > request.Deadline => reply,
+
+        // The whole has another way.
+        Busy when request.Attempts >= request.Of?.Whole.Gathering!.LockedAttemptsMax && reply == TransactionWrites.Locked => reply,
 
         // An attempt before may have been applied and its answer lost; the session that would say so is gone.
         Rejected { Reason: RejectReason.SessionExpired or RejectReason.SessionWindow or RejectReason.SessionInFuture } refused when request.MayBeDone =>

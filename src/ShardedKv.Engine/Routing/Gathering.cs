@@ -41,6 +41,9 @@ internal abstract class Gathering
     /// <summary>How long the part that is asked next may take; null: until the deadline.</summary>
     public virtual TimeSpan? Patience => null;
 
+    /// <summary>After so many attempts a part is answered that its key is locked; null: it waits until the key is free.</summary>
+    public virtual int? LockedAttemptsMax => null;
+
     /// <summary>Of the part that is asked next.</summary>
     /// <param name="whole">That of the whole.</param>
     public long DeadlineOf(long whole, MonotonicTime now) => Patience is { } patience ? Math.Min(whole, now.Milliseconds + (long)patience.TotalMilliseconds) : whole;
@@ -48,9 +51,18 @@ internal abstract class Gathering
     /// <summary>More that <see cref="Take"/> has to ask, each as a part of its own.</summary>
     public Queue<(int Part, KvRequest Request)> Asks { get; } = new();
 
-    /// <summary>What has yet to be done once the answer is given, by whose outcome nobody is kept waiting.</summary>
-    public List<KvRequest> Afterwards { get; } = [];
+    /// <summary>What has yet to be done, by whose outcome nobody is kept waiting. The router takes it after each answer to a part.</summary>
+    public Queue<KvRequest> Afterwards { get; } = new();
 
     /// <summary>Null while parts are missing.</summary>
     public abstract KvReply? Answer { get; }
+
+    /// <summary>Adds to <see cref="Afterwards"/>.</summary>
+    protected void Leave(params IEnumerable<KvRequest> requests)
+    {
+        foreach (var request in requests)
+        {
+            Afterwards.Enqueue(request);
+        }
+    }
 }

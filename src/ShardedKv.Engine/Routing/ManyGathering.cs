@@ -1,4 +1,5 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
@@ -27,6 +28,9 @@ internal abstract class ManyGathering : Gathering
 
     /// <summary>A shard did not answer.</summary>
     public bool HasFailed => replies.Any(reply => reply is not (Found or NotFound or Rejected));
+
+    /// <summary>Keys were locked, and nothing else has failed.</summary>
+    public bool IsHeldUp => HasFailed && replies.All(reply => reply is Found or NotFound or Rejected || reply == TransactionWrites.Locked);
 
     /// <summary>Nothing has changed since then; keys that could not be read do not count. One that is absent both times may have been there in between, unless its shard has stood still.</summary>
     public bool IsAs(ManyGathering before) => replies.Zip(before.replies).Index().All(both => both.Item switch

@@ -6,13 +6,16 @@ using ShardedKv.Core.Sessions;
 namespace ShardedKv.Core.Routing;
 
 /// <summary>
-/// Reads keys of several shards as they all are at one moment. They are read twice: what has not changed from one time to the next was so in between. Keys that are written all the time are
-/// read by a transaction in the end, which keeps writers away from them.
+/// Reads keys of several shards as they all are at one moment. They are read twice: what has not changed from one time to the next was so in between. Keys that are written all the time, or
+/// stay locked, are read by a transaction in the end, which keeps writers away from them.
 /// </summary>
 internal sealed class MomentGathering(GetMany whole, Func<SessionId> newId) : Gathering
 {
     /// <summary>Then a transaction reads them: it writes to the log of each shard, and no read does.</summary>
     private const int ReadsMax = 4;
+
+    /// <summary>About a tenth of a second. A read that has waited for its key finds it written, and the next one would wait again: a transaction waits once.</summary>
+    private const int AttemptsWhileLocked = 4;
 
     private static readonly Unavailable NoMoment = new("the keys could not be read at one moment: they are written all the time, or a shard did not answer in time");
 
@@ -21,11 +24,14 @@ internal sealed class MomentGathering(GetMany whole, Func<SessionId> newId) : Ga
     private Gathering asks = new GetGathering(whole);
     private GetGathering? before;
     private int reads = 1;
+    private bool isTooLarge;
     private KvReply? answer;
 
     public override bool IsScan => false;
 
     public override KvReply? Answer => answer;
+
+    public override int? LockedAttemptsMax => asks is GetGathering && !isTooLarge ? AttemptsWhileLocked : null;
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
@@ -41,14 +47,27 @@ internal sealed class MomentGathering(GetMany whole, Func<SessionId> newId) : Ga
             Asks.Enqueue(more);
         }
 
+        if (asks.Answer is null)
+        {
+            return next;
+        }
+
+        Leave(asks.Afterwards);
         switch (asks.Answer)
         {
-            case null:
-                return next;
+            case ManyAnswered when asks is GetGathering { IsHeldUp: true } && !isTooLarge:
+            case OutcomeUnknown when asks is TransactionGathering { HasLostReplies: true }:
+                Ask(Transaction());
+                break;
             case ManyAnswered when asks is GetGathering read && !read.IsOfOneMoment && !read.HasFailed && !(before is not null && read.IsAs(before)):
                 before = read;
-                ReadAgain();
-                return null;
+                Ask(++reads <= ReadsMax ? new GetGathering(whole) : Transaction());
+                break;
+            case TransactionRefused { Why.Reason: RejectReason.BatchBounds } when !isTooLarge && reads <= ReadsMax:
+                // The reads that are left may show what no transaction can.
+                isTooLarge = true;
+                Ask(new GetGathering(whole));
+                break;
             case TransactionDone done:
                 answer = new ManyAnswered(done.Replies) { Seen = done.Seen };
                 break;
@@ -62,13 +81,14 @@ internal sealed class MomentGathering(GetMany whole, Func<SessionId> newId) : Ga
                 break;
         }
 
-        Afterwards.AddRange(asks.Afterwards);
         return null;
     }
 
-    private void ReadAgain()
+    private TransactionGathering Transaction() => new(new Transaction([], [.. whole.Keys.Select(key => new Get(key))], []), newId().Value);
+
+    private void Ask(Gathering next)
     {
-        asks = ++reads <= ReadsMax ? new GetGathering(whole) : new TransactionGathering(new Transaction([], [.. whole.Keys.Select(key => new Get(key))], []), newId().Value);
+        asks = next;
         foreach (var (place, part) in asks.Begin(configuration, hashing).Index())
         {
             Asks.Enqueue((place, part));

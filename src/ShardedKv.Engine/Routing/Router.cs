@@ -351,8 +351,10 @@ public sealed class Router<TClient>
         if (request.Of is not var (whole, place))
         {
             Tell(request, told, now);
+            return;
         }
-        else if (whole.Gathering!.Take(place, told) is { } next && now is { } time)
+
+        if (whole.Gathering!.Take(place, told) is { } next && now is { } time)
         {
             Ask(whole, place, next, time);
         }
@@ -369,11 +371,11 @@ public sealed class Router<TClient>
             _pending.RemovePartsOf(whole);
             _scans -= whole.Gathering.IsScan ? 1 : 0;
             Tell(whole, answer, now);
-            foreach (var left in now is null ? [] : whole.Gathering.Afterwards)
-            {
-                var until = now!.Value.Milliseconds + (long)_options.ScanTimeout.TotalMilliseconds;
-                Ask(new PendingRequest<TClient>(_pending.NextNumber(), default!, left, until) { Hears = static (_, _) => { } }, now.Value);
-            }
+        }
+
+        while (now is { } from && whole.Gathering.Afterwards.TryDequeue(out var left))
+        {
+            Ask(new PendingRequest<TClient>(_pending.NextNumber(), default!, left, from.Milliseconds + (long)_options.ScanTimeout.TotalMilliseconds) { Hears = static (_, _) => { } }, from);
         }
     }
 }

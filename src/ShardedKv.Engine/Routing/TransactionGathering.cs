@@ -34,6 +34,9 @@ internal sealed class TransactionGathering(Transaction transaction, Guid id) : G
 
     public override KvReply? Answer => answer;
 
+    /// <summary>It was done and all shards have answered, but one had finished its part without telling what it found.</summary>
+    public bool HasLostReplies => missing == 0 && parts.Exists(part => part.IsLost);
+
     private Part Decider => parts[^1];
 
     private Key? Conflict => transaction.If.Select(compare => (Key?)compare.Key).FirstOrDefault(key => parts.Exists(part => part.Result?.Conflict == key));
@@ -162,10 +165,10 @@ internal sealed class TransactionGathering(Transaction transaction, Guid id) : G
     {
         if (prepared > 0)
         {
-            Afterwards.Add(Unnamed(Step(Decider.Key, StepKind.Confirm)) with { Keys = [.. parts.Take(prepared).Select(part => part.Key)] });
+            Leave(Unnamed(Step(Decider.Key, StepKind.Confirm)) with { Keys = [.. parts.Take(prepared).Select(part => part.Key)] });
         }
 
-        if (parts.Exists(part => part.IsLost))
+        if (HasLostReplies)
         {
             answer = new OutcomeUnknown("the transaction was done, so slowly that a shard finished it by itself; what its operations found is not known here");
             return;
@@ -201,16 +204,16 @@ internal sealed class TransactionGathering(Transaction transaction, Guid id) : G
         {
             // Even if nothing was done so far: a copy of the question may be under way. And whoever sends the transaction again is told by each shard that it is prepared, as before: where it
             // is decided, it has to be known that it is not.
-            Afterwards.AddRange(parts.Take(prepared).Select(part => new UnfinishedTransaction(part.Key, id, Decider.Key, Resolve(part, Decision.Abort).Keys)));
+            Leave(parts.Take(prepared).Select(part => new UnfinishedTransaction(part.Key, id, Decider.Key, Resolve(part, Decision.Abort).Keys)));
         }
         else if (phase == Phase.Resolves)
         {
             // Their keys would stay locked until the shards look after them by themselves.
-            Afterwards.AddRange(parts.Take(prepared).Where(part => !part.IsResolved).Select(part => Resolve(part, decided)));
+            Leave(parts.Take(prepared).Where(part => !part.IsResolved).Select(part => Resolve(part, decided)));
         }
     }
 
-    private void Release() => Afterwards.AddRange(parts.Take(prepared).Select(part => Unnamed(Resolve(part, Decision.Abort))));
+    private void Release() => Leave(parts.Take(prepared).Select(part => Unnamed(Resolve(part, Decision.Abort))));
 
     private TransactionStep Resolve(Part part, Decision decision) => Step(part.Key, StepKind.Resolve) with { Decision = decision, Keys = [.. StepOf(part, StepKind.Prepare).PartKeys] };
 

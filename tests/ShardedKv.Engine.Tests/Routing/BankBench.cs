@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
@@ -48,6 +49,17 @@ internal sealed class BankBench
         var configuration = GroupUnderTest.Configuration(1, shards);
         return [.. Enumerable.Range(0, 1000).Select(i => Key.FromText($"account{i}")).DistinctBy(key => configuration.Find(key.RoutingKey)!.Shard).Take(count)];
     }
+
+    /// <summary>The values in an answer about several keys; empty where there is none.</summary>
+    public static List<string> Texts(KvReply reply) =>
+    [
+        .. (reply switch { TransactionDone done => done.Replies, ManyAnswered many => many.Replies, _ => Assert.IsType<BatchDone>(reply).Replies }).Select(one => one switch
+        {
+            Found found => Encoding.UTF8.GetString(found.Value.Span),
+            Counted counted => $"{counted.Value}",
+            _ => "",
+        }),
+    ];
 
     public void Ask(string client, KvRequest request, int region = 0, TimeSpan? deadline = null)
     {

@@ -4,6 +4,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Tests.Groups;
+using static ShardedKv.Engine.Tests.Routing.BankBench;
 
 namespace ShardedKv.Engine.Tests.Routing;
 
@@ -359,41 +360,4 @@ public sealed class TransactionTests
             Assert.True(done == 1 && string.Join(' ', values) == expected, $"run {run}: {bench.AnswerTo("first")}, {bench.AnswerTo("second")}: {string.Join(' ', values)}");
         }
     }
-
-    /// <summary>Each read finds another transfer done since the last one, so that only a transaction can end this.</summary>
-    [Fact]
-    public void Many_keys_are_read_at_one_moment_though_they_never_rest()
-    {
-        var (a, b, absent) = (Keys[0], Keys[1], Keys[2]);
-        _bench.Do(new Transaction([], [new Put(a, "0"u8.ToArray()), new Put(b, "0"u8.ToArray())], []));
-
-        _bench.Ask("reader", new GetMany([a, b, absent, a]));
-        var transfers = 0;
-        for (var step = 0; _bench.AnswerTo("reader") is null; step++)
-        {
-            Assert.True(step < 10_000, "the reader has no answer");
-            if (_bench.AnswerTo("writer") is not null || transfers == 0)
-            {
-                _bench.Ask("writer", new Transaction([], [new Increment(a, 1), new Increment(b, -1)], []));
-                transfers++;
-            }
-
-            _bench.Step();
-            _bench.Pass(1);
-        }
-
-        var seen = Texts(_bench.AnswerTo("reader")!);
-        Assert.True(transfers > 1);
-        Assert.Equal((0, seen[0], ""), (long.Parse(seen[0]) + long.Parse(seen[1]), seen[3], seen[2]));
-    }
-
-    private static List<string> Texts(KvReply reply) =>
-    [
-        .. (reply switch { TransactionDone done => done.Replies, ManyAnswered many => many.Replies, _ => Assert.IsType<BatchDone>(reply).Replies }).Select(one => one switch
-        {
-            Found found => Encoding.UTF8.GetString(found.Value.Span),
-            Counted counted => $"{counted.Value}",
-            _ => "",
-        }),
-    ];
 }
