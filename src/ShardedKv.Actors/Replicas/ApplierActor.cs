@@ -152,6 +152,10 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
                 }
 
                 batch.Add(new RequestReply(waiting.Correlation, reply));
+                if (ReferenceEquals(reply, TransactionWrites.Locked))
+                {
+                    replica.Tell(new FoundLocked(waiting));
+                }
             }
         }
 

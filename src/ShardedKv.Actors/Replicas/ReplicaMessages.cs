@@ -18,6 +18,9 @@ internal readonly record struct Caller(IActorRef? Actor, Correlation Correlation
 /// <summary>To the replica: its store holds everything up to here.</summary>
 internal sealed record AppliedUpTo(LogIndex Index) : IDeadLetterSuppression;
 
+/// <summary>To the replica: a transaction has locked a key of this one's write.</summary>
+internal sealed record FoundLocked(Caller Caller) : IDeadLetterSuppression;
+
 /// <summary>To the applier: these questions are answered when something has changed.</summary>
 internal sealed record HoldWatches(ImmutableArray<KeyRead<Caller>> Reads) : IDeadLetterSuppression;
 

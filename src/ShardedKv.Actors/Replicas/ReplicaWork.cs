@@ -33,6 +33,9 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
     {
         switch (message)
         {
+            case FoundLocked locked:
+                replica.FoundLocked(locked.Caller);
+                return true;
             case AppliedUpTo applied:
                 replica.Applied(applied.Index, opened.Store.Shards?.HandOffs);
                 return true;

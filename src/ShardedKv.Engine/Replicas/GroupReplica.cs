@@ -15,24 +15,21 @@ namespace ShardedKv.Core.Replicas;
 /// <remarks>Pure. One caller, who tells the time before each input and carries out what <see cref="TryNextEffect"/> gives after it, in that order.</remarks>
 /// <typeparam name="TOrigin">Whom a request or a question came from; comes back with the answer.</typeparam>
 internal sealed class GroupReplica<TOrigin>
+    where TOrigin : notnull
 {
-    /// <summary>Between two looks: so long the one before may take. It doubles while there is something left, up to the other: a group that lags behind would be asked the same ever more often.</summary>
-    private static readonly TimeSpan FinishInterval = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan FinishIntervalMax = TimeSpan.FromSeconds(8);
-
     private readonly GroupId group;
     private readonly ReplicaLife life;
     private readonly GroupReplicaOptions options;
     private readonly GroupNodes nodes;
     private readonly ClientRequests<TOrigin> requests;
+    private readonly LockedWrites<TOrigin> locked;
     private readonly ConfigurationFollower configurations = new();
     private readonly MemberChanges members;
     private readonly GroupHandOffs<TOrigin> handOffs;
     private readonly CatchUp catchUp = new();
     private readonly ExpirySweep expired = new();
+    private readonly TransactionSweep unfinished = new();
     private readonly Queue<LifeEffect> effects = [];
-    private MonotonicTime finishedAt;
-    private TimeSpan finishInterval = FinishInterval;
     private HandOffView? shards;
     private MetaState? cluster;
     private MonotonicTime now;
@@ -48,6 +45,7 @@ internal sealed class GroupReplica<TOrigin>
         this.options = options;
         nodes = new GroupNodes(life);
         requests = new ClientRequests<TOrigin>(life, nodes);
+        locked = new LockedWrites<TOrigin>(requests.Write);
         members = new MemberChanges(life, options.LagMax);
         handOffs = new GroupHandOffs<TOrigin>(life, options);
     }
@@ -73,7 +71,7 @@ internal sealed class GroupReplica<TOrigin>
     public long PlacementVersion => members.PlacementVersion;
 
     /// <summary>Reads and proposals without an outcome.</summary>
-    public int Waiting => requests.Waiting;
+    public int Waiting => requests.Waiting + locked.Count;
 
     /// <summary>Before every other input: a process may have stood still since the last one.</summary>
     public void TimeIs(MonotonicTime time)
@@ -110,6 +108,7 @@ internal sealed class GroupReplica<TOrigin>
             requests.Read(question, now);
         }
 
+        locked.Tick(now);
         nodes.Look();
         members.Reconcile(status, now);
         FollowShards(status);
@@ -137,8 +136,11 @@ internal sealed class GroupReplica<TOrigin>
     public void Write(TOrigin origin, ReadOnlyMemory<byte> command)
     {
         handOffs.Used(now);
-        requests.Write(origin, command);
+        locked.Write(origin, command, now);
     }
+
+    /// <summary>An applied entry has answered a client's write with <see cref="TransactionWrites.Locked"/>.</summary>
+    public void FoundLocked(TOrigin origin) => locked.Refused(origin, now);
 
     /// <summary>Whose writes are in this entry of the log, which is not committed yet.</summary>
     public IEnumerable<TOrigin> WaitingFor(LogPosition entry) => requests.WaitingFor(entry);
@@ -176,6 +178,7 @@ internal sealed class GroupReplica<TOrigin>
     public void Failed(LifeEnd why, string reason)
     {
         end = why;
+        locked.SubmitAll();
         life.JournalFailed(reason);
     }
 
@@ -225,14 +228,8 @@ internal sealed class GroupReplica<TOrigin>
     /// <param name="first">As in ShardGroupMachine.FirstUnfinished.</param>
     public void FinishTransactions(LogTime? first)
     {
-        if (!(first <= life.LogTime) || life.Status.Role != ReplicaRole.Leader)
+        if (first <= life.LogTime && life.Status.Role == ReplicaRole.Leader && unfinished.IsDue(first.Value, now))
         {
-            finishInterval = FinishInterval;
-        }
-        else if (now.Milliseconds - finishedAt.Milliseconds >= finishInterval.TotalMilliseconds)
-        {
-            finishedAt = now;
-            finishInterval = finishInterval * 2 < FinishIntervalMax ? finishInterval * 2 : FinishIntervalMax;
             effects.Enqueue(new FindUnfinished(life.LogTime.Value));
         }
     }

@@ -23,6 +23,7 @@ internal static class LeaderRehearsal
     /// <param name="cluster">Has a configuration.</param>
     /// <returns>Entries that were committed.</returns>
     public static int Run<TOrigin>(TOrigin client, MetaState cluster, ReplicaOptions raft, GroupReplicaOptions options)
+        where TOrigin : notnull
     {
         var configuration = cluster.LastConfiguration();
         var group = configuration.Shards[0].Group;
@@ -49,6 +50,7 @@ internal static class LeaderRehearsal
 
     /// <summary>Journal, store and the follower are as quick as can be.</summary>
     private static int CarryOut<TOrigin>(GroupReplica<TOrigin> replica, HandOffView view)
+        where TOrigin : notnull
     {
         var applied = 0;
         while (replica.TryNextEffect(out var effect))

@@ -55,14 +55,30 @@ public sealed class GroupReplicaTests
         for (var second = 1; second <= 40; second++)
         {
             under.Pass(1_000);
-            under.Replica.FinishTransactions(second == 32 ? null : new LogTime(1));
+            under.Replica.FinishTransactions(new LogTime(second < 32 ? 1 : 2));
             if (under.Effects().OfType<FindUnfinished>().Any())
             {
                 seconds.Add(second);
             }
         }
 
-        Assert.Equal([1, 3, 7, 15, 23, 31, 33, 35, 39], seconds);
+        Assert.Equal([1, 2, 3, 4, 6, 10, 17, 25, 32, 33, 34, 35, 37], seconds);
+    }
+
+    [Fact]
+    public void A_part_that_comes_due_just_after_a_look_is_looked_for_a_tenth_of_a_second_later()
+    {
+        var under = new ReplicaUnderTest();
+        under.Pass(1_000);
+
+        Assert.Equal([true, false, true], [Looks(after: 0, first: 1), Looks(after: 60, first: 2), Looks(after: 40, first: 2)]);
+
+        bool Looks(int after, long first)
+        {
+            under.Pass(after);
+            under.Replica.FinishTransactions(new LogTime(first));
+            return under.Effects().OfType<FindUnfinished>().Any();
+        }
     }
 
     [Fact]

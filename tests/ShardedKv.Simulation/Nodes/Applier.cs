@@ -87,6 +87,10 @@ internal sealed class Applier(ReplicaContext context, KeyReader reads)
                 context.Checks.Acknowledged(context.Disk.Group, apply.Entry.Index);
                 context.Trace.Line(context.Who, $"answers {origin.Correlation} of region {origin.Region}: {MessageText.Of(reply)}");
                 context.World.Send(context.Node, origin.Region, Replies.To(origin, reply));
+                if (ReferenceEquals(reply, TransactionWrites.Locked) && !context.IsOver)
+                {
+                    context.Replica.FoundLocked(apply.Origins[place]!);
+                }
             }
         }
     }
