@@ -3,7 +3,7 @@ using ShardedKv.Cli.Bench;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Etcd;
 
-/// <summary>The same clients ask each store in turn; printed are the medians of the rounds.</summary>
+/// <summary>The same clients ask each store in turn; printed are the medians of the rounds, and the first store's rate over each other's.</summary>
 internal static class Contest
 {
     private const int WarmupClients = 16;
@@ -47,12 +47,30 @@ internal static class Contest
                 CultureInfo.InvariantCulture,
                 $"{runs.Key.Clients,7} {runs.Key.Name,-16} {Median(runs, run => run.PerSecond),8:0} {Median(runs, run => run.LatencyMs.P50),7:0.00} {Median(runs, run => run.LatencyMs.P99),7:0.00} {Median(runs, run => run.ClientMicroseconds),7:0.0}  {Errors(runs)}"));
         }
+
+        foreach (var runs in results.GroupBy(run => run.Result.Clients))
+        {
+            var rates = runs.ToLookup(run => run.Contender.Name, run => run.Result.PerSecond);
+            foreach (var other in contenders.Skip(1))
+            {
+                await output.WriteLineAsync($"{runs.Key,7} {contenders[0].Name} / {other.Name}: {Ratio(rates[contenders[0].Name], rates[other.Name])}");
+            }
+        }
     }
 
     public static double Median(IEnumerable<BenchResult> runs, Func<BenchResult, double> figure)
     {
         double[] sorted = [.. runs.Select(figure).Order()];
         return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
+    }
+
+    /// <summary>Round by round, since a machine's speed changes more between rounds than within one: the geometric mean, and two standard errors around it.</summary>
+    private static string Ratio(IEnumerable<double> ones, IEnumerable<double> others)
+    {
+        double[] logs = [.. ones.Zip(others, (one, other) => Math.Log(one / other))];
+        var mean = logs.Average();
+        var error = logs.Length > 1 ? 2 * Math.Sqrt(logs.Sum(log => (log - mean) * (log - mean)) / (logs.Length - 1) / logs.Length) : 0;
+        return string.Create(CultureInfo.InvariantCulture, $"{Math.Exp(mean):0.00}, from {Math.Exp(mean - error):0.00} to {Math.Exp(mean + error):0.00} in {logs.Length} rounds");
     }
 
     private static string Errors(IEnumerable<BenchResult> runs) =>
