@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using Google.Protobuf.Collections;
 using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Traces;
@@ -7,6 +8,9 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Raft;
 using Batch = ShardedKv.Actors.Peers.Wire.Batch;
+using RaftItem = ShardedKv.Actors.Peers.Wire.RaftItem;
+using ReplyItem = ShardedKv.Actors.Peers.Wire.ReplyItem;
+using RequestItem = ShardedKv.Actors.Peers.Wire.RequestItem;
 
 namespace ShardedKv.Actors.Peers;
 
@@ -29,17 +33,18 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
         set => _trust = value;
     }
 
+    /// <remarks>Lists of a batch are walked by index: their enumerators are objects, also those of the empty ones.</remarks>
     public void HandOn(Batch batch)
     {
-        var (hostedReplicas, trust) = (_hosted.Groups, _trust);
+        var (hosted, trust) = (_hosted, _trust);
         if (trust == PeerTrust.None)
         {
             return;
         }
 
-        foreach (var item in batch.Node)
+        for (var i = 0; i < batch.Node.Count; i++)
         {
-            node.Tell(new PeerMessage(options.Peer, (PeerMessageKind)item.Kind, item.Body.Memory));
+            node.Tell(new PeerMessage(options.Peer, (PeerMessageKind)batch.Node[i].Kind, batch.Node[i].Body.Memory));
         }
 
         if (trust != PeerTrust.All)
@@ -52,52 +57,102 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
             return;
         }
 
-        foreach (var group in batch.Raft.GroupBy(r => r.Group))
+        HandOn(batch.Raft, hosted);
+        if (batch.Snapshots.Count + batch.HandOffs.Count > 0)
         {
-            if (hostedReplicas.TryGetValue(new GroupId((int)group.Key), out var hosted))
-            {
-                var messages = group.Select(r => MessageCodec.Read(r.Message.Memory)).Where(m => m.To == hosted.Replica).ToList();
-                if (messages.Count > 0)
-                {
-                    hosted.Actor.Tell(new RaftMessages(messages) { Traced = TracedEntry.Of(group) });
-                }
-            }
+            HandOnBulk(batch, hosted);
         }
 
+        HandOn(batch.Requests, hosted);
+        HandOn(batch.Replies);
+    }
+
+    private static void HandOn(RepeatedField<RaftItem> items, HostedReplicas hosted)
+    {
+        var groups = default(Bundles<uint, RaftItem>);
+        for (var i = 0; i < items.Count; i++)
+        {
+            groups.Add(items[i].Group, items[i]);
+        }
+
+        groups.ForEach(hosted, static (hosted, group, items) =>
+        {
+            if (!hosted.Groups.TryGetValue(new GroupId((int)group), out var replica))
+            {
+                return;
+            }
+
+            var messages = new List<Message>(items.Count);
+            foreach (var item in items)
+            {
+                if (MessageCodec.Read(item.Message.Memory) is var message && message.To == replica.Replica)
+                {
+                    messages.Add(message);
+                }
+            }
+
+            if (messages.Count > 0)
+            {
+                replica.Actor.Tell(new RaftMessages(messages) { Traced = TracedEntry.Of(items) });
+            }
+        });
+    }
+
+    private void HandOnBulk(Batch batch, HostedReplicas hosted)
+    {
         foreach (var item in batch.Snapshots)
         {
-            if (SnapshotItemCodec.Read(item) is { } snapshot && hostedReplicas.TryGetValue(snapshot.Group, out var hosted) && snapshot.To == hosted.Replica)
+            if (SnapshotItemCodec.Read(item) is { } snapshot && hosted.Groups.TryGetValue(snapshot.Group, out var replica) && snapshot.To == replica.Replica)
             {
-                hosted.Actor.Tell(new SnapshotArrived(link, snapshot));
+                replica.Actor.Tell(new SnapshotArrived(link, snapshot));
             }
         }
 
         foreach (var item in batch.HandOffs)
         {
-            if (hostedReplicas.TryGetValue(new GroupId((int)item.To), out var hosted))
+            if (hosted.Groups.TryGetValue(new GroupId((int)item.To), out var replica))
             {
-                hosted.Actor.Tell(new HandOffEnvelope(new GroupId((int)item.From), new GroupId((int)item.To), IsBulk: false, item.Message.Memory), link);
+                replica.Actor.Tell(new HandOffEnvelope(new GroupId((int)item.From), new GroupId((int)item.To), IsBulk: false, item.Message.Memory), link);
             }
         }
+    }
 
-        foreach (var group in batch.Requests.GroupBy(r => r.Group))
+    private void HandOn(RepeatedField<RequestItem> items, HostedReplicas hosted)
+    {
+        var groups = default(Bundles<uint, ReplicaRequest>);
+        for (var i = 0; i < items.Count; i++)
         {
-            var requests = group.Select(r => new ReplicaRequest(new Correlation((long)r.Correlation), r.Read, r.Body.Memory) { Parent = r.Parent.Length > 0 ? r.Parent : null }).ToList();
-            if (hostedReplicas.TryGetValue(new GroupId((int)group.Key), out var hosted) && !hosted.IsStarting)
+            var item = items[i];
+            groups.Add(item.Group, new ReplicaRequest(new Correlation((long)item.Correlation), item.Read, item.Body.Memory) { Parent = item.Parent.Length > 0 ? item.Parent : null });
+        }
+
+        groups.ForEach((hosted, link), static (with, group, requests) =>
+        {
+            if (with.hosted.Groups.TryGetValue(new GroupId((int)group), out var replica) && !replica.IsStarting)
             {
-                hosted.Actor.Tell(new Requests(link, requests));
+                replica.Actor.Tell(new Requests(with.link, requests));
             }
             else
             {
-                link.Tell(new Replies(requests.ConvertAll(r => Refusal(r.Correlation))));
+                with.link.Tell(new Replies(requests.ConvertAll(request => Refusal(request.Correlation))));
             }
+        });
+    }
+
+    private void HandOn(RepeatedField<ReplyItem> items)
+    {
+        if (items.Count == 0)
+        {
+            return;
         }
 
-        if (batch.Replies.Count > 0)
+        var replies = new RequestReply[items.Count];
+        for (var i = 0; i < replies.Length; i++)
         {
-            options.Region.Tell(new Replies(batch.Replies
-                .Select(r => new RequestReply(new Correlation((long)r.Correlation), ReplyCodec.Decode(r.Body.Memory))).ToList()));
+            replies[i] = new RequestReply(new Correlation((long)items[i].Correlation), ReplyCodec.Decode(items[i].Body.Memory));
         }
+
+        options.Region.Tell(new Replies(replies));
     }
 
     private static RequestReply Refusal(Correlation request) => new(request, new NotLeader(null) { NothingDone = true });

@@ -161,7 +161,11 @@ internal sealed class Outbox(PeerSettings settings)
                 _encoded.Reserve(BytesOf(raft.Message));
                 MessageCodec.Write(raft.Message, _encoded);
                 var item = new RaftItem { Group = (uint)raft.Group.Value, Message = UnsafeByteOperations.UnsafeWrap(_encoded.Take()) };
-                item.Traced.AddRange(raft.Traced.Select(entry => new Wire.TracedEntry { Index = (ulong)entry.Index.Value, Parent = entry.Parent }));
+                foreach (var entry in raft.Traced)
+                {
+                    item.Traced.Add(new Wire.TracedEntry { Index = (ulong)entry.Index.Value, Parent = entry.Parent });
+                }
+
                 batch.Raft.Add(item);
                 break;
             case RequestItem request:

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Peers;
@@ -15,6 +14,12 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
 {
     public void Read(ReadKeys<Caller> reads)
     {
+        if (!reads.Reads.Any(IsLong))
+        {
+            spec.OnDisk(() => Answer(reads));
+            return;
+        }
+
         // A scan takes as long as thousands of keys: those that are read beside it do not wait for it.
         var scans = reads.Reads.RemoveAll(static read => !IsLong(read));
         foreach (var scan in scans)
@@ -24,7 +29,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
 
         if (scans.Length < reads.Reads.Length)
         {
-            spec.OnDisk(() => Answer(scans.IsEmpty ? reads : reads with { Reads = reads.Reads.RemoveAll(IsLong) }));
+            spec.OnDisk(() => Answer(reads with { Reads = reads.Reads.RemoveAll(IsLong) }));
         }
     }
 
@@ -40,16 +45,27 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         }
 
         using var stretch = RequestThreads.Begin();
-        var held = reads.Reads.Where((read, i) => HeldReads<Caller>.IsNothing(read.Request, replies[i])).ToImmutableArray();
-        if (held.IsEmpty)
+        var callers = default(Bundles<IActorRef, RequestReply>);
+        List<KeyRead<Caller>>? held = null;
+        for (var i = 0; i < replies.Count; i++)
         {
-            Answer(reads, replies);
-            return;
+            var read = reads.Reads[i];
+            if (HeldReads<Caller>.IsNothing(read.Request, replies[i]))
+            {
+                (held ??= []).Add(read);
+            }
+            else
+            {
+                callers.Add(read.Origin.Actor!, new RequestReply(read.Origin.Correlation, replies[i]));
+            }
         }
 
-        applier.Tell(new HoldWatches(held));
-        var told = Enumerable.Range(0, replies.Count).Where(i => !held.Contains(reads.Reads[i])).ToArray();
-        Answer(reads with { Reads = [.. told.Select(i => reads.Reads[i])] }, [.. told.Select(i => replies[i])]);
+        if (held is not null)
+        {
+            applier.Tell(new HoldWatches([.. held]));
+        }
+
+        Tell(callers);
     }
 
     /// <summary>The replica hears of it; of nothing when the store cannot be read, and asks again.</summary>
@@ -87,11 +103,16 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
     /// <param name="replies">At the places of the reads.</param>
     public static void Answer(ReadKeys<Caller> reads, IReadOnlyList<KvReply> replies)
     {
-        foreach (var caller in reads.Reads.Select((read, i) => (read.Origin.Actor, Reply: new RequestReply(read.Origin.Correlation, replies[i]))).GroupBy(read => read.Actor!))
+        var callers = default(Bundles<IActorRef, RequestReply>);
+        for (var i = 0; i < replies.Count; i++)
         {
-            caller.Key.Tell(new Replies([.. caller.Select(read => read.Reply)]));
+            callers.Add(reads.Reads[i].Origin.Actor!, new RequestReply(reads.Reads[i].Origin.Correlation, replies[i]));
         }
+
+        Tell(callers);
     }
+
+    private static void Tell(in Bundles<IActorRef, RequestReply> callers) => callers.ForEach(0, static (_, caller, replies) => caller.Tell(new Replies(replies)));
 
     private IReadOnlyList<KvReply> Values(ReadKeys<Caller> reads)
     {

@@ -8,6 +8,7 @@ namespace ShardedKv.Actors.Traces;
 /// <param name="Parent">The span that its writing is a part of, as W3C's traceparent.</param>
 internal readonly record struct TracedEntry(LogIndex Index, string Parent)
 {
-    public static ImmutableArray<TracedEntry> Of(IEnumerable<RaftItem> items) =>
-        [.. items.SelectMany(item => item.Traced).Select(entry => new TracedEntry(new LogIndex((long)entry.Index), entry.Parent))];
+    public static ImmutableArray<TracedEntry> Of(List<RaftItem> items) => !items.Exists(static item => item.Traced.Count > 0)
+        ? []
+        : [.. items.SelectMany(item => item.Traced).Select(entry => new TracedEntry(new LogIndex((long)entry.Index), entry.Parent))];
 }
