@@ -10,6 +10,6 @@ is_here() { git rev-parse --quiet --verify "$1^{commit}" > /dev/null; }
 
 # build_older COMMIT FOLDER: builds its skv from a clean worktree, FOLDER, and prints the program's path.
 build_older() {
-  git worktree add --quiet --detach "$2" "$1" >&2 && dotnet build -c Release -v quiet -nologo "$2/src/ShardedKv.Cli" >&2 || return
+  git worktree add --quiet --detach "$2" "$1" >&2 && dotnet build -c Release -v quiet -nologo -p:RunAnalyzers=false "$2/src/ShardedKv.Cli" >&2 || return
   ls "$2"/src/ShardedKv.Cli/bin/Release/net*/skv
 }
