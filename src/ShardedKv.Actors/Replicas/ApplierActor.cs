@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Integrity;
-using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Threads;
@@ -131,7 +130,7 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
 
     private void Answer(ApplyEntry<Caller> work, ImmutableArray<ApplyResult> results)
     {
-        var batches = new Dictionary<IActorRef, List<RequestReply>>();
+        var callers = default(CallerReplies);
         foreach (var result in results)
         {
             if (result.Reply is HandOffReply handOff)
@@ -143,15 +142,9 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
                 // The group's own command, which its state machine could not read.
                 replica.Tell(new HandOffApplied(work.Tags[result.Position], new HandOffRefused(HandOffRefusal.Malformed)));
             }
-            else if (result.Reply is KvReply reply && work.Origins[result.Position] is { Actor: { } caller } waiting)
+            else if (result.Reply is KvReply reply && work.Origins[result.Position] is { Actor: not null } waiting)
             {
-                if (!batches.TryGetValue(caller, out var batch))
-                {
-                    batch = [];
-                    batches.Add(caller, batch);
-                }
-
-                batch.Add(new RequestReply(waiting.Correlation, reply));
+                callers.Add(waiting, reply);
                 if (ReferenceEquals(reply, TransactionWrites.Locked))
                 {
                     replica.Tell(new FoundLocked(waiting));
@@ -159,9 +152,6 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
             }
         }
 
-        foreach (var (caller, batch) in batches)
-        {
-            caller.Tell(new Replies(batch));
-        }
+        callers.Send();
     }
 }

@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
@@ -45,7 +44,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         }
 
         using var stretch = RequestThreads.Begin();
-        var callers = default(Bundles<IActorRef, RequestReply>);
+        var callers = default(CallerReplies);
         List<KeyRead<Caller>>? held = null;
         for (var i = 0; i < replies.Count; i++)
         {
@@ -56,7 +55,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
             }
             else
             {
-                callers.Add(read.Origin.Actor!, new RequestReply(read.Origin.Correlation, replies[i]));
+                callers.Add(read.Origin, replies[i]);
             }
         }
 
@@ -65,7 +64,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
             applier.Tell(new HoldWatches([.. held]));
         }
 
-        Tell(callers);
+        callers.Send();
     }
 
     /// <summary>The replica hears of it; of nothing when the store cannot be read, and asks again.</summary>
@@ -103,16 +102,14 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
     /// <param name="replies">At the places of the reads.</param>
     public static void Answer(ReadKeys<Caller> reads, IReadOnlyList<KvReply> replies)
     {
-        var callers = default(Bundles<IActorRef, RequestReply>);
+        var callers = default(CallerReplies);
         for (var i = 0; i < replies.Count; i++)
         {
-            callers.Add(reads.Reads[i].Origin.Actor!, new RequestReply(reads.Reads[i].Origin.Correlation, replies[i]));
+            callers.Add(reads.Reads[i].Origin, replies[i]);
         }
 
-        Tell(callers);
+        callers.Send();
     }
-
-    private static void Tell(in Bundles<IActorRef, RequestReply> callers) => callers.ForEach(0, static (_, caller, replies) => caller.Tell(new Replies(replies)));
 
     private IReadOnlyList<KvReply> Values(ReadKeys<Caller> reads)
     {

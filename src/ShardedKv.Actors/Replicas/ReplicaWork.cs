@@ -157,9 +157,12 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
 
     private static void Answer(AnswerRequests<Caller> answer)
     {
-        foreach (var callers in answer.Origins.GroupBy(caller => caller.Actor!))
+        var callers = default(CallerReplies);
+        foreach (var caller in answer.Origins)
         {
-            callers.Key.Tell(new Replies([.. callers.Select(caller => new RequestReply(caller.Correlation, answer.Reply))]));
+            callers.Add(caller, answer.Reply);
         }
+
+        callers.Send();
     }
 }

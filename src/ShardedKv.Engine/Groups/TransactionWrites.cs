@@ -35,7 +35,7 @@ internal static class TransactionWrites
         };
     }
 
-    /// <summary>Those that <see cref="IsHeldUp"/> looks at.</summary>
+    /// <summary>Of a request that was held up: any of them may be the locked one.</summary>
     public static IEnumerable<ReadOnlyMemory<byte>> KeysOf(in RequestView request) => request.Kind switch
     {
         RequestKind.Transaction => TransactionCodec.Read(request.Value)?.PartKeys ?? [],

@@ -16,7 +16,7 @@ internal static class FinalReply
         // There will be no room by then, and at the deadline it could not be said that nothing was done.
         Busy busy when !request.MayBeDone && now.Milliseconds + busy.RetryAfter.TotalMilliseconds > request.Deadline => reply,
 
-        // The whole has another way.
+        // The request that this is a part of does not wait for a locked key: it goes on as a transaction.
         Busy when request.Attempts >= request.Of?.Whole.Gathering!.LockedAttemptsMax && reply == TransactionWrites.Locked => reply,
 
         // An attempt before may have been applied and its answer lost; the session that would say so is gone.

@@ -24,7 +24,7 @@ internal sealed class RequestTable<TClient>(long last)
     /// <returns>Null: it is answered.</returns>
     public PendingRequest<TClient>? Find(Correlation correlation) => requests.GetValueOrDefault(correlation);
 
-    /// <summary>A leader finds an unfinished transaction each second, also while somebody finishes it. Where a shard is busy, more of the same would keep it so.</summary>
+    /// <summary>A leader finds an unfinished transaction at each look, also while somebody finishes it. Where a shard is busy, more of the same would keep it so.</summary>
     /// <returns>False: it is under way already.</returns>
     public bool TryBegin(KvRequest request) => request is not UnfinishedTransaction left || finishing.Add((left.Transaction, left.Key));
 
