@@ -19,8 +19,13 @@ internal sealed class Accounts(IEnumerable<ShardRow> shards)
     /// <summary>Reads all at one moment.</summary>
     public BankRequest ShowAll => new("a transaction that reads all accounts", HttpMethod.Post, "/v1/transaction", JsonSerializer.Serialize(new { then = Keys.Select(key => new { op = "get", key }) }));
 
-    /// <summary>The same without a transaction.</summary>
-    public BankRequest ShowMany => new("a request for all accounts", HttpMethod.Post, "/v1/get-many", JsonSerializer.Serialize(Keys));
+    /// <summary>The same without a transaction. Its answer is 200 also when the node could not read, which it says in the place of each key.</summary>
+    public BankRequest ShowMany => new("a request for all accounts", HttpMethod.Post, "/v1/get-many", JsonSerializer.Serialize(Keys))
+    {
+        IsOver = answer => answer.Status == HttpStatusCode.OK
+            ? RepliesOf(answer).All(reply => (int?)reply!["status"] is not { } status || BankRequest.IsFinal((HttpStatusCode)status))
+            : BankRequest.IsFinal(answer.Status),
+    };
 
     /// <returns>False: they were there already.</returns>
     public async Task<bool> OpenAsync(BankClient client)
@@ -46,12 +51,14 @@ internal sealed class Accounts(IEnumerable<ShardRow> shards)
             return $"a request for all accounts was answered {answer}";
         }
 
-        var replies = JsonNode.Parse(answer.Text) switch
-        {
-            JsonArray many => many,
-            var transaction => transaction!["replies"]!.AsArray(),
-        };
+        var replies = RepliesOf(answer);
         var sum = replies.Sum(reply => long.TryParse((string?)reply!["value"], NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var value) ? value : 0);
         return sum == Sum && replies.Count == Keys.Count ? null : $"a request for all accounts found {sum} in them and not {Sum}";
     }
+
+    private static JsonArray RepliesOf(BankAnswer answer) => JsonNode.Parse(answer.Text) switch
+    {
+        JsonArray many => many,
+        var transaction => transaction!["replies"]!.AsArray(),
+    };
 }

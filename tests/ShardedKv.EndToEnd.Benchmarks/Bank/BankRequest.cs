@@ -24,7 +24,10 @@ internal sealed record BankRequest(string What, HttpMethod Method, string Target
     public (string Name, string Value)[] Headers { get; init; } = [];
 
     /// <summary>Otherwise it is sent again.</summary>
-    public Func<BankAnswer, bool> IsOver { get; init; } = answer => answer.Status is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout);
+    public Func<BankAnswer, bool> IsOver { get; init; } = answer => IsFinal(answer.Status);
+
+    /// <summary>Asking again would not help.</summary>
+    public static bool IsFinal(HttpStatusCode status) => status is not (HttpStatusCode.ServiceUnavailable or HttpStatusCode.GatewayTimeout);
 }
 
 internal sealed record BankAnswer(HttpStatusCode Status, string Text)
