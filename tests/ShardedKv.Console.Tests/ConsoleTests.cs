@@ -31,6 +31,18 @@ public sealed class ConsoleTests(ConsoleCluster console) : IClassFixture<Console
     }
 
     [SkippableFact]
+    public async Task A_large_value_is_listed_with_its_size()
+    {
+        await using var page = await console.OpenAsync("n1", "#keys");
+        await console.PutAsync("films/short", new string('x', 2 << 20));
+
+        await page.Field("Begins with").FillAsync("films/");
+        await page.Button("Find").ClickAsync();
+
+        await Expect(page.Main).ToContainTextAsync("(2.0 MiB, in parts)");
+    }
+
+    [SkippableFact]
     public async Task A_shard_is_moved_and_followed_until_it_is_there()
     {
         await using var page = await console.OpenAsync("n1", "#shards");

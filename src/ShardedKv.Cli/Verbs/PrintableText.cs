@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Globalization;
 using System.Text;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -9,6 +10,19 @@ namespace ShardedKv.Cli.Verbs;
 internal static class PrintableText
 {
     private static readonly SearchValues<byte> Plain = SearchValues.Create([.. Enumerable.Range(' ', '~' - ' ' + 1).Where(letter => letter != '\\').Select(letter => (byte)letter)]);
+
+    /// <summary>A large value is <c>\[2500001 bytes in parts]</c>. No other value looks so, since its backslashes are doubled.</summary>
+    public static void WriteValue(IBufferWriter<byte> text, ReadOnlyMemory<byte> value)
+    {
+        if (ObjectHead.Of(value) is { } head)
+        {
+            text.Write(Encoding.ASCII.GetBytes(string.Create(CultureInfo.InvariantCulture, $"\\[{head.Length} bytes in parts]")));
+        }
+        else
+        {
+            Write(text, value.Span);
+        }
+    }
 
     public static void Write(IBufferWriter<byte> text, ReadOnlySpan<byte> bytes)
     {

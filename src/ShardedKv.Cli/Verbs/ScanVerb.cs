@@ -28,7 +28,9 @@ internal sealed class ScanVerb
     private readonly SessionOptions _session = new();
 
     public static Command Create() => new ScanVerb().Create(
-        "scan", "Print keys and their values in order: a key, a tab and its value on each line. Backslashes, control characters and bytes that are not text are escaped as \\n or \\xff.");
+        "scan",
+        "Print keys and their values in order: a key, a tab and its value on each line. Backslashes, control characters and bytes that are not text are escaped as \\n or \\xff. "
+        + "Of a large value only the length is printed.");
 
     public static Command Keys() => new ScanVerb().Create("keys", "Print keys in order, one on each line: 'scan --keys'.");
 
@@ -113,11 +115,11 @@ internal sealed class ScanVerb
         var text = new ArrayBufferWriter<byte>(1024);
         foreach (var row in part.Rows)
         {
-            Write(row.Key.Span);
+            Write(row.Key.Memory, isValue: false);
             if (content == ScanContent.Values)
             {
                 text.Write("\t"u8);
-                Write(row.Value.Span);
+                Write(row.Value, isValue: true);
             }
 
             text.Write("\n"u8);
@@ -125,15 +127,19 @@ internal sealed class ScanVerb
 
         return text.WrittenMemory;
 
-        void Write(ReadOnlySpan<byte> bytes)
+        void Write(ReadOnlyMemory<byte> bytes, bool isValue)
         {
             if (isRaw)
             {
-                text.Write(bytes);
+                text.Write(bytes.Span);
+            }
+            else if (isValue)
+            {
+                PrintableText.WriteValue(text, bytes);
             }
             else
             {
-                PrintableText.Write(text, bytes);
+                PrintableText.Write(text, bytes.Span);
             }
         }
     }

@@ -109,7 +109,7 @@ internal sealed class WatchVerb
             if (hasValues && change.Value is { } value)
             {
                 text.Write("\t"u8);
-                PrintableText.Write(text, value.Span);
+                PrintableText.WriteValue(text, value);
             }
 
             text.Write("\n"u8);

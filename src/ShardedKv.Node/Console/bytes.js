@@ -58,26 +58,3 @@ export function hexOf(bytes, width) {
 
   return lines.join('\n');
 }
-
-const headMark = 'AI861lHkDLlyHciVTqc2-';
-
-/**
- * The length of a value that is stored in parts, from what a listing has in its place.
- * @param {{value64?: string}} row
- * @returns {number | null} Null: the row has the value itself.
- */
-export function partedLengthOf(row) {
-  if (!row.value64?.startsWith(headMark)) {
-    return null;
-  }
-
-  // After a mark of 16 bytes come a field of 16 bytes with its two bytes of tag and length, and the length as a varint behind its tag.
-  const bytes = from64(row.value64);
-  let length = 0;
-  for (let at = 16 + 18 + 1, factor = 1; ; at++, factor *= 128) {
-    length += (bytes[at] & 127) * factor;
-    if (!(bytes[at] & 128)) {
-      return length;
-    }
-  }
-}

@@ -1,7 +1,7 @@
 /** Keys by prefix, a part at a time, beside the one that is open. */
 
 import { ask } from './api.js';
-import { bytesOf, fieldOf, from64, lineOf, partedLengthOf, to64 } from './bytes.js';
+import { bytesOf, fieldOf, from64, lineOf, to64 } from './bytes.js';
 import { openDialog, problemOf } from './dialog.js';
 import { h, show } from './dom.js';
 import { createKey, showKey } from './key.js';
@@ -162,13 +162,12 @@ async function more(to) {
 
 function rowOf(row) {
   const key = fieldOf(row, 'key');
-  const length = partedLengthOf(row);
   const isKeyOnly = row.value === undefined && row.value64 === undefined;
   return {
     key64: to64(key),
     name: lineOf(key),
     preview: isKeyOnly ? ''
-      : length !== null ? `(${size(length)}, in parts)`
+      : row.largeBytes ? `(${size(row.largeBytes)}, in parts)`
       : row.value === undefined ? `(bytes) ${lineOf(from64(row.value64).subarray(0, previewLetters / 4))}`
       : previewOf(row.value),
   };

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Buffers.Text;
 using System.Text.Json;
 using System.Text.Unicode;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Node.Http;
 
@@ -9,6 +10,20 @@ namespace ShardedKv.Node.Http;
 /// apart, so that no text is taken for bytes.</summary>
 internal static class BytesJson
 {
+    private static readonly JsonEncodedText Value = JsonEncodedText.Encode("value");
+    private static readonly JsonEncodedText Value64 = JsonEncodedText.Encode("value64");
+    private static readonly JsonEncodedText LargeBytes = JsonEncodedText.Encode("largeBytes");
+
+    /// <summary>A key's value. Of a large one this is its <see cref="ObjectHead"/>, and <c>largeBytes</c> says how long the whole is.</summary>
+    public static void WriteValue(Utf8JsonWriter json, ReadOnlyMemory<byte> value)
+    {
+        Write(json, Value, Value64, value.Span);
+        if (ObjectHead.Of(value) is { } head)
+        {
+            json.WriteNumber(LargeBytes, head.Length);
+        }
+    }
+
     /// <param name="name">For text.</param>
     /// <param name="name64">The same with 64 behind it.</param>
     public static void Write(Utf8JsonWriter json, JsonEncodedText name, JsonEncodedText name64, ReadOnlySpan<byte> bytes)

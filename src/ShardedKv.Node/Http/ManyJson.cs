@@ -32,11 +32,11 @@ internal static class ManyJson
     /// <exception cref="FormatException">It is none.</exception>
     public static Put ReadRow(ReadOnlyMemory<byte> text, int line) => JsonFields.ReadOne(text, "Line", line, ReadPut);
 
-    /// <summary>A row of a listing is one, too: its revision says nothing here.</summary>
+    /// <summary>A row of a listing is one, too: its revision says nothing here. That of a large value is read too, so that the store can refuse it and say why.</summary>
     private static Put ReadPut(JsonFields fields)
     {
         fields.MustBeObject();
-        fields.MustHaveOnly("a put", PutFields, "revision");
+        fields.MustHaveOnly("a put", PutFields, "revision", "largeBytes");
         return new Put(fields.Key(), fields.Value()) { ExpiresAfter = fields.ExpiresAfter() };
     }
 

@@ -11,8 +11,6 @@ namespace ShardedKv.Node.Http;
 internal static class RepliesJson
 {
     private static readonly JsonEncodedText Revision = JsonEncodedText.Encode("revision");
-    private static readonly JsonEncodedText Value = JsonEncodedText.Encode("value");
-    private static readonly JsonEncodedText Value64 = JsonEncodedText.Encode("value64");
     private static readonly JsonEncodedText ExpiresInMs = JsonEncodedText.Encode("expiresInMs");
 
     /// <param name="isIdentified">The request had an Idempotency-Key.</param>
@@ -54,7 +52,7 @@ internal static class RepliesJson
         json.WriteNumber(Revision, revision.Value);
         if (value is { } bytes)
         {
-            BytesJson.Write(json, Value, Value64, bytes.Span);
+            BytesJson.WriteValue(json, bytes);
         }
 
         if (reply is Found { ExpiresIn: { } left })

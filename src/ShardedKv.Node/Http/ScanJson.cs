@@ -14,8 +14,6 @@ internal static class ScanJson
     private static readonly JsonEncodedText Key = JsonEncodedText.Encode("key");
     private static readonly JsonEncodedText Key64 = JsonEncodedText.Encode("key64");
     private static readonly JsonEncodedText Revision = JsonEncodedText.Encode("revision");
-    private static readonly JsonEncodedText Value = JsonEncodedText.Encode("value");
-    private static readonly JsonEncodedText Value64 = JsonEncodedText.Encode("value64");
 
     /// <param name="content">Of the scan: rows have no value without <see cref="ScanContent.Values"/>, and with <see cref="ScanContent.Count"/> there are none.</param>
     /// <param name="text">Empty.</param>
@@ -79,7 +77,7 @@ internal static class ScanJson
         json.WriteNumber(Revision, row.Revision.Value);
         if (content == ScanContent.Values)
         {
-            BytesJson.Write(json, Value, Value64, row.Value.Span);
+            BytesJson.WriteValue(json, row.Value);
         }
 
         json.WriteEndObject();

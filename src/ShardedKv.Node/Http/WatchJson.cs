@@ -18,8 +18,6 @@ internal static class WatchJson
     private static readonly JsonEncodedText Key64 = JsonEncodedText.Encode("key64");
     private static readonly JsonEncodedText Revision = JsonEncodedText.Encode("revision");
     private static readonly JsonEncodedText Shard = JsonEncodedText.Encode("shard");
-    private static readonly JsonEncodedText Value = JsonEncodedText.Encode("value");
-    private static readonly JsonEncodedText Value64 = JsonEncodedText.Encode("value64");
 
     /// <returns><c>{"next":"{token}","changes":[...]}</c>.</returns>
     public static ReadOnlyMemory<byte> Write(Watched news, bool hasValues)
@@ -58,7 +56,7 @@ internal static class WatchJson
         json.WriteNumber(Shard, change.At.Shard.Value);
         if (hasValues && change.Value is { } value)
         {
-            BytesJson.Write(json, Value, Value64, value.Span);
+            BytesJson.WriteValue(json, value);
         }
 
         if (next is not null)

@@ -48,6 +48,30 @@ public sealed class LargeValueTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Among_other_keys_a_large_value_is_shown_by_its_length()
+    {
+        var begun = Assert.IsType<Watched>(await _region.AskAsync(new Watch(KeyRange.All)));
+        await _skv.BashAsync(@"skv put disk -f disk.img && skv put note '\[7 bytes in parts]'");
+        const string Rows = "disk\t\\[2500001 bytes in parts]\nnote\t\\\\[7 bytes in parts]\n";
+
+        Assert.Equal((0, Rows, ""), await _skv.RunAsync("scan"));
+        Assert.Equal((0, Rows, ""), await _skv.RunAsync("get", "disk", "note"));
+        Assert.Equal("put\tdisk\t\\[2500001 bytes in parts]\n", (await _skv.BashAsync($"skv watch disk --since {begun.Next.ToText()} | head -n 1")).Output);
+        Assert.Equal("\"largeBytes\":2500001\n", (await _skv.BashAsync("skv scan --json | grep -o '.largeBytes[^}]*'")).Output);
+    }
+
+    [Fact]
+    public async Task The_row_of_a_large_value_is_not_taken_for_the_value()
+    {
+        await _skv.RunAsync("put", "disk", "-f", "disk.img");
+
+        var copy = await _skv.BashAsync("skv scan --json | sed s/disk/copy/ | skv put-many");
+
+        Assert.Equal(3, copy.Code);
+        Assert.Contains("Copy a large value by its content", copy.Error, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task The_same_command_goes_on_with_an_upload_that_broke_off()
     {
         var parts = 0;

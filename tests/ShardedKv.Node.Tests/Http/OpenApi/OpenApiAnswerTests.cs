@@ -107,6 +107,8 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         await AskAsync(206, "GET", "/v1/kv/disk.img", headers: [("Range", "bytes=1000000-")]);
         await AskAsync(206, "GET", "/v1/kv?key64=ZGlzay5pbWc", headers: [("Range", "bytes=1000000-")]);
         await AskAsync(416, "GET", "/v1/kv/disk.img", headers: [("Range", "bytes=2000000-")]);
+        Assert.Equal(1_500_000, (long?)JsonNode.Parse(await AskAsync(200, "GET", "/v1/kv"))!["rows"]![0]!["largeBytes"]);
+        Assert.Equal(1_500_000, (long?)JsonNode.Parse(await AskAsync(200, "POST", "/v1/get-many", """["disk.img"]"""))![0]!["largeBytes"]);
         await AskAsync(409, "POST", "/v1/kv/disk.img?op=append", "y");
         await AskAsync(200, "POST", "/v1/kv/disk.img?op=offset", headers: [("Idempotency-Key", "disk-8")]);
         await AskAsync(409, "PUT", "/v1/kv/disk.img?offset=7", "y", [("Idempotency-Key", "disk-8")]);
