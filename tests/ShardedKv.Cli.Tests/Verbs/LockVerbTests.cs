@@ -41,6 +41,29 @@ public sealed class LockVerbTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task Candidates_lead_one_after_the_other_and_a_deposed_one_cannot_announce_itself()
+    {
+        var begun = Assert.IsType<Watched>(await _region.AskAsync(new Watch(KeyRange.All)));
+        using var first = Campaign("ann");
+        var deposed = await first.StandardOutput.ReadLineAsync().WaitAsync(Soon);
+        using var second = Campaign("bob");
+        Assert.Equal("skv: Waiting for the lock leader.", await second.StandardError.ReadLineAsync().WaitAsync(Soon));
+
+        first.StandardInput.Close();
+
+        Assert.EndsWith("@leader", await second.StandardOutput.ReadLineAsync().WaitAsync(Soon), StringComparison.Ordinal);
+        Assert.Equal(3, (await _skv.RunAsync("put", "leader", "ann", "--holding", deposed!)).Code);
+        Assert.Equal("put\tleader\tann\nput\tleader\tbob\n", (await _skv.BashAsync($"skv watch leader --since {begun.Next.ToText()} | head -n 2")).Output);
+        second.StandardInput.Close();
+        await Task.WhenAll(first.WaitForExitAsync(), second.WaitForExitAsync()).WaitAsync(Soon);
+        Assert.Equal("free\nbob", (await _skv.BashAsync("skv lock leader; skv get leader")).Output);
+
+        // Prints its token once it has announced itself, and leads until its input ends.
+        Process Campaign(string name) => _skv.Start(
+            "lock", "leader", "--", "sh", "-c", $"""{SkvProcess.Program} put leader {name} --holding "$SKV_LOCK_TOKEN" >/dev/null && echo "$SKV_LOCK_TOKEN" && exec cat""");
+    }
+
+    [Fact]
     public async Task Whoever_does_not_get_the_lock_in_time_runs_nothing()
     {
         await using var held = await _region.LockAsync(Key.FromText("nightly"));
