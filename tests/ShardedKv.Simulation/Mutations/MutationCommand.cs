@@ -15,9 +15,15 @@ internal static class MutationCommand
             --only A,B  these alone
             --from A    this one and those after it, to go on with a run that was stopped
             --seed N    the first seed (default 1)
-            --seeds K   how many seeds each at most (default 1000)
-            --seconds S how long each at most (default 60)
+            --seeds K   how many seeds each at most (default 5000)
+            --seconds S how long each at most (default 600)
         """;
+
+    /// <summary>The rarest bugs show once in several hundred seeds, and each change of the engine gives a seed another story. A hunt ends with its find, so room costs nothing.</summary>
+    private const long UsualSeeds = 5000;
+
+    /// <summary>For about so many seeds on two cores.</summary>
+    private const long UsualSeconds = 600;
 
     /// <returns>0 when all were found, else 1.</returns>
     /// <exception cref="FormatException">In words for the user.</exception>
@@ -35,8 +41,8 @@ internal static class MutationCommand
 
         Mutation[] mutations = [.. catalogue.SkipWhile(mutation => from is not null && mutation.Name != from).Where(mutation => only is null || only.Contains(mutation.Name))];
         var seed = (ulong)Number(given, "--seed", 1);
-        var seeds = Number(given, "--seeds", 1000);
-        var time = TimeSpan.FromSeconds(Number(given, "--seconds", 60));
+        var seeds = Number(given, "--seeds", UsualSeeds);
+        var time = TimeSpan.FromSeconds(Number(given, "--seconds", UsualSeconds));
         var found = 0;
         using var workshop = new MutantWorkshop(root);
         output.WriteLine("| planted bug | rule that it breaks | found by | after seeds |");
