@@ -30,7 +30,7 @@ internal sealed class ScanVerb
     public static Command Create() => new ScanVerb().Create(
         "scan",
         "Print keys and their values in order: a key, a tab and its value on each line. Backslashes, control characters and bytes that are not text are escaped as \\n or \\xff. "
-        + "Of a large value only the length is printed.");
+        + "Of a large value the length is printed, with --json and --raw its head: 'skv get' reads the value.");
 
     public static Command Keys() => new ScanVerb().Create("keys", "Print keys in order, one on each line: 'scan --keys'.");
 

@@ -9,17 +9,17 @@ internal static class MutationCommand
 {
     public const string Name = "--mutations";
 
-    public const string Usage =
-        """
+    public static readonly string Usage =
+        $"""
           --mutations   plant the bugs of Mutations/Catalogue one by one and tell which check finds each; with
             --only A,B  these alone
             --from A    this one and those after it, to go on with a run that was stopped
             --seed N    the first seed (default 1)
-            --seeds K   how many seeds each at most (default 5000)
-            --seconds S how long each at most (default 600)
+            --seeds K   how many seeds each at most (default {UsualSeeds})
+            --seconds S how long each at most (default {UsualSeconds})
         """;
 
-    /// <summary>The rarest bugs show once in several hundred seeds, and each change of the engine gives a seed another story. A hunt ends with its find, so room costs nothing.</summary>
+    /// <summary>The rarest bugs show once in several hundred seeds, and each change of the engine gives a seed another story. Only a bug that is not found takes all of them.</summary>
     private const long UsualSeeds = 5000;
 
     /// <summary>For about so many seeds on two cores.</summary>
