@@ -80,6 +80,8 @@ public static class FeatureLevels
     /// <summary>Who asks how a transaction was decided says which part waits for it: of two transactions under one id, the second gets no answer that was meant for the first.</summary>
     public const int TransactionParts = 24;
 
+#pragma warning disable RS0016 // The PublicAPI files would fix its value, which rises with every new level.
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
     public const int Known = TransactionParts;
+#pragma warning restore RS0016
 }

@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
@@ -16,6 +17,7 @@ namespace ShardedKv.Core.Routing;
 public sealed class Router<TClient>
 {
     private const int RedirectsMax = 3;
+    private const string NoWallClock = "Leave out the wall clock: the router learns the time from the replies.";
 
     private readonly RouterOptions _options;
     private readonly RequestTable<TClient> _pending;
@@ -203,6 +205,30 @@ public sealed class Router<TClient>
             Answer(request, request.MayBeDone ? new OutcomeUnknown($"the write was sent and is not answered, and now {reason}") : new Unavailable(reason));
         }
     }
+
+    [Obsolete(NoWallClock), EditorBrowsable(EditorBrowsableState.Never)]
+    public void Configure(MetaState meta, MonotonicTime now, LogTime wall) => Configure(meta, now);
+
+    [Obsolete(NoWallClock), EditorBrowsable(EditorBrowsableState.Never)]
+    public void LeaderKnown(GroupId group, NodeName leader, MonotonicTime now, LogTime wall) =>
+        LeaderKnown(group, leader, now);
+
+    [Obsolete(NoWallClock), EditorBrowsable(EditorBrowsableState.Never)]
+    public void NodeLost(NodeName node, MonotonicTime now, LogTime wall) => NodeLost(node, now);
+
+    [Obsolete(NoWallClock), EditorBrowsable(EditorBrowsableState.Never)]
+    public void Accept(TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now, LogTime wall) =>
+        Accept(client, request, deadline, now);
+
+    [Obsolete(NoWallClock), EditorBrowsable(EditorBrowsableState.Never)]
+    public void Replied(Correlation correlation, KvReply reply, MonotonicTime now, LogTime wall) =>
+        Replied(correlation, reply, now);
+
+    [Obsolete(NoWallClock), EditorBrowsable(EditorBrowsableState.Never)]
+    public void Tick(MonotonicTime now, LogTime wall) => Tick(now);
+
+    [Obsolete("Use Close(reason)."), EditorBrowsable(EditorBrowsableState.Never)]
+    public void Close() => Close("this node is stopping");
 
     private void Attempt(PendingRequest<TClient> request, MonotonicTime now)
     {
