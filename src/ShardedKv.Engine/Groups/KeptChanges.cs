@@ -12,6 +12,14 @@ internal sealed record KeptChanges(Revision Newer, long Bytes, LogTime Until)
 {
     public int Size => WireWriter.SizeOfNumber(Newer.Value) + WireWriter.SizeOfNumber(Bytes) + WireWriter.SizeOfNumber(Until.UnixMilliseconds);
 
+    /// <summary>
+    /// Nodes with watchers renew it every hour. When none has for two hours, a new watch renews it before it begins:
+    /// otherwise the changes could be dropped a moment after the watch began.
+    /// </summary>
+    /// <param name="time">The shard's.</param>
+    public bool WasRenewedLately(LogTime time) =>
+        time.After((long)(KeepChanges.For - TimeSpan.FromHours(2)).TotalMilliseconds) <= Until;
+
     public void Write(ref WireWriter writer)
     {
         writer.Number(1, Newer.Value);

@@ -47,6 +47,13 @@ internal sealed record Ownership(LogIndex Since, ConfigNumber Number, StoreLimit
             snapshot.Applied.Index, applied.Configuration.Number, applied.Limits, [.. shards.OrderBy(shard => shard.Range.First)]);
     }
 
+    /// <returns>The shard that has exactly this range; null when it is not served here.</returns>
+    public OwnedShard? ShardOf(RoutingRange? range)
+    {
+        var place = range is { } wanted ? Find(new RoutingKey((uint)wanted.First)) : -1;
+        return place >= 0 && Shards[place].Range == range ? Shards[place] : null;
+    }
+
     /// <returns>The place in <see cref="Shards"/> of the shard that serves the key; -1 when none does here.</returns>
     public int Find(RoutingKey key)
     {

@@ -87,7 +87,7 @@ public sealed class ShardGroupMachine : IGroupMachine
     {
         Get get => Read(get, snapshot, now),
         Scan scan => Read(scan, snapshot),
-        Watch watch => Read(watch, snapshot),
+        Watch watch => Read(watch, snapshot, now),
         GetMany many => ManyReads.Read(many, get => Read(get, snapshot, now)),
         GetLock turn => Read(turn, snapshot, now),
         _ => Rejections.NoRead,
@@ -188,17 +188,24 @@ public sealed class ShardGroupMachine : IGroupMachine
     }
 
     /// <summary>What was changed in one shard (<see cref="ShardWatch"/>).</summary>
-    internal KvReply Read(Watch request, IStoreSnapshot snapshot)
+    private KvReply Read(Watch request, IStoreSnapshot snapshot, LogTime now)
     {
         var view = OwnershipAt(snapshot);
-        return view.Shards.FirstOrDefault(owned => owned.Range == request.Shard) is { } served ? ShardWatch.Read(request, served, StateOf(served, snapshot).Revision, request.From is null && RecordOf(served, snapshot).Changes is not null, snapshot)
-            : request.Shard is null ? Rejections.NoRead
-            : new WrongShard(view.Number);
+        if (view.ShardOf(request.Shard) is not { } served)
+        {
+            return request.Shard is null ? Rejections.NoRead : new WrongShard(view.Number);
+        }
+
+        var isKept = request.From is null
+            && RecordOf(served, snapshot).Changes is { } kept
+            && kept.WasRenewedLately(now.After(served.TimeOffset));
+        return ShardWatch.Read(request, served, StateOf(served, snapshot).Revision, isKept, snapshot);
     }
 
     /// <summary>Whether the shard has something for a watcher: changes behind the one that it has, or the word that it is served here no more. As of the newest applied entry; from any thread.</summary>
     public bool HasNews(Watch request) =>
-        state.Ownership.Shards.FirstOrDefault(owned => owned.Range == request.Shard) is not { } served || served.Newest.Now > (request.From ?? SessionToken.Empty).Of(served.Shard);
+        state.Ownership.ShardOf(request.Shard) is not { } served
+        || served.Newest.Now > (request.From ?? SessionToken.Empty).Of(served.Shard);
 
     /// <summary>Locks that came to somebody who waits for them, since it was last asked. The applying thread's.</summary>
     internal IReadOnlyList<(Key Lock, LockHolder Holder)> TakePassedLocks()

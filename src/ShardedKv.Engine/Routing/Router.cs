@@ -43,10 +43,11 @@ public sealed class Router<TClient>
         _newId = newSession;
         _sessions = new RegionSessions(options, newSession);
         _watches = new WatchTable<TClient>(
-            options.WatchesMax,
-            (watch, until, hears, now) => Ask(new PendingRequest<TClient>(_pending.NextNumber(), default!, watch, until) { Hears = hears }, now),
-            (request, reply) => _effects.Enqueue(new(request, null, reply)));
+            options, AskForWatches, (request, reply) => _effects.Enqueue(new(request, null, reply)));
     }
+
+    /// <summary>The clients that wait for changes.</summary>
+    internal WatchTable<TClient> Watches => _watches;
 
     public int Waiting => _pending.Count + _watches.Count;
 
@@ -348,6 +349,15 @@ public sealed class Router<TClient>
         }
 
         Answer(pending, pending.AtDeadline, now);
+    }
+
+    private PendingRequest<TClient> AskForWatches(
+        KvRequest request, long deadline, Action<KvReply, MonotonicTime> onReply, MonotonicTime now)
+    {
+        var number = _pending.NextNumber();
+        var pending = new PendingRequest<TClient>(number, default!, request, deadline) { Hears = onReply };
+        Ask(pending, now);
+        return pending;
     }
 
     private void Tell(PendingRequest<TClient> request, KvReply reply, MonotonicTime? now)

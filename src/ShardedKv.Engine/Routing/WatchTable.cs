@@ -12,7 +12,9 @@ namespace ShardedKv.Core.Routing;
 /// <param name="ask">Has a question brought to its shard, until the deadline; the last one hears the answer.</param>
 /// <param name="answer">Tells a client.</param>
 internal sealed class WatchTable<TClient>(
-    int watchesMax, Action<KvRequest, long, Action<KvReply, MonotonicTime>, MonotonicTime> ask, Action<PendingRequest<TClient>, KvReply> answer)
+    RouterOptions options,
+    Func<KvRequest, long, Action<KvReply, MonotonicTime>, MonotonicTime, PendingRequest<TClient>> ask,
+    Action<PendingRequest<TClient>, KvReply> answer)
 {
     private static readonly TimeSpan Unwanted = TimeSpan.FromMinutes(1);
 
@@ -33,7 +35,7 @@ internal sealed class WatchTable<TClient>(
     /// <param name="request">Its request is a watch that has begun.</param>
     public void Accept(PendingRequest<TClient> request, Configuration configuration, MetaState meta, MonotonicTime now)
     {
-        if (waiting.Count >= watchesMax)
+        if (waiting.Count >= options.WatchesMax)
         {
             answer(request, new Busy(TimeSpan.FromSeconds(1)));
             return;
