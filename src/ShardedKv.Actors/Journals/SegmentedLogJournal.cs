@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
@@ -36,6 +37,10 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
     /// <remarks>After the writes before it, also those of the actor's last incarnation.</remarks>
     public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
         Events.HighestAsync(persistenceId);
+
+    [Obsolete("Use the overload with a cancellation token."), EditorBrowsable(EditorBrowsableState.Never)]
+    public Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr) =>
+        ReadHighestSequenceNrAsync(persistenceId, fromSequenceNr, CancellationToken.None);
 
     /// <inheritdoc />
     public override Task ReplayMessagesAsync(

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
@@ -31,6 +32,20 @@ public sealed record ControllerFacts
     /// <summary>What nodes say of their disks; one that is not named counts as fine. A node whose disk is full gets no replica and no leadership, one whose disk is slow
     /// no leadership that it would hand over again.</summary>
     public IReadOnlyDictionary<NodeName, DiskReport> Disks { get; init; } = ImmutableDictionary<NodeName, DiskReport>.Empty;
+
+    /// <summary>The nodes whose <see cref="Disks"/> have no room.</summary>
+    [Obsolete("Use Disks."), EditorBrowsable(EditorBrowsableState.Never)]
+    public IReadOnlySet<NodeName> Full
+    {
+        get => Disks.Where(disk => !disk.Value.HasRoom).Select(disk => disk.Key).ToImmutableSortedSet();
+        init
+        {
+            var disks = Disks;
+            Disks = disks.Keys.Union(value).ToImmutableDictionary(
+                node => node,
+                node => disks.GetValueOrDefault(node, DiskReport.Fine) with { HasRoom = !value.Contains(node) });
+        }
+    }
 
     /// <summary>The highest feature level that each node knows; of a node that has not said so, nothing.</summary>
     public IReadOnlyDictionary<NodeName, int> FeatureLevels { get; init; } = ImmutableDictionary<NodeName, int>.Empty;

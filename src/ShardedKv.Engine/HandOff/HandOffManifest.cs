@@ -1,3 +1,4 @@
+using System.ComponentModel;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -13,6 +14,16 @@ namespace ShardedKv.Core.HandOff;
 /// <param name="Restored">The newest restore into the shard; null when there was none.</param>
 public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time, RestoreMark? Restored, RoutingRange Range)
 {
+    /// <summary>For callers that name the argument <c>LogTime</c>. Only <c>in</c> makes it another overload.</summary>
+    [Obsolete("The argument is now named Time."), EditorBrowsable(EditorBrowsableState.Never)]
+    public HandOffManifest(ulong Hash, Revision Revision, in LogTime LogTime, RestoreMark? Restored, RoutingRange Range)
+        : this(Hash, Revision, Time: LogTime, Restored, Range)
+    {
+    }
+
+    [Obsolete("Use Time."), EditorBrowsable(EditorBrowsableState.Never)]
+    public LogTime LogTime { get => Time; init => Time = value; }
+
     /// <summary>False in logs of the first release alone: there <see cref="Time"/> is the source's log time, and the target's own log time goes on from it. A group whose log
     /// time was hours ahead took others along by it, and their sessions expired early.</summary>
     public bool IsShardTime { get; init; } = true;
@@ -70,4 +81,18 @@ public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time
             ? new HandOffManifest((ulong)numbers[1], new Revision(numbers[2]), new LogTime(numbers[3]), restored, range) { IsShardTime = numbers[7] != 0, ChangesUntil = numbers[8] > 0 ? new LogTime(numbers[8]) : null }
             : throw new CoreFormatException("not a manifest of a hand-off");
     }
+}
+
+/// <summary>An overload that differs from a member of <see cref="HandOffManifest"/> only in a parameter's name.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
+public static class HandOffManifestExtensions
+{
+    [Obsolete("The argument is now named Time."), EditorBrowsable(EditorBrowsableState.Never)]
+    public static void Deconstruct(
+        this HandOffManifest manifest,
+        out ulong Hash,
+        out Revision Revision,
+        out LogTime LogTime,
+        out RestoreMark? Restored,
+        out RoutingRange Range) => (Hash, Revision, LogTime, Restored, Range) = manifest;
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Sessions;
@@ -64,6 +65,10 @@ public sealed class ReplicaLife
             Settle();
         }
     }
+
+    /// <summary>For callers that name the argument <c>wallClock</c>. Only <c>in</c> makes it another overload.</summary>
+    [Obsolete("Pass the log time of the newest applied entry as 'applied'."), EditorBrowsable(EditorBrowsableState.Never)]
+    public void Tick(MonotonicTime now, in LogTime wallClock) => Tick(now, applied: wallClock);
 
     /// <summary>No tick: only what bounded reads are judged by. The caller tells it before every input that carries no time: a
     /// process that stood still finds answers before its next tick, and they are as old as its rest was long.</summary>

@@ -1,3 +1,6 @@
+using System.ComponentModel;
+using System.Runtime.CompilerServices;
+
 namespace ShardedKv.Core.Life;
 
 /// <summary>What follows a life's end. A replica is never restarted in place: another life begins from the disk.</summary>
@@ -36,6 +39,11 @@ public abstract record Restart
         LifeEnd.Broken => new Repair("report it with this node's log; a restart of the node tries again"),
         _ => throw new ArgumentOutOfRangeException(nameof(end), end, "no such end"),
     };
+
+    [Obsolete("Use the overload with hasServer."), EditorBrowsable(EditorBrowsableState.Never)]
+    [OverloadResolutionPriority(-1)]
+    public static Restart After(LifeEnd end, int tries, bool isAlone = false) =>
+        After(end, tries, isAlone, hasServer: false);
 
     private static TimeSpan PauseOf(int tries, TimeSpan max) =>
         TimeSpan.FromTicks(Math.Min(max.Ticks, PauseMin.Ticks << Math.Min(tries, 10)));
