@@ -29,25 +29,22 @@ public static class KvStoreObjects
     /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
     public static async Task<KvReply> PutObjectAsync(this IKvStore store, Key key, Stream content, ObjectPut? with = null, CancellationToken cancellation = default)
     {
-        using var upload = new ObjectUpload(store, key, with ?? new ObjectPut());
+        using var upload = new ObjectUpload(new ObjectRequests(store, with?.Timeout), key, with ?? new ObjectPut());
         return await upload.RunAsync(content, cancellation).ConfigureAwait(false);
     }
 
     /// <summary>How many bytes of a broken upload are there: for <see cref="ObjectPut.Offset"/>.</summary>
     /// <exception cref="ObjectException">The store does not answer.</exception>
     /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
-    public static async Task<long> FindUploadAsync(this IKvStore store, Key key, string upload, CancellationToken cancellation = default)
-    {
-        var place = await UploadPlace.FindAsync(store, key, upload, cancellation).ConfigureAwait(false);
-        return ResumesAt((await place.Parts.CountAsync(cancellation).ConfigureAwait(false)).Count);
-    }
+    public static Task<long> FindUploadAsync(this IKvStore store, Key key, string upload, CancellationToken cancellation = default) =>
+        FindOffsetAsync(new ObjectRequests(store), key, upload, cancellation);
 
     /// <summary>The value of a key, large or small, as a stream that can be read from any position. Each part is checked, and the whole, where it is read from its beginning to its end.</summary>
     /// <returns>Null: the key is absent.</returns>
     /// <exception cref="ObjectException">The store does not answer.</exception>
     /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
     public static async Task<Stream?> OpenObjectAsync(this IKvStore store, Key key, CancellationToken cancellation = default) =>
-        await store.AskPatientlyAsync(new Get(key), cancellation).ConfigureAwait(false) switch
+        await new ObjectRequests(store).AskAsync(new Get(key), cancellation).ConfigureAwait(false) switch
         {
             NotFound => null,
             Found found => store.Open(found.Value),
@@ -55,8 +52,20 @@ public static class KvStoreObjects
         };
 
     /// <summary>The same for a value that was read already.</summary>
-    public static Stream Open(this IKvStore store, ReadOnlyMemory<byte> value) =>
-        ObjectHead.Of(value) is { } head ? new ObjectStream(new ObjectParts(store, head.Id), head) : new MemoryStream(value.ToArray(), writable: false);
+    public static Stream Open(this IKvStore store, ReadOnlyMemory<byte> value) => OpenWith(new ObjectRequests(store), value);
+
+    internal static Stream OpenWith(ObjectRequests store, ReadOnlyMemory<byte> value) => ObjectHead.Of(value) is { } head
+        ? new ObjectStream(new ObjectParts(store, head.Id), head)
+        : new MemoryStream(value.ToArray(), writable: false);
+
+    /// <summary>Parts that the cleaner has given up do not count.</summary>
+    internal static async Task<long> FindOffsetAsync(ObjectRequests store, Key key, string upload, CancellationToken cancellation)
+    {
+        var place = await UploadPlace.FindAsync(store, key, upload, cancellation).ConfigureAwait(false);
+        return await place.IsGivenUpAsync(cancellation).ConfigureAwait(false)
+            ? 0
+            : ResumesAt((await place.Parts.CountAsync(cancellation).ConfigureAwait(false)).Count);
+    }
 
     /// <summary>The last part may be shorter than what is to come in its place.</summary>
     internal static long ResumesAt(int parts) => Math.Max(0, parts - 1) * (long)PartBytes;

@@ -82,7 +82,13 @@ internal static class ObjectCleaner
     /// <param name="found">What the key has instead; null: it is absent.</param>
     private static Task<KvReply> GiveUpAsync(IKvStore store, Guid id, ReadOnlyMemory<byte> value, ObjectRecord record, Found? found, CancellationToken cancellation) => store.AskAsync(
         new Transaction(
-            [new Compare(ObjectKeys.Record(id), new IfValue(value)), new Compare(record.Owner, found is null ? new IfAbsent() : new IfRevision(found.Revision))],
+            [
+                new Compare(ObjectKeys.Record(id), new IfValue(value)),
+                new Compare(record.Owner, found is null ? new IfAbsent() : new IfRevision(found.Revision)),
+
+                // An upload under the same name may have begun since the cleaner looked.
+                new Compare(ObjectKeys.Alive(id), new IfAbsent()),
+            ],
             [new Put(ObjectKeys.Record(id), (record with { IsGivenUp = true }).Encode()), new Put(ObjectKeys.Alive(id), default) { ExpiresAfter = ForReaders }],
             []),
         null,

@@ -9,7 +9,13 @@ public sealed class ObjectException(string message, KvReply? reply = null) : IOE
 {
     public KvReply? Reply { get; } = reply;
 
+    /// <summary>A step before the write of the key has failed. Even if the outcome of that step is unknown, the key is
+    /// known to be unchanged.</summary>
     /// <param name="what">Begins the message.</param>
-    internal static ObjectException Stuck(string what, KvReply reply) =>
-        new($"{what}: {(reply as Rejected)?.Detail ?? reply.ToString()}. The key is as before; the same upload can go on later.", reply);
+    internal static ObjectException Stuck(string what, KvReply reply)
+    {
+        var known = reply is OutcomeUnknown ? new Unavailable("a shard did not answer in time") : reply;
+        var why = (known as Rejected)?.Detail ?? (known as Unavailable)?.Reason ?? (known as ReadOnly)?.Reason;
+        return new($"{what}: {why ?? known.ToString()}. The key is as before; the same upload can go on later.", known);
+    }
 }

@@ -5,7 +5,7 @@ namespace ShardedKv.Core.Objects;
 
 #pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
 /// <summary>An object's stored parts.</summary>
-internal sealed class ObjectParts(IKvStore store, Guid id)
+internal sealed class ObjectParts(ObjectRequests store, Guid id)
 {
     /// <summary>On their way at once, in either direction. What is in memory of an object is as many parts, whatever its length.</summary>
     public const int AtOnce = 16;
@@ -39,7 +39,7 @@ internal sealed class ObjectParts(IKvStore store, Guid id)
             return there.Value.Span.SequenceEqual(stored);
         }
 
-        return await store.AskPatientlyAsync(new CompareAndSet(ObjectKeys.Part(id, number), new IfAbsent(), stored), cancellation).ConfigureAwait(false) switch
+        return await store.AskAsync(new CompareAndSet(ObjectKeys.Part(id, number), new IfAbsent(), stored), cancellation).ConfigureAwait(false) switch
         {
             Done => true,
 
@@ -50,17 +50,15 @@ internal sealed class ObjectParts(IKvStore store, Guid id)
     }
 
     /// <summary>How many there are without a gap from the first one on, and the number behind the last one: parts arrive in any order.</summary>
+    /// <exception cref="ObjectException">The store does not answer.</exception>
     public async Task<(int Count, int End)> CountAsync(CancellationToken cancellation)
     {
         var (count, end) = (0, 0);
         var scan = new Scan(ObjectKeys.Parts(id)) { Content = ScanContent.Keys, Limit = Scan.LimitMax };
         while (true)
         {
-            if (await store.AskPatientlyAsync(scan, cancellation).ConfigureAwait(false) is not Scanned part)
-            {
-                return (count, end);
-            }
-
+            var reply = await store.AskAsync(scan, cancellation).ConfigureAwait(false);
+            var part = reply as Scanned ?? throw ObjectException.Stuck("The upload's parts cannot be listed", reply);
             foreach (var row in part.Rows)
             {
                 end = ObjectKeys.NumberOf(row.Key) + 1;
@@ -87,8 +85,8 @@ internal sealed class ObjectParts(IKvStore store, Guid id)
     {
         // A part never changes: whichever replica has it will do.
         var part = new Get(ObjectKeys.Part(id, number)) { Tier = ReadTier.Eventual };
-        var reply = await store.AskPatientlyAsync(part, cancellation).ConfigureAwait(false);
-        reply = reply is NotFound ? await store.AskPatientlyAsync(part with { Tier = ReadTier.Linearizable }, cancellation).ConfigureAwait(false) : reply;
+        var reply = await store.AskAsync(part, cancellation).ConfigureAwait(false);
+        reply = reply is NotFound ? await store.AskAsync(part with { Tier = ReadTier.Linearizable }, cancellation).ConfigureAwait(false) : reply;
         return reply is Found or NotFound ? reply as Found : throw new ObjectException($"The store does not answer for part {number} of the object: {reply}. Try again later.", reply);
     }
 }

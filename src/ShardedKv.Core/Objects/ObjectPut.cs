@@ -29,4 +29,11 @@ public sealed record ObjectPut
 
     /// <summary>Hears how many bytes are stored.</summary>
     public IProgress<long>? Progress { get; init; }
+
+    /// <summary>How long each of the upload's requests is tried: more than 0, at most a day. Null: a minute.</summary>
+    public TimeSpan? Timeout { get; init; }
+
+    /// <summary>Sends the write of the key itself, in place of the store and of <see cref="Id"/>. HTTP and the command
+    /// line use it to send that write exactly as they send the write of a small value.</summary>
+    internal Func<KvWrite, Task<KvReply>>? SendWrite { get; init; }
 }

@@ -9,7 +9,7 @@ namespace ShardedKv.Core.Objects;
 /// <summary>Writes an object: its record, its parts, and at the end the key's value, which says where they are.</summary>
 /// <remarks>Until the last step the key is as before, and nobody sees a part of the new value. Parts of uploads that are not heard of for a day, and of objects that no key has any more, are
 /// deleted by the nodes (<see cref="ObjectCleaner"/>).</remarks>
-internal sealed class ObjectUpload(IKvStore store, Key key, ObjectPut with) : IDisposable
+internal sealed class ObjectUpload(ObjectRequests store, Key key, ObjectPut with) : IDisposable
 {
     private readonly IncrementalHash _hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
 
@@ -54,8 +54,7 @@ internal sealed class ObjectUpload(IKvStore store, Key key, ObjectPut with) : ID
     {
         _hash.AppendData(value.Span);
         CheckSum(_hash.GetHashAndReset());
-        KvWrite put = with.Condition is { } condition ? new CompareAndSet(key, condition, value) { ExpiresAfter = with.ExpiresAfter } : new Put(key, value) { ExpiresAfter = with.ExpiresAfter };
-        var reply = await store.AskPatientlyAsync(put with { Id = with.Id ?? new RequestId(Guid.NewGuid()), Holding = with.Holding }, cancellation).ConfigureAwait(false);
+        var reply = await SendAsync(WriteOf(value), cancellation).ConfigureAwait(false);
         with.Progress?.Report(value.Length);
         return reply;
     }
@@ -89,25 +88,55 @@ internal sealed class ObjectUpload(IKvStore store, Key key, ObjectPut with) : ID
     {
         var sum = _hash.GetHashAndReset();
         CheckSum(sum);
+        var head = new ObjectHead(place.Id, length, KvStoreObjects.PartBytes, sum);
+        var reply = await SendAsync(WriteOf(head.EncodeAsUploadEnd()), cancellation).ConfigureAwait(false);
+        if (reply is Rejected { Reason: RejectReason.IsObject })
+        {
+            return await CommitByTransactionAsync(place, head, cancellation).ConfigureAwait(false);
+        }
+
+        // A named upload that was refused keeps its parts, so that it can be tried again without sending them.
+        if (reply is Done || (with.Upload is null && reply is ConditionFailed or Rejected))
+        {
+            await place.EndAsync().ConfigureAwait(false);
+        }
+
+        return reply;
+    }
+
+    /// <summary>For a cluster with nodes of an earlier version. It also tells whether the upload was given up.</summary>
+    private async Task<KvReply> CommitByTransactionAsync(UploadPlace place, ObjectHead head, CancellationToken cancellation)
+    {
         var record = ObjectKeys.Record(place.Id);
         var isLive = new Compare(record, new IfValue(place.LiveRecord));
-        var reply = await store.AskPatientlyAsync(
-            new Transaction(
-                with.Condition is { } condition ? [isLive, new Compare(key, condition)] : [isLive],
-                [new Put(key, new ObjectHead(place.Id, length, KvStoreObjects.PartBytes, sum).Encode()) { ExpiresAfter = with.ExpiresAfter }, new Delete(ObjectKeys.Alive(place.Id))],
-                [new Get(key)])
-            { Id = with.Id ?? new RequestId(Guid.NewGuid()), Holding = with.Holding },
-            cancellation).ConfigureAwait(false);
+        var transaction = new Transaction(
+            with.Condition is { } condition ? [isLive, new Compare(key, condition)] : [isLive],
+            [new Put(key, head.Encode()) { ExpiresAfter = with.ExpiresAfter }, new Delete(ObjectKeys.Alive(place.Id))],
+            [new Get(key)]);
+        var reply = await SendAsync(transaction, cancellation).ConfigureAwait(false);
         return reply switch
         {
             TransactionDone { Conflict: null, Replies: [var done, ..] } => done,
             TransactionDone { Conflict: { } key } when key == record => throw GivenUp,
-            TransactionDone { Replies: [Found found] } => new ConditionFailed(new PresentValue(found.Revision, found.Value.Length > PresentValue.BytesMax ? default(ReadOnlyMemory<byte>?) : found.Value)),
+            TransactionDone { Replies: [Found found] } => new ConditionFailed(PresentOf(found)),
             TransactionDone => new ConditionFailed(null),
             TransactionRefused refused => refused.Why,
             _ => reply,
         };
     }
+
+    private static PresentValue PresentOf(Found found) =>
+        found.Value.Length > PresentValue.BytesMax || ObjectHead.IsHead(found.Value.Span)
+            ? new(found.Revision, null)
+            : new(found.Revision, found.Value);
+
+    private KvWrite WriteOf(ReadOnlyMemory<byte> value) => with.Condition is { } condition
+        ? new CompareAndSet(key, condition, value) { ExpiresAfter = with.ExpiresAfter }
+        : new Put(key, value) { ExpiresAfter = with.ExpiresAfter };
+
+    private Task<KvReply> SendAsync(KvWrite write, CancellationToken cancellation) => with.SendWrite is { } send
+        ? send(write with { Holding = with.Holding })
+        : store.AskAsync(write with { Id = with.Id ?? new RequestId(Guid.NewGuid()), Holding = with.Holding }, cancellation);
 
     private void CheckSum(ReadOnlySpan<byte> sum)
     {

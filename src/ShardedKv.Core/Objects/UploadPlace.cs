@@ -14,12 +14,12 @@ internal sealed class UploadPlace
     /// <summary>How long the parts of an upload outlast its last sign of life.</summary>
     private static readonly TimeSpan Lasts = TimeSpan.FromDays(1);
 
-    private readonly IKvStore _store;
+    private readonly ObjectRequests _store;
     private readonly Key _key;
     private readonly Guid? _named;
     private long? _signOfLife;
 
-    private UploadPlace(IKvStore store, Key key, Guid? named, Guid id) => (_store, _key, _named, Id, Parts) = (store, key, named, id, new ObjectParts(store, id));
+    private UploadPlace(ObjectRequests store, Key key, Guid? named, Guid id) => (_store, _key, _named, Id, Parts) = (store, key, named, id, new ObjectParts(store, id));
 
     public Guid Id { get; }
 
@@ -31,7 +31,7 @@ internal sealed class UploadPlace
     /// <summary>Writes nothing.</summary>
     /// <param name="upload">Null: it has no name, and its place is new.</param>
     /// <exception cref="ObjectException">The store does not answer.</exception>
-    public static async Task<UploadPlace> FindAsync(IKvStore store, Key key, string? upload, CancellationToken cancellation)
+    public static async Task<UploadPlace> FindAsync(ObjectRequests store, Key key, string? upload, CancellationToken cancellation)
     {
         if (upload is null)
         {
@@ -40,7 +40,7 @@ internal sealed class UploadPlace
 
         // The same key and name are the same upload everywhere, unless a later version cuts other parts.
         var named = new Guid(SHA256.HashData([.. key.Span, 0, .. Encoding.UTF8.GetBytes($"{KvStoreObjects.PartBytes} {upload}")]).AsSpan(0, 16), bigEndian: true);
-        return new UploadPlace(store, key, named, await store.AskPatientlyAsync(new Get(ObjectKeys.Moved(named)), cancellation).ConfigureAwait(false) switch
+        return new UploadPlace(store, key, named, await store.AskAsync(new Get(ObjectKeys.Moved(named)), cancellation).ConfigureAwait(false) switch
         {
             Found { Value.Length: 16 } moved => new Guid(moved.Value.Span, bigEndian: true),
             Found or NotFound => named,
@@ -58,19 +58,33 @@ internal sealed class UploadPlace
     {
         // A sign of life would keep what was given up for another day.
         var record = ObjectKeys.Record(Id);
-        if (_named is not null && await _store.AskPatientlyAsync(new Get(record), cancellation).ConfigureAwait(false) is Found found && !IsLive(found.Value))
+        if (_named is not null && await IsGivenUpAsync(cancellation).ConfigureAwait(false))
         {
             return false;
         }
 
         await LiveAsync(cancellation).ConfigureAwait(false);
-        return await _store.AskPatientlyAsync(new CompareAndSet(record, new IfAbsent(), LiveRecord), cancellation).ConfigureAwait(false) switch
+        return await _store.AskAsync(new CompareAndSet(record, new IfAbsent(), LiveRecord), cancellation).ConfigureAwait(false) switch
         {
             Done => true,
             ConditionFailed failed => failed.Current?.Value is not { } there || IsLive(there),
             var reply => throw ObjectException.Stuck("The upload cannot begin", reply),
         };
     }
+
+    /// <summary>Whether the cleaner has given up the parts here, so that no upload can continue with them.</summary>
+    /// <exception cref="ObjectException">The store does not answer.</exception>
+    public async Task<bool> IsGivenUpAsync(CancellationToken cancellation) =>
+        await _store.AskAsync(new Get(ObjectKeys.Record(Id)), cancellation).ConfigureAwait(false) switch
+        {
+            Found found => !IsLive(found.Value),
+            NotFound => false,
+            var reply => throw ObjectException.Stuck("The upload cannot begin", reply),
+        };
+
+    /// <summary>From now on the parts stay only while the key refers to them. If this fails, they stay for a day.
+    /// </summary>
+    public Task EndAsync() => _store.TryAsync(new Delete(ObjectKeys.Alive(Id)));
 
     /// <summary>Says that the upload goes on, unless that was said within the last hour.</summary>
     /// <exception cref="ObjectException">The store does not answer.</exception>
@@ -93,7 +107,7 @@ internal sealed class UploadPlace
 
     private async Task KeepAsync(Key key, ReadOnlyMemory<byte> value, CancellationToken cancellation)
     {
-        if (await _store.AskPatientlyAsync(new Put(key, value) { ExpiresAfter = Lasts }, cancellation).ConfigureAwait(false) is not Done and var reply)
+        if (await _store.AskAsync(new Put(key, value) { ExpiresAfter = Lasts }, cancellation).ConfigureAwait(false) is not Done and var reply)
         {
             throw ObjectException.Stuck("The upload cannot go on", reply);
         }

@@ -17,6 +17,9 @@ public sealed record ObjectHead(Guid Id, long Length, int PartBytes, ReadOnlyMem
     /// <summary>No value of a user begins so.</summary>
     private static ReadOnlySpan<byte> Mark => [0x00, 0x8F, 0x3A, 0xD6, 0x51, 0xE4, 0x0C, 0xB9, 0x72, 0x1D, 0xC8, 0x95, 0x4E, 0xA7, 0x36, 0xFB];
 
+    /// <summary>Field 5, set to 1.</summary>
+    private static ReadOnlySpan<byte> UploadEndMarker => [0x28, 0x01];
+
     /// <summary>Whether a key's value is an object.</summary>
     /// <returns>Null: it is a value.</returns>
     public static ObjectHead? Of(ReadOnlyMemory<byte> value)
@@ -74,6 +77,14 @@ public sealed record ObjectHead(Guid Id, long Length, int PartBytes, ReadOnlyMem
         writer.Bytes(4, Sha256.Span);
         return bytes;
     }
+
+    /// <summary>The value of the write that ends an upload. The store refuses any other write of a head as a copy, and
+    /// removes the marker before it stores this one.</summary>
+    internal byte[] EncodeAsUploadEnd() => [.. Encode(), .. UploadEndMarker];
+
+    /// <returns>Null: the value was not made by <see cref="EncodeAsUploadEnd"/>.</returns>
+    internal static ObjectHead? OfUploadEnd(ReadOnlyMemory<byte> value) =>
+        Of(value) is { } head && value.Span.SequenceEqual(head.EncodeAsUploadEnd()) ? head : null;
 
     internal static bool IsHead(ReadOnlySpan<byte> value) => value.StartsWith(Mark);
 

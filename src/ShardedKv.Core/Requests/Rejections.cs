@@ -81,6 +81,7 @@ internal static class Rejections
     {
         var end = isCut ? "..." : "";
         return value.IsEmpty ? "empty"
+            : ObjectHead.IsHead(value) ? "a large value"
             : value.ContainsAnyExceptInRange((byte)' ', (byte)'~') ? $"0x{Convert.ToHexString(value)}{end}"
             : $"'{Encoding.ASCII.GetString(value)}{end}'";
     }

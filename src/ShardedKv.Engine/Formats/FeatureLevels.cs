@@ -81,7 +81,11 @@ public static class FeatureLevels
     public const int TransactionParts = 24;
 
 #pragma warning disable RS0016 // The PublicAPI files would fix its value, which rises with every new level.
+    /// <summary>An upload ends with an ordinary write of its key instead of a transaction. No entry needs it: all nodes
+    /// must end uploads in the same way, or a retry at another node would be applied a second time.</summary>
+    internal const int UploadWrites = 25;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = TransactionParts;
+    public const int Known = UploadWrites;
 #pragma warning restore RS0016
 }

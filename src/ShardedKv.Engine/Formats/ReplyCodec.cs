@@ -186,9 +186,11 @@ public static class ReplyCodec
         return reply.At(new ShardId((int)shard), new Revision(revision), time == 0 ? null : new LogTime(time - 1));
     }
 
-    /// <summary>Revisions begin at 1: 0 says that the key was absent.</summary>
-    internal static PresentValue? Present(long revision, ReadOnlyMemory<byte> value, bool leftOut) =>
-        revision == 0 ? null : new PresentValue(new Revision(revision), leftOut ? default(ReadOnlyMemory<byte>?) : value);
+    /// <summary>Revisions begin at 1: 0 says that the key was absent. A large value is left out like any long one:
+    /// its head is not the value.</summary>
+    internal static PresentValue? Present(long revision, ReadOnlyMemory<byte> value, bool leftOut) => revision == 0
+        ? null
+        : new(new Revision(revision), leftOut || ObjectHead.IsHead(value.Span) ? default(ReadOnlyMemory<byte>?) : value);
 
     /// <param name="sum">As a <see cref="CounterText"/>.</param>
     internal static Counted ReadCounted(long revision, ReadOnlyMemory<byte> sum) => CounterText.TryRead(sum.Span, out var number)

@@ -24,6 +24,7 @@ internal abstract class Gathering
         PutMany put => new PutGathering(put),
         Get { Holding: not null } get => new HoldingGathering(get),
         AcquireLock { Waits: true, IsStep: false } acquire => new LockGathering(acquire),
+        KvWrite write when ObjectRules.UploadEndedBy(write) is { } head => new UploadCommit(write, head, level),
         _ => null,
     };
 

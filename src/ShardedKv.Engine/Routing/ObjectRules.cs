@@ -7,13 +7,21 @@ namespace ShardedKv.Core.Routing;
 /// then lose them.</summary>
 internal static class ObjectRules
 {
-    private static readonly Rejected Copied = new(
+    public static readonly Rejected Copied = new(
         RejectReason.IsObject,
         "the value only says where the parts of another, large value are, and would lose them; nothing was changed. Copy a large value by its content: GET and PUT, skv get and put, "
         + "or OpenObjectAsync and PutObjectAsync");
 
     /// <returns>Null: it copies no head.</returns>
-    public static Rejected? Refusal(KvRequest request) => CopiesHead(request) ? Copied : null;
+    public static Rejected? Refusal(KvRequest request) => CopiesHead(request) && UploadEndedBy(request) is null ? Copied : null;
+
+    /// <returns>Null: the request is not the last write of an upload (<see cref="UploadCommit"/>).</returns>
+    public static ObjectHead? UploadEndedBy(KvRequest request) => request switch
+    {
+        Put put => ObjectHead.OfUploadEnd(put.Value),
+        CompareAndSet set => ObjectHead.OfUploadEnd(set.Value),
+        _ => null,
+    };
 
     private static bool CopiesHead(KvRequest request) => request switch
     {

@@ -31,7 +31,7 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
         Span<byte> name = new byte[16 + write.Key.Memory.Length];
         id.Value.TryWriteBytes(name, bigEndian: true, out _);
         write.Key.Span.CopyTo(name[16..]);
-        var (request, digest) = (new SessionId(Digested(name)), new RequestDigest(Digested(RequestCodec.Encode(write))));
+        var (request, digest) = (new SessionId(Digested(name)), new RequestDigest(Digested(RequestCodec.Encode(ByContent(write)))));
         return number is null
             ? new(request, now, 1, 0) { Digest = digest }
             : new(new SessionId(number.Client), now, number.Value, number.Done) { Digest = digest, Name = request };
@@ -42,6 +42,17 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
 
     /// <summary>The id of one step of such a transaction.</summary>
     internal static RequestId StepId(Guid transaction, int step) => new(Digested([.. transaction.ToByteArray(bigEndian: true), (byte)step]));
+
+    /// <summary>A large value that is sent again may be stored under another object id. It is the same request if its
+    /// length and SHA-256 are the same.</summary>
+    private static KvWrite ByContent(KvWrite write) => write switch
+    {
+        Put put when ObjectHead.Of(put.Value) is { } head => put with { Value = WithoutId(head) },
+        CompareAndSet set when ObjectHead.Of(set.Value) is { } head => set with { Value = WithoutId(head) },
+        _ => write,
+    };
+
+    private static byte[] WithoutId(ObjectHead head) => (head with { Id = Guid.Empty }).Encode();
 
     private static Guid Digested(ReadOnlySpan<byte> bytes) => new(SHA256.HashData(bytes).AsSpan(0, 16), bigEndian: true);
 }
