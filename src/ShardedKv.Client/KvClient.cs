@@ -20,7 +20,7 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
     private readonly ClusterHttp _cluster = new(options);
     private readonly WriteNumbers _numbers = new(TimeProvider.System);
 
-    private TimeSpan Timeout => options.Timeout;
+    internal TimeSpan Timeout => options.Timeout;
 
     /// <summary>The same keys for what takes any store: the contract's own extensions.</summary>
     public IKvStore Store => new StoreOf(this);

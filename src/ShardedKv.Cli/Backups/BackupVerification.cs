@@ -3,6 +3,7 @@ using ShardedKv.Cli.Progress;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Cli.Backups;
@@ -29,7 +30,7 @@ internal static class BackupVerification
             manifest.Shards,
             new ParallelOptions { MaxDegreeOfParallelism = FilesAtOnce, CancellationToken = cancellation },
             async (file, token) => await VerifyAsync(directory, manifest, file, sizes, places[file.Shard], meter, token).ConfigureAwait(false))).ConfigureAwait(false);
-        return new VerifiedBackup(directory, manifest, sizes.Key, sizes.Value) { Places = places };
+        return new VerifiedBackup(directory, manifest, sizes.Key, sizes.Value) { Places = places, HasLargeValues = sizes.HasLargeValues };
     }
 
     private static void CheckShards(BackupDirectory directory, BackupManifest manifest)
@@ -112,6 +113,8 @@ internal static class BackupVerification
 
         public int Value { get; private set; }
 
+        public bool HasLargeValues { get; private set; }
+
         public void Saw(IEnumerable<BackupRow> rows)
         {
             lock (_gate)
@@ -120,6 +123,7 @@ internal static class BackupVerification
                 {
                     Key = Math.Max(Key, row.Key.Memory.Length);
                     Value = Math.Max(Value, row.Value.Length);
+                    HasLargeValues |= ObjectKeys.IsRecord(row.Key);
                 }
             }
         }

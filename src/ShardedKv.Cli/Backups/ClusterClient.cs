@@ -4,6 +4,7 @@ using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 
@@ -85,6 +86,21 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         { Reply: NotFound } => null,
         var answer => throw new TransferException(ExitCode.Unavailable, $"the key {key} cannot be had from any node for {patience.TotalSeconds} s: {answer.Problem?.ToString() ?? answer.Reply.ToString()}"),
     };
+
+    /// <summary>Waits for a node that is deleting parts of large values, and keeps all nodes from doing so until the
+    /// lock is disposed.</summary>
+    /// <exception cref="TransferException">The cluster refuses the lock.</exception>
+    public async Task<HeldLock> PauseCleaningAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await _keys.LockAsync(ObjectKeys.CleaningLock, null, cancellation).ConfigureAwait(false);
+        }
+        catch (LockException failure)
+        {
+            throw new TransferException(ExitCode.Unavailable, $"the cleanup of large values cannot be paused: {failure.Message}");
+        }
+    }
 
     /// <inheritdoc />
     public void Dispose()

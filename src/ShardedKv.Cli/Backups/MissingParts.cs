@@ -17,12 +17,12 @@ internal sealed class MissingParts(ClusterClient cluster, BackupDirectory direct
 
     /// <summary>The file's export with these rows in their places, piece by piece. Blocks the thread.</summary>
     /// <param name="missing">Of the file's shard.</param>
-    public IEnumerable<byte[]> Pieces(string file, BackupHeader header, IEnumerable<(Key Row, Key Owner)> missing, CancellationToken cancellation) =>
-        ShardExport.Pieces(header, RowsAsync(file, header.Revision, new Queue<(Key, Key)>(missing.OrderBy(one => one.Row)), cancellation).ToBlockingEnumerable(cancellation));
+    public IEnumerable<byte[]> Pieces(string file, BackupHeader header, IEnumerable<(Key Row, Key? Owner)> missing, CancellationToken cancellation) =>
+        ShardExport.Pieces(header, RowsAsync(file, header.Revision, new Queue<(Key, Key?)>(missing.OrderBy(one => one.Row)), cancellation).ToBlockingEnumerable(cancellation));
 
     /// <param name="revision">For the rows that are added, whose own nobody sees: none may lie above its file's.</param>
     private async IAsyncEnumerable<BackupRow> RowsAsync(
-        string file, Revision revision, Queue<(Key Row, Key Owner)> missing, [EnumeratorCancellation] CancellationToken cancellation)
+        string file, Revision revision, Queue<(Key Row, Key? Owner)> missing, [EnumeratorCancellation] CancellationToken cancellation)
     {
         await using var there = StoredAsync(file, cancellation).GetAsyncEnumerator(cancellation);
         var hasRow = await there.MoveNextAsync().ConfigureAwait(false);
@@ -40,9 +40,9 @@ internal sealed class MissingParts(ClusterClient cluster, BackupDirectory direct
             {
                 yield return new BackupRow(row, revision, found.Value);
             }
-            else
+            else if (owner is { } key)
             {
-                _incomplete[owner] = true;
+                _incomplete[key] = true;
             }
         }
     }

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 
@@ -23,8 +24,10 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         var target = await cluster.ConfigurationAsync(cancellation).ConfigureAwait(false);
         Check(backup, target);
         var plans = RestorePlan.For(backup, target);
-        var id = new RestoreId(overwrite ? Guid.NewGuid() : backup.Manifest.Backup);
-        var written = await WrittenAsync(plans, id, cancellation).ConfigureAwait(false);
+        var headers = await HeadersAsync(plans, cancellation).ConfigureAwait(false);
+        var (id, recordsLast) = OrderOf(backup, overwrite, headers);
+        var written = headers.Where(header => header.Revision.Value != 0 && header.Restored?.Id != id)
+            .Select(header => header.Shard.Value).Order().ToList();
         if (!overwrite && written.Count > 0)
         {
             throw new TransferException(
@@ -33,7 +36,11 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
                 + "Nothing was changed. Restore into a new cluster, or give --overwrite to replace the keys that the backup has.");
         }
 
-        var sums = await LoadAsync(backup, plans, id, overwrite, cancellation).ConfigureAwait(false);
+        // A node may be about to delete the very parts that the restore brings back.
+        await using var paused = backup.HasLargeValues && written.Count > 0 && target.FeatureLevel >= FeatureLevels.Objects
+            ? await cluster.PauseCleaningAsync(cancellation).ConfigureAwait(false)
+            : null;
+        var sums = await LoadAsync(backup, plans, id, overwrite, recordsLast, cancellation).ConfigureAwait(false);
         return await CompareAsync(backup.Directory, plans, sums, written, cancellation).ConfigureAwait(false);
     }
 
@@ -55,21 +62,30 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         }
     }
 
-    /// <returns>The shards that hold something else than this restore, ascending.</returns>
-    private async Task<List<int>> WrittenAsync(ImmutableArray<RestorePlan> plans, RestoreId id, CancellationToken cancellation)
+    /// <summary>An interrupted restore continues by counting rows, so each order of the rows has its own id. One that
+    /// an earlier version began continues in that version's order.</summary>
+    private static (RestoreId Id, bool RecordsLast) OrderOf(VerifiedBackup backup, bool overwrite, BackupHeader[] headers)
     {
-        var written = new ConcurrentBag<int>();
+        var inFileOrder = new RestoreId(backup.Manifest.Backup);
+        if (overwrite)
+        {
+            return (new RestoreId(Guid.NewGuid()), true);
+        }
+
+        return backup.HasLargeValues && headers.All(header => header.Restored?.Id != inFileOrder)
+            ? (new RestoreId(RequestId.FromText($"{backup.Manifest.Backup:n} records last").Value), true)
+            : (inFileOrder, false);
+    }
+
+    private async Task<BackupHeader[]> HeadersAsync(ImmutableArray<RestorePlan> plans, CancellationToken cancellation)
+    {
+        var headers = new ConcurrentBag<BackupHeader>();
         await view.RunAsync("looking at the cluster", plans.Length, "shards", meter => ForEachAsync(plans, ExportsAtOnce, async (plan, token) =>
         {
-            var header = await cluster.ExportAsync(plan.Target.Shard, HeaderAsync, token).ConfigureAwait(false);
-            if (header.Revision.Value != 0 && header.Restored?.Id != id)
-            {
-                written.Add(plan.Target.Shard);
-            }
-
+            headers.Add(await cluster.ExportAsync(plan.Target.Shard, HeaderAsync, token).ConfigureAwait(false));
             meter.Add(1);
         }, cancellation)).ConfigureAwait(false);
-        return [.. written.Order()];
+        return [.. headers];
     }
 
     private static async Task<BackupHeader> HeaderAsync(ExportReader reader, CancellationToken cancellation)
@@ -83,12 +99,20 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
     }
 
     private async Task<IReadOnlyDictionary<int, BackupSum>> LoadAsync(
-        VerifiedBackup backup, ImmutableArray<RestorePlan> plans, RestoreId id, bool overwrite, CancellationToken cancellation)
+        VerifiedBackup backup, ImmutableArray<RestorePlan> plans, RestoreId id, bool overwrite, bool recordsLast,
+        CancellationToken cancellation)
     {
         var sums = new ConcurrentDictionary<int, BackupSum>();
-        await view.RunAsync("restoring", backup.Manifest.Rows, "rows", meter => ForEachAsync(plans, ShardsAtOnce, async (plan, token) =>
-            sums[plan.Target.Shard] = await new ShardRestorer(cluster, backup.Directory, plan, id, overwrite, meter).RunAsync(token).ConfigureAwait(false),
-            cancellation)).ConfigureAwait(false);
+        await view.RunAsync("restoring", backup.Manifest.Rows, "rows", async meter =>
+        {
+            var shards = plans.ToDictionary(
+                plan => plan.Target.Shard, plan => new ShardRestorer(cluster, backup.Directory, plan, id, overwrite, meter));
+            await ForEachAsync(plans, ShardsAtOnce, async (plan, token) =>
+                sums[plan.Target.Shard] = await shards[plan.Target.Shard].RunAsync(recordsLast, token).ConfigureAwait(false),
+                cancellation).ConfigureAwait(false);
+            await ForEachAsync(plans, ShardsAtOnce, (plan, token) => shards[plan.Target.Shard].FinishAsync(token), cancellation)
+                .ConfigureAwait(false);
+        }).ConfigureAwait(false);
         return sums;
     }
 

@@ -2,6 +2,7 @@ using ShardedKv.Cli.Progress;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Backups;
@@ -14,12 +15,14 @@ internal sealed class ShardRestorer(ClusterClient cluster, BackupDirectory backu
     private const int RowBytesMax = Restore.BytesMax - 128;
 
     private readonly List<BackupRow> _part = [];
+    private readonly List<BackupRow> _records = [];
     private int _partBytes;
     private long _there;
     private long _passed;
 
+    /// <param name="recordsLast">Leaves the records of large values to <see cref="FinishAsync"/>.</param>
     /// <returns>What the shard's rows add up to, were they the backup's alone.</returns>
-    public async Task<BackupSum> RunAsync(CancellationToken cancellation)
+    public async Task<BackupSum> RunAsync(bool recordsLast, CancellationToken cancellation)
     {
         var sum = default(BackupSum);
         _there = await cluster.RestoreAsync(Part(0), cancellation).ConfigureAwait(false);
@@ -34,7 +37,15 @@ internal sealed class ShardRestorer(ClusterClient cluster, BackupDirectory backu
                     foreach (var row in reader.Rows.Where(row => plan.Takes(row.Key)))
                     {
                         sum = sum.With(row);
-                        await TakeAsync(row, cancellation).ConfigureAwait(false);
+                        if (recordsLast && ObjectKeys.IsRecord(row.Key))
+                        {
+                            // Copied, because a slice would keep its whole block in memory.
+                            _records.Add(row with { Key = Key.Of(row.Key.Span.ToArray()), Value = row.Value.ToArray() });
+                        }
+                        else
+                        {
+                            await TakeAsync(row, cancellation).ConfigureAwait(false);
+                        }
                     }
                 }
             }
@@ -42,6 +53,18 @@ internal sealed class ShardRestorer(ClusterClient cluster, BackupDirectory backu
 
         await SendAsync(cancellation).ConfigureAwait(false);
         return sum;
+    }
+
+    /// <summary>Writes the records of large values. Call it when every shard has its other rows: nodes find parts by
+    /// these records, and delete the parts of a record whose key they do not find.</summary>
+    public async ValueTask FinishAsync(CancellationToken cancellation)
+    {
+        foreach (var record in _records)
+        {
+            await TakeAsync(record, cancellation).ConfigureAwait(false);
+        }
+
+        await SendAsync(cancellation).ConfigureAwait(false);
     }
 
     private async ValueTask TakeAsync(BackupRow row, CancellationToken cancellation)

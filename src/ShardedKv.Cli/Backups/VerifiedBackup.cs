@@ -6,4 +6,6 @@ internal sealed record VerifiedBackup(BackupDirectory Directory, BackupManifest 
 {
     /// <summary>By the shards of the backup's cluster.</summary>
     public required IReadOnlyDictionary<int, OtherPlaces> Places { get; init; }
+
+    public bool HasLargeValues { get; init; }
 }

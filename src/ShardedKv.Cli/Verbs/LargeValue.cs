@@ -2,7 +2,6 @@ using System.Globalization;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Client;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
@@ -16,7 +15,7 @@ internal static class LargeValue
     private const int CopyBytes = 256 * 1024;
 
     /// <summary>Sets a key: by one request, or in parts where the value is too large for one.</summary>
-    /// <param name="write">With what else the write has; upload, id and progress are set here.</param>
+    /// <param name="write">With what else the write has; upload, timeout and progress are set here.</param>
     public static async Task<KvAnswer> PutAsync(KvClient client, Key key, BegunValue value, ObjectPut write, AskOptions with, CancellationToken cancellation)
     {
         if (value.Rest is not { } rest)
@@ -27,11 +26,18 @@ internal static class LargeValue
             return await client.AskAsync(whole with { Holding = write.Holding }, with, cancellation).ConfigureAwait(false);
         }
 
-        write = with.IdempotencyKey is { } name ? write with { Upload = name, Id = RequestId.FromText(name) } : write with { Upload = value.File is { } file ? UploadOf(file) : null };
+        // The key itself is written as it is for a small value, with the same idempotency key and session token.
+        KvAnswer? answer = null;
+        write = write with
+        {
+            Upload = with.IdempotencyKey ?? (value.File is { } file ? UploadOf(file) : null),
+            Timeout = client.Timeout,
+            SendWrite = async last => (answer = await client.AskAsync(last, with, cancellation).ConfigureAwait(false)).Reply,
+        };
         KvReply? reply = null;
         await ProgressView.ForConsole().RunAsync($"Storing {key}", value.File?.Length ?? 0, Unit, async meter =>
             reply = await client.PutObjectAsync(key, new BegunStream(value.Bytes, rest), write with { Progress = new Stored(meter) }, cancellation).ConfigureAwait(false)).ConfigureAwait(false);
-        return new KvAnswer(reply!);
+        return answer! with { Reply = reply! };
     }
 
     /// <param name="path">Replaced once the whole value is there; null: standard output.</param>

@@ -42,19 +42,20 @@ internal sealed class ObjectTally
         }
     }
 
-    /// <summary>Rows that were not seen, each with the key whose value needs it; in no order.</summary>
-    public IEnumerable<(Key Row, Key Owner)> Missing()
+    /// <summary>Rows that were not seen, each with the key whose value needs it; in no order. The owner is null for
+    /// the record of an unfinished upload: without it, nobody would delete those parts after a restore.</summary>
+    public IEnumerable<(Key Row, Key? Owner)> Missing()
     {
         foreach (var (id, seen) in objects)
         {
+            if (!seen.HasRecord)
+            {
+                yield return (ObjectKeys.Record(id), seen.Head?.Owner);
+            }
+
             if (seen.Head is not var (owner, parts))
             {
                 continue;
-            }
-
-            if (!seen.HasRecord)
-            {
-                yield return (ObjectKeys.Record(id), owner);
             }
 
             foreach (var number in Enumerable.Range(0, parts).Except(seen.Parts))
