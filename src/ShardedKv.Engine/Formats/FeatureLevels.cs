@@ -85,7 +85,10 @@ public static class FeatureLevels
     /// must end uploads in the same way, or a retry at another node would be applied a second time.</summary>
     internal const int UploadWrites = 25;
 
+    /// <summary>The changes that a shard keeps for watchers leave out the parts of large values.</summary>
+    internal const int LeanChanges = 26;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = UploadWrites;
+    public const int Known = LeanChanges;
 #pragma warning restore RS0016
 }
