@@ -80,10 +80,6 @@ public static class FeatureLevels
     /// <summary>Who asks how a transaction was decided says which part waits for it: of two transactions under one id, the second gets no answer that was meant for the first.</summary>
     public const int TransactionParts = 24;
 
-    /// <summary>Every replica reports in a listing how long each key has left. No entry needs it. Below this level, an
-    /// export can lack expiry times, and the command line warns of that.</summary>
-    public const int ListedExpiry = 27;
-
 #pragma warning disable RS0016 // The PublicAPI files would fix its value, which rises with every new level.
     /// <summary>An upload ends with an ordinary write of its key instead of a transaction. No entry needs it: all nodes
     /// must end uploads in the same way, or a retry at another node would be applied a second time.</summary>
@@ -91,6 +87,10 @@ public static class FeatureLevels
 
     /// <summary>The changes that a shard keeps for watchers leave out the parts of large values.</summary>
     internal const int LeanChanges = 26;
+
+    /// <summary>Every replica reports in a listing how long each key has left. No entry needs it. Below this level, an
+    /// export can lack expiry times, and the command line warns of that.</summary>
+    public const int ListedExpiry = 27;
 
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
     public const int Known = ListedExpiry;
