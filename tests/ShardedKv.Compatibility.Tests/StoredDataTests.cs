@@ -6,6 +6,7 @@ using ShardedKv.Compatibility.Tests.Running;
 namespace ShardedKv.Compatibility.Tests;
 
 /// <summary>What a release has stored opens whole: keys, answers to writes that are sent again, shard maps. The nodes run on other ports than then.</summary>
+[Trait("Category", "Long")]
 public sealed class StoredDataTests : IDisposable
 {
     private readonly TestFolder _folder = new();

@@ -5,6 +5,7 @@ using ShardedKv.Compatibility.Tests.Transcripts;
 namespace ShardedKv.Compatibility.Tests;
 
 /// <summary>What was written for a release goes on working: a file with all of its settings, HTTP calls and command lines, over one node.</summary>
+[Trait("Category", "Long")]
 public sealed class TranscriptTests : IDisposable
 {
     private readonly TestFolder _folder = new();

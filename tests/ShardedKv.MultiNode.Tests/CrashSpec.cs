@@ -3,6 +3,7 @@ using Akka.Remote.TestKit;
 
 namespace ShardedKv.MultiNode.Tests;
 
+[Trait("Category", "Long")]
 public class CrashSpec : ShopSpec
 {
     private static readonly string[] Orders = [.. Enumerable.Range(1, 20).Select(number => $"order/{number}")];

@@ -6,6 +6,7 @@ using static Akka.Remote.Transport.ThrottleTransportAdapter;
 
 namespace ShardedKv.MultiNode.Tests;
 
+[Trait("Category", "Long")]
 public class CutOffSpec : ShopSpec
 {
     private readonly ThreeShops _shops;

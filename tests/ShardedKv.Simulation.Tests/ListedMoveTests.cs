@@ -17,6 +17,7 @@ public sealed class ListedMoveTests
     /// <summary>Groups join and leave under load, with all processes restarted or some down meanwhile, for a minute; everything that was acknowledged is
     /// there once and in order, and all shards are served in the end.</summary>
     [Trait("Scenario", "Sharding.All")]
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData("JoinLeave", 1, false, "", 0)]
     [InlineData("Snapshot", 3, false, "restart", 1000)]

@@ -6,6 +6,7 @@ namespace ShardedKv.Simulation.Tests;
 
 /// <summary>Worlds whose sizes and faults a list gives, instead of a seed. Every check of the simulator is on: linearizability of what the
 /// clients saw, at most once, durability of what was acknowledged, and the return of progress.</summary>
+[Trait("Category", "Long")]
 public sealed class ListedScenarioTests
 {
     private static readonly NetworkProfile Unreliable = new(

@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace ShardedKv.Simulation.Tests;
 
 /// <summary>Worlds by seed whose nodes are lost, drained and come back empty while shards move: some fixed ones, and fresh ones in every run.</summary>
+[Trait("Category", "Long")]
 public sealed class MemberSeedTests(ITestOutputHelper output)
 {
     private const long SeedsPerBatch = 60;

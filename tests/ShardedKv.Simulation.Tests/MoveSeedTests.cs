@@ -6,6 +6,7 @@ using Xunit.Abstractions;
 namespace ShardedKv.Simulation.Tests;
 
 /// <summary>Worlds by seed whose groups hand shards over to each other: some fixed ones, and fresh ones in every run.</summary>
+[Trait("Category", "Long")]
 public sealed class MoveSeedTests(ITestOutputHelper output)
 {
     private const long SeedsPerBatch = 150;

@@ -9,10 +9,12 @@ public sealed class SeedTests(ITestOutputHelper output)
 {
     private const long SeedsPerBatch = 150;
 
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData(1), InlineData(1001), InlineData(2001), InlineData(3001)]
     public void Fixed_seeds_are_clean(int first) => Run((ulong)first);
 
+    [Trait("Category", "Long")]
     [Fact]
     public void Fresh_seeds_are_clean() => Run((ulong)Random.Shared.NextInt64(1_000_000, long.MaxValue));
 

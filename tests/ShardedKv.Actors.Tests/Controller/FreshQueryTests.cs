@@ -8,6 +8,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Actors.Tests.Controller;
 
 /// <summary>The latest configuration, asked for at a node that hears nobody while the others publish the next one.</summary>
+[Trait("Category", "Long")]
 public sealed class FreshQueryTests
 {
     private static readonly TimeSpan Moment = TimeSpan.FromSeconds(1);

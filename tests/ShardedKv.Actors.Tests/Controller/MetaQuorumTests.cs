@@ -7,6 +7,7 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Controller;
 
+[Trait("Category", "Long")]
 public sealed class MetaQuorumTests
 {
     private static readonly GroupId Apart = new(2);

@@ -11,6 +11,7 @@ namespace ShardedKv.Actors.Tests.HandOff;
 /// <summary>Measures the memory of the whole process: nothing may run beside it. SKV_MOVED_MEBIBYTES sets another size of the shard.</summary>
 [CollectionDefinition(nameof(GivenAwayTests), DisableParallelization = true)]
 [Collection(nameof(GivenAwayTests))]
+[Trait("Category", "Long")]
 public sealed class GivenAwayTests(ITestOutputHelper output)
 {
     private const int Moves = 10;

@@ -7,6 +7,7 @@ using ShardedKv.Storage;
 namespace ShardedKv.Actors.Tests.Integrity;
 
 /// <summary>Rows that were altered beside the log, with right checksums.</summary>
+[Trait("Category", "Long")]
 public sealed class AlteredStateTests
 {
     /// <summary>Without the scrub, which would find it before anything is written.</summary>

@@ -7,6 +7,7 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Actors.Tests.Members;
 
 /// <summary>Nodes come, and replicas and leaders spread over them; they are drained, and nothing is left of them or on them.</summary>
+[Trait("Category", "Long")]
 public sealed class DrainTests
 {
     [Fact]

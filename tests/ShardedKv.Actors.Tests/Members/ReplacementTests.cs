@@ -3,6 +3,7 @@ using ShardedKv.Core.Meta;
 namespace ShardedKv.Actors.Tests.Members;
 
 /// <summary>Replicas of nodes that are gone come to life elsewhere, with real actors, sockets and disks.</summary>
+[Trait("Category", "Long")]
 public sealed class ReplacementTests
 {
     // A log that keeps nothing: who comes late gets the store as a snapshot.

@@ -4,6 +4,7 @@ using ShardedKv.Actors.Tests.Journals;
 namespace ShardedKv.Actors.Tests.Members;
 
 /// <summary>A disk that becomes very slow, under load.</summary>
+[Trait("Category", "Long")]
 public sealed class SlowDiskTests
 {
     [Fact]

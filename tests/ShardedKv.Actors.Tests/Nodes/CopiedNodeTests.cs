@@ -7,6 +7,7 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Actors.Tests.Nodes;
 
 /// <summary>A data directory is a node's identity. Two processes with the same one are told apart from one that has moved.</summary>
+[Trait("Category", "Long")]
 public sealed class CopiedNodeTests
 {
     [Fact]

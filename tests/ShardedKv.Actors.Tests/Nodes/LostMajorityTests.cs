@@ -6,6 +6,7 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Actors.Tests.Nodes;
 
 /// <summary>Two of three nodes come back with empty disks. What they held cannot be known any more without an operator.</summary>
+[Trait("Category", "Long")]
 public sealed class LostMajorityTests
 {
     /// <param name="survivor">n1 is the node that would make a cluster.</param>

@@ -10,6 +10,7 @@ using Xunit.Abstractions;
 namespace ShardedKv.Engine.Tests.Members;
 
 /// <summary>1,000 nodes in five zones and 1,000 groups of three, whose leaders follow at once.</summary>
+[Trait("Category", "Long")]
 public sealed class PlannerScaleTests(ITestOutputHelper output)
 {
     private const int Count = 1000;

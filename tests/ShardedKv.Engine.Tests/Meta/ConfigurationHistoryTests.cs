@@ -16,6 +16,7 @@ namespace ShardedKv.Engine.Tests.Meta;
 public sealed class ConfigurationHistoryTests(ITestOutputHelper output)
 {
     /// <summary>Groups join and leave in turn between six and ten: a tenth to a sixth of all shards moves each time.</summary>
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData(64, 54_028, 1_146_195), InlineData(4096, 3_445_545, 77_185_195)]
     public void A_thousand_configurations_are_written_as_what_changes(int shards, int bytes, int whole)

@@ -11,6 +11,7 @@ public sealed class RandomizedRunTests(ITestOutputHelper output)
 {
     private const int SeedsPerBatch = 60;
 
+    [Trait("Category", "Long")]
     [Theory]
     [InlineData(1)]
     [InlineData(1001)]

@@ -4,6 +4,7 @@ namespace ShardedKv.Storage.Tests.Logs;
 
 /// <summary>Random calls, and power cuts and failures of the disk at any step. Everything that was acknowledged must be there, in order, and
 /// an AtomicWrite as a whole or not at all.</summary>
+[Trait("Category", "Long")]
 public sealed class LogCrashTests(ITestOutputHelper output)
 {
     private const int SeedsEach = 150;

@@ -5,6 +5,7 @@ using ShardedKv.Core.Store;
 namespace ShardedKv.Storage.Tests.Stores;
 
 /// <summary>Random writes, flushes, held snapshots, scans and reopenings, against a model.</summary>
+[Trait("Category", "Long")]
 public sealed class RandomOperationTests
 {
     private const int Steps = 2000;

@@ -5,6 +5,7 @@ using ShardedKv.Testing.Processes;
 namespace Shop;
 
 /// <summary>The whole shop, as a customer finds it.</summary>
+[Trait("Category", "Long")]
 public sealed class ThreeShopsTests : IDisposable
 {
     // A bound against hanging, not a measure.

@@ -9,6 +9,7 @@ using ShardedKv.TestKit;
 namespace Shop.Carts;
 
 /// <summary>Carts in three processes, one of which is lost.</summary>
+[Trait("Category", "Long")]
 public class CartSpec : KvMultiNodeSpec
 {
     private static readonly TimeSpan Try = TimeSpan.FromSeconds(1);
