@@ -18,8 +18,10 @@ namespace ShardedKv.Simulation;
 /// from the scenario's seed, so the same scenario is the same run.</summary>
 internal sealed class World
 {
+    /// <summary>Every node and region has learnt of a change to the cluster after this time.</summary>
+    public static readonly TimeSpan PlacementDelay = TimeSpan.FromSeconds(2);
+
     private static readonly TimeSpan LullPause = TimeSpan.FromSeconds(9);
-    private static readonly TimeSpan PlacementDelay = TimeSpan.FromSeconds(2);
 
     /// <summary>The rival reader's number as a client, and those behind it.</summary>
     private const int RivalClients = 1000;
@@ -40,8 +42,16 @@ internal sealed class World
         _byName = Nodes.ToDictionary(node => node.Name);
         GroupId[] groups = [.. Enumerable.Range(1, scenario.Groups).Select(number => new GroupId(number))];
         Placements = new Placements(groups, scenario.Shards, scenario.Limits, FirstReplicas(groups));
+        if (scenario.Mixed?.RaiseAt is not null)
+        {
+            Placements.SetLevel(MixedProfile.PreviousLevel);
+        }
+
         Groups = groups;
-        Checks = new Checks.Checks(Time, Disks, groups, Placements.Configuration, 1000 + scenario.DriftPerMille);
+        Checks = new Checks.Checks(Time, Disks, groups, Placements.Configuration, 1000 + scenario.DriftPerMille)
+        {
+            FollowsRequests = scenario.Mixed is null,
+        };
         Network = new SimulatedNetwork(Time, Source("network"), scenario.Nodes + scenario.Load.Regions, Deliver) { Profile = scenario.Network };
         History = new ClientHistory(Time);
         Regions = [.. Enumerable.Range(scenario.Nodes, scenario.Load.Regions).Select(endpoint => new SimulatedRegion(this, endpoint))];
@@ -54,6 +64,7 @@ internal sealed class World
                 .Select(number => new SimulatedClient(this, Regions[number % Regions.Count], number, Source($"client {number}"))),
         ];
         Watchers = [.. Enumerable.Range(0, 3).Select(number => new WatchingClient(this, number))];
+        Mixed = scenario.Mixed is { } mixed ? new MixedLoad(this, mixed) : null;
     }
 
     public Scenario Scenario { get; }
@@ -78,6 +89,9 @@ internal sealed class World
     public IReadOnlyList<SimulatedClient> Clients { get; }
 
     public IReadOnlyList<WatchingClient> Watchers { get; }
+
+    /// <summary>Null: the world has clients that each use one feature.</summary>
+    public MixedLoad? Mixed { get; }
 
     public Placements Placements { get; }
 
@@ -156,10 +170,42 @@ internal sealed class World
         Tell();
     }
 
+    public void Raise(int level)
+    {
+        Placements.SetLevel(level);
+        Trace.Line("meta", $"raises the feature level to {level}");
+        Tell();
+    }
+
     /// <exception cref="Simulation.Checks.PropertyViolation">A property does not hold.</exception>
     public void Run()
     {
         Start();
+        if (Mixed is null)
+        {
+            BeginClients();
+        }
+        else
+        {
+            Mixed.Begin();
+        }
+
+        var nemesis = new Nemesis(this);
+        nemesis.Begin();
+        if (Scenario.Raft.QuiesceAfterTicks > 0)
+        {
+            new FailureDetector(this).Begin();
+            Time.Every(LullPause, Lull);
+        }
+
+        Time.RunUntil(Scenario.Duration, () => Mixed?.IsClosing == true);
+        Trace.Line("world", "the faults end");
+        nemesis.End();
+        End();
+    }
+
+    private void BeginClients()
+    {
         foreach (var client in Clients)
         {
             client.Begin();
@@ -178,18 +224,6 @@ internal sealed class World
 
         new RivalReader(this, Regions[0], RivalClients, Source("rivals")).Begin();
         new LeaderReader(this, Source("leader reads")).Begin();
-        var nemesis = new Nemesis(this);
-        nemesis.Begin();
-        if (Scenario.Raft.QuiesceAfterTicks > 0)
-        {
-            new FailureDetector(this).Begin();
-            Time.Every(LullPause, Lull);
-        }
-
-        Time.RunUntil(Scenario.Duration, () => false);
-        Trace.Line("world", "the faults end");
-        nemesis.End();
-        End();
     }
 
     /// <summary>All processes, and who tends the groups; nobody asks for anything or disturbs.</summary>
@@ -215,18 +249,23 @@ internal sealed class World
         Network.Profile = NetworkProfile.Calm;
         Disk = Scenario.Disk.Calmed();
         _mover.End();
+        Mixed?.End();
         new Settling(this).Run();
         foreach (var watcher in Watchers)
         {
             watcher.End();
         }
 
-        if (Scenario.Raft.QuiesceAfterTicks > 0)
+        if (Scenario.Mixed is not { ChecksRest: false })
         {
-            RestartOneByOne();
+            if (Scenario.Raft.QuiesceAfterTicks > 0)
+            {
+                RestartOneByOne();
+            }
+
+            RestCheck.Run(this);
         }
 
-        RestCheck.Run(this);
         HandOffCheck.Ended(this);
         Checks.Ended(
             History.Calls, Scenario.Network.DuplicatePercent > 0, Nodes.SelectMany(node => node.Shells).Select(shell => shell.Disk));

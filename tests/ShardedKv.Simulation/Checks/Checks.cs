@@ -53,6 +53,12 @@ internal sealed class Checks
         Watches = new WatchCheck(_reference, configuration);
     }
 
+    /// <summary>
+    /// Whether requests are followed through the logs and reads through the replicas. Those checks know the requests
+    /// of the single-feature clients only; the mixed workload has its own judge.
+    /// </summary>
+    public bool FollowsRequests { get; init; } = true;
+
     public HandOffCheck HandOffs { get; }
 
     public ScanCheck Scans { get; }
@@ -151,7 +157,11 @@ internal sealed class Checks
             LeaderCompletenessCheck.Committed(disk, entry.Position, _disks.Of(disk.Group));
             log.Add(new Committed(
                 entry, LogMatchingCheck.ContentOf(entry), disk.Journal.Written.HardState.Term, disk.Store.Hash, results, _time.Now));
-            _once.Applied(entry, results, _time.Now);
+            if (FollowsRequests)
+            {
+                _once.Applied(entry, results, _time.Now);
+            }
+
             foreach (var _ in results.Where(result => result.Reply is HandOffRefused { Reason: HandOffRefusal.HashDiffers }))
             {
                 HandOffs.Differed(disk);
@@ -170,8 +180,11 @@ internal sealed class Checks
 
     public void Served(ReplicaDisk disk, ServedValue served, Func<TimeSpan, TimeSpan> trueMax)
     {
-        _reads.Served(disk, served, _time.Now);
-        _staleness.Served(disk, served, _time.Now, trueMax);
+        if (FollowsRequests)
+        {
+            _reads.Served(disk, served, _time.Now);
+            _staleness.Served(disk, served, _time.Now, trueMax);
+        }
     }
 
     /// <summary>A client was answered, by way of a region or not.</summary>

@@ -37,6 +37,11 @@ internal static class Property
     public const string Transaction = "transaction";
     public const string Lock = "lock";
     public const string ManyKeys = "many keys";
+    public const string ReferenceModel = "reference model";
+    public const string Starvation = "starvation";
+
+    /// <summary>A round of the mixed workload was stuck, or its judge gave up.</summary>
+    public const string Unjudged = "unjudged";
 
     /// <summary>A core threw: an invariant of its own is broken, or it cannot read what it wrote.</summary>
     public const string Invariant = "invariant";

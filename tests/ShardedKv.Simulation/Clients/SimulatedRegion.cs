@@ -16,6 +16,9 @@ internal sealed class SimulatedRegion
 {
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
+    /// <summary>Lets a short deadline end in the middle of a transaction.</summary>
+    private static readonly TimeSpan ShortTickInterval = TimeSpan.FromMilliseconds(10);
+
     private readonly World _world;
     private readonly int _endpoint;
     private readonly NodeClock _clock;
@@ -38,7 +41,7 @@ internal sealed class SimulatedRegion
         _router = new Router<ClientCall>(
             options, () => new SessionId(new Guid(endpoint, 0, 0, BitConverter.GetBytes((long)++_sessions))), local: world.Nodes[endpoint % world.Nodes.Count].Name);
         Learn(world.Placements.State);
-        world.Time.Every(TickInterval, Tick);
+        world.Time.Every(world.Scenario.Mixed is null ? TickInterval : ShortTickInterval, Tick);
     }
 
     /// <summary>Nobody waits, and nobody has watched a shard lately.</summary>
@@ -113,7 +116,7 @@ internal sealed class SimulatedRegion
                     _world.Checks.Asked(CommandCodec.Decode(request.Bytes).Stamp);
                 }
 
-                if (request is { Request: KvWrite, Client: not null })
+                if (request is { Request: KvWrite, Client: not null } && _world.Checks.FollowsRequests)
                 {
                     var stamp = CommandCodec.Decode(request.Bytes).Stamp;
                     request.Client.Sent(request.Request, stamp);

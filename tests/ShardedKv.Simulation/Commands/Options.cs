@@ -25,6 +25,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
           --jobs J      worlds at a time (default 1)
           --moves       worlds whose groups hand shards over to each other
           --members     the same, whose nodes are lost, drained and come back empty meanwhile
+          --mixed       worlds whose clients send requests of every kind to the same few keys
           --trace       write what happens to the console (with one seed)
           --keep-going  go on after a seed that failed
           --output DIR  where a failing seed's trace and page go (default: the folder of temporary files)
@@ -42,7 +43,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
             var name = arguments[place];
             switch (name)
             {
-                case "--trace" or "--keep-going" or "--moves" or "--members" or "--help":
+                case "--trace" or "--keep-going" or "--moves" or "--members" or "--mixed" or "--help":
                     given[name] = "";
                     break;
                 case "--seed" or "--seeds" or "--minutes" or "--jobs" or "--output" when place + 1 < arguments.Length:
@@ -65,7 +66,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
             given.GetValueOrDefault("--output") ?? Path.GetTempPath(),
             given.ContainsKey("--help"))
         {
-            Worlds = given.ContainsKey("--members") ? WorldKind.Members : given.ContainsKey("--moves") ? WorldKind.Moves : WorldKind.Any,
+            Worlds = Enum.GetValues<WorldKind>().LastOrDefault(kind => given.ContainsKey($"--{kind}".ToLowerInvariant())),
         };
         if (options.Seeds < 1 || options.Jobs < 1 || options.Minutes <= 0)
         {

@@ -10,6 +10,7 @@ internal static class SeedRun
     public static SeedResult Run(ulong seed, TextWriter? trace = null, WorldKind worlds = WorldKind.Any) => Run(
         worlds switch
         {
+            WorldKind.Mixed => MixedWorlds.Of(seed),
             WorldKind.Members => MemberWorlds.Of(seed),
             WorldKind.Moves => MoveWorlds.Of(seed),
             _ => ScenarioDraw.Of(seed),
@@ -40,7 +41,8 @@ internal static class SeedRun
         trace?.Write(violation is null ? "clean\n" : $"{violation.Message}\n{violation.Cause}\n");
         return new SeedResult(
             scenario, violation, world?.Time.Now ?? TimeSpan.Zero, world?.Time.Steps ?? 0, world?.Network.Sent ?? 0,
-            world?.Checks.Committed ?? 0, world?.Checks.Elections ?? 0, world?.History.Calls.Count(call => call.Reply is not null) ?? 0)
+            world?.Checks.Committed ?? 0, world?.Checks.Elections ?? 0,
+            world?.Mixed?.Answered ?? world?.History.Calls.Count(call => call.Reply is not null) ?? 0)
         {
             DirectReads = world?.Checks.DirectReads ?? 0,
             Installs = world?.Checks.Installs ?? 0,

@@ -18,7 +18,7 @@ internal sealed record Mutation(string Name, string File, string Breaks, string 
     private const string FindMark = "\n--- find\n";
     private const string ReplaceMark = "\n--- replace\n";
 
-    /// <summary>A file of the catalogue: the lines "file: …" and "breaks: …", maybe "worlds: moves" or "worlds: members" and "found by: …", then the two texts, each after
+    /// <summary>A file of the catalogue: the lines "file: …" and "breaks: …", maybe "worlds: moves" (or members, or mixed) and "found by: …", then the two texts, each after
     /// its mark.</summary>
     /// <exception cref="FormatException">It has another form.</exception>
     public static Mutation Read(string path)
@@ -39,7 +39,7 @@ internal sealed record Mutation(string Name, string File, string Breaks, string 
             text[(find + FindMark.Length)..replace],
             text[Math.Min(replace + ReplaceMark.Length, text.Length)..^1])
         {
-            Worlds = head.Contains("worlds: members") ? WorldKind.Members : head.Contains("worlds: moves") ? WorldKind.Moves : WorldKind.Any,
+            Worlds = Enum.GetValues<WorldKind>().LastOrDefault(kind => head.Contains($"worlds: {kind}".ToLowerInvariant())),
             FoundBy = head.FirstOrDefault(line => line.StartsWith(FoundByName, StringComparison.Ordinal))?[FoundByName.Length..],
         };
     }

@@ -66,6 +66,8 @@ internal sealed class Placements
         Planned = null,
     });
 
+    public void SetLevel(int level) => Keep(State with { FeatureLevel = level });
+
     /// <summary>By the rules of g0.</summary>
     public MetaReply Apply(MetaCommand command)
     {

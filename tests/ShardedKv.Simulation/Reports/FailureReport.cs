@@ -1,4 +1,5 @@
 using ShardedKv.Simulation.Commands;
+using ShardedKv.Simulation.Scenarios;
 
 namespace ShardedKv.Simulation.Reports;
 
@@ -9,6 +10,7 @@ internal static class FailureReport
     public static string Write(SeedResult result, string folder)
     {
         var seed = result.Scenario.Seed;
+        var worlds = result.Scenario.Worlds is not WorldKind.Any and var kind ? $"--{kind} ".ToLowerInvariant() : "";
         var violation = result.Violation!;
         var trace = Path.Combine(folder, $"seed-{seed}.trace");
         var page = Path.Combine(folder, $"seed-{seed}.html");
@@ -22,7 +24,7 @@ internal static class FailureReport
         return
             $"""
             seed {seed}: {violation.Message}
-              replay: dotnet run -c Release --project tests/ShardedKv.Simulation -- {(result.Scenario.Members is not null ? "--members " : result.Scenario.Moves is not null ? "--moves " : "")}--seed {seed} --trace
+              replay: dotnet run -c Release --project tests/ShardedKv.Simulation -- {worlds}--seed {seed} --trace
               trace: {trace}
               page: {page}
             """;

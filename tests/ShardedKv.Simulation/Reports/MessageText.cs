@@ -7,6 +7,8 @@ namespace ShardedKv.Simulation.Reports;
 /// <summary>Messages and requests in a trace's few words; what is rare prints itself.</summary>
 internal static class MessageText
 {
+    private const int ValueBytesMax = 4096;
+
     public static string Of(Message message) => message switch
     {
         AppendEntries append =>
@@ -54,10 +56,12 @@ internal static class MessageText
     {
         IfRevision at => $"{at.Revision}",
         IfValue equals => Text(equals.Value),
+        IfPresent => "present",
         _ => "absent",
     };
 
     private static string Expiry(TimeSpan? after) => after is { } time ? $" for {time.TotalMilliseconds:F0}ms" : "";
 
-    private static string Text(ReadOnlyMemory<byte> value) => Encoding.UTF8.GetString(value.Span);
+    private static string Text(ReadOnlyMemory<byte> value) =>
+        value.Length > ValueBytesMax ? $"({value.Length} bytes)" : Encoding.UTF8.GetString(value.Span);
 }

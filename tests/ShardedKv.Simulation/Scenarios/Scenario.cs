@@ -64,6 +64,9 @@ internal sealed record Scenario
     /// <summary>Null: an operator tends the groups' members, and nodes neither go nor come.</summary>
     public MemberProfile? Members { get; init; }
 
+    /// <summary>Null: the clients of <see cref="Load"/> run, and others that each use one feature.</summary>
+    public MixedProfile? Mixed { get; init; }
+
     /// <summary>Of the ticks of a replica that sleeps; the others are left out.</summary>
     public int SleepTickPercent { get; init; } = 100;
 
@@ -89,6 +92,14 @@ internal sealed record Scenario
 
     public required StoreLimits Limits { get; init; }
 
+    public WorldKind Worlds => this switch
+    {
+        { Mixed: not null } => WorldKind.Mixed,
+        { Members: not null } => WorldKind.Members,
+        { Moves: not null } => WorldKind.Moves,
+        _ => WorldKind.Any,
+    };
+
     public int Nodes => Replicas + Spares;
 
     /// <summary>One of those that a monotonic clock may run at, in per mille of true time.</summary>
@@ -105,7 +116,7 @@ internal sealed record Scenario
           clocks drift {DriftPerMille} per mille{(ClocksAtBounds ? " all the time" : "")}, apart by up to {ClockStepMax}ms
           network: {Network}
           disk: {Disk}
-          load: {Load}{(LeaderReads is { } pause ? $", and of leaders every {pause.TotalMilliseconds}ms" : "")}
+          load: {Mixed?.ToString() ?? Load.ToString()}{(LeaderReads is { } pause ? $", and of leaders every {pause.TotalMilliseconds}ms" : "")}
           faults every {FaultPause.TotalMilliseconds}ms at most: {string.Join(", ", Faults)}
           operations every {OperationPause.TotalMilliseconds}ms at most: {string.Join(", ", Operations)}
           moves: {Moves?.ToString() ?? "none"}, {HandOffs}

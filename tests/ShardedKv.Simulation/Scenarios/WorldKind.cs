@@ -10,4 +10,7 @@ internal enum WorldKind
 
     /// <summary>The same, whose nodes are lost, drained and come back empty meanwhile.</summary>
     Members,
+
+    /// <summary>Whose clients send requests of every kind to the same few keys.</summary>
+    Mixed,
 }

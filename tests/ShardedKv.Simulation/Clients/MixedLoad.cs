@@ -1,0 +1,124 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Linearizability.Checking;
+using ShardedKv.MixedWorkload;
+using ShardedKv.MixedWorkload.Clients;
+using ShardedKv.MixedWorkload.Judging;
+using ShardedKv.Simulation.Checks;
+using ShardedKv.Simulation.Scenarios;
+using ShardedKv.Simulation.Time;
+
+namespace ShardedKv.Simulation.Clients;
+
+/// <summary>Runs rounds of the mixed workload in a world, and turns their verdicts into violations.</summary>
+internal sealed class MixedLoad(World world, MixedProfile profile)
+{
+    private static readonly TimeSpan RoundMax = TimeSpan.FromMinutes(10);
+
+    /// <summary>Calm worlds have their leaders by then.</summary>
+    private static readonly TimeSpan Elected = TimeSpan.FromSeconds(3);
+
+    private readonly VirtualTasks _tasks = new(world.Time);
+    private readonly List<(Round Round, Task<Judgement> Verdict)> _rounds = [];
+
+    /// <summary>Whether the clients of all rounds have stopped.</summary>
+    public bool IsClosing =>
+        _rounds.Count == (profile.RaiseAt is null ? 1 : 2) && _rounds.TrueForAll(round => round.Round.IsClosing);
+
+    /// <summary>Requests that got a definite answer.</summary>
+    public long Answered { get; private set; }
+
+    public void Begin()
+    {
+        if (profile.RaiseAt is not { } raiseAt)
+        {
+            world.Time.After(profile.IsCalm ? Elected : TimeSpan.Zero, () => Start(Options("a")));
+            return;
+        }
+
+        // Entries of the previous level keep its rules, which are wrong for these two options.
+        Start(Options("a") with { ExpiryMax = null, ForgesTokens = false });
+        world.Time.After(raiseAt, () => world.Raise(FeatureLevels.Known));
+        world.Time.After(raiseAt + World.PlacementDelay, () => Start(Options("b")));
+    }
+
+    /// <exception cref="PropertyViolation">A reply was wrong, or a round could not be judged.</exception>
+    public void End()
+    {
+        if (!world.Time.RunUntil(world.Time.Now + RoundMax, () => _rounds.TrueForAll(round => round.Verdict.IsCompleted)))
+        {
+            throw new PropertyViolation(Property.Liveness, "a request of the mixed workload is never answered");
+        }
+
+        foreach (var judgement in _rounds.Select(round => round.Verdict.GetAwaiter().GetResult()))
+        {
+            Answered += judgement.History.Count(exchange => exchange.IsDefinite);
+            foreach (var exchange in judgement.History.OrderBy(exchange => exchange.Sent))
+            {
+                world.Trace.Line("history", $"{exchange}");
+            }
+
+            if (judgement.Verdict != Verdict.Ok)
+            {
+                var property = judgement.Verdict == Verdict.Illegal ? Property.ReferenceModel : Property.Unjudged;
+                throw new PropertyViolation(property, judgement.Explanation);
+            }
+
+            CheckNobodyStarved(judgement);
+        }
+    }
+
+    private void CheckNobodyStarved(Judgement judgement)
+    {
+        var starved = judgement.History.FirstOrDefault(
+            exchange => exchange.Deadline == world.Scenario.Load.Deadline && !exchange.IsDefinite);
+        if (profile.IsCalm && starved is not null)
+        {
+            throw new PropertyViolation(Property.Starvation, $"nothing fails, and yet {starved}");
+        }
+    }
+
+    private WorkloadOptions Options(string prefix) => new(world.Source($"round {prefix}").Next(int.MaxValue), prefix, ShardOf)
+    {
+        RequestsPerClient = profile.Requests,
+        DurationMax = world.Scenario.Duration - world.Time.Now + (profile.IsCalm ? Elected : TimeSpan.Zero),
+        ThinkMax = profile.ThinkMax,
+        Deadline = world.Scenario.Load.Deadline,
+        ShortDeadlineMax = profile.Pace * 4,
+        ExpiryMax = (profile.Pace * 10) + profile.ThinkMax,
+        LockTime = (profile.Pace * 20) + (profile.ThinkMax * 3),
+        LargePercent = profile.LargePercent,
+        ClockRateMax = 1000.0 / (1000 - world.Scenario.DriftPerMille),
+        StalenessSlack = world.Scenario.Tick * 2,
+    };
+
+    private ShardId ShardOf(Key key) => world.Placements.Configuration.Find(key.RoutingKey)!.Shard;
+
+    private void Start(WorkloadOptions options)
+    {
+        var door = new RegionDoor(world, _tasks, world.Source($"doors {options.Prefix}"));
+        var client = new StoreClient(door, objects: new PatientDoor(door, _tasks));
+        var round = new Round(options, _tasks, [.. Enumerable.Repeat(client, profile.Clients)], client);
+        VirtualTasks.Inline(() => _rounds.Add((round, round.RunAsync())));
+    }
+
+    /// <summary>Asks until the answer is final. Uploads would otherwise pause by the real clock between attempts.</summary>
+    private sealed class PatientDoor(IKvStore door, VirtualTasks tasks) : IKvStore
+    {
+        private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+        public async Task<KvReply> AskAsync(
+            KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
+        {
+            var reply = await door.AskAsync(request, deadline, cancellation);
+            while (reply.MaySendAgain)
+            {
+                await tasks.DelayAsync(Pause);
+                reply = await door.AskAsync(request, deadline, cancellation);
+            }
+
+            return reply;
+        }
+    }
+}

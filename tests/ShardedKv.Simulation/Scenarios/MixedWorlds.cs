@@ -1,0 +1,85 @@
+using ShardedKv.Core.HandOff;
+using ShardedKv.Raft;
+using ShardedKv.Simulation.Time;
+
+namespace ShardedKv.Simulation.Scenarios;
+
+/// <summary>Short worlds in which requests of every kind meet on the same few keys.</summary>
+internal static class MixedWorlds
+{
+    public static Scenario Of(ulong seed)
+    {
+        var moves = MoveWorlds.Of(seed);
+        var random = Chance.Source(seed, "mixed");
+        var delay = TimeSpan.FromMilliseconds(random.Pick([1, 3, 10]));
+        var world = moves with
+        {
+            Kind = "mixed",
+            GroupsApart = false,
+            Groups = 2,
+            Shards = random.Pick([2, 3, 4]),
+            Duration = TimeSpan.FromSeconds(4 + random.Next(5)),
+            FaultPause = TimeSpan.FromMilliseconds(random.Pick([500, 1500, 3000])),
+            FaultScale = random.Pick([20, 50, 100]),
+
+            // A clock that leaps makes keys expire early by the clients' clock, which the judge must not allow.
+            Faults = moves.Faults.Remove(FaultKind.ClockLeap),
+            Moves = random.Chance(50) ? moves.Moves! with { ChunkBytes = HandOffBounds.ChunkBytesMax } : null,
+            HandOffs = moves.HandOffs with { AnnouncedBytesPerSecond = 1 << 20 },
+
+            // Connections do not repeat packets, and "nothing was done" relies on that.
+            Network = new NetworkProfile(
+                delay / 5, delay, random.Pick([0, 0, 1, 3]), DuplicatePercent: 0, InOrder: random.Chance(50),
+                LatePercent: random.Pick([0, 0, 1]), LateMax: TimeSpan.FromMilliseconds(random.Pick([500, 3000]))),
+            Disk = moves.Disk with { WriteMin = delay / 10, WriteMax = delay, ApplyMax = delay * random.Next(2) },
+            Load = moves.Load with { Clients = 0, Regions = 2 + random.Next(2), Deadline = TimeSpan.FromSeconds(4) },
+            LeaderReads = null,
+
+            // After a session's lifetime, a resend is a new write.
+            Limits = new(),
+            Mixed = new MixedProfile(
+                Clients: 3 + random.Next(3),
+                Requests: 36,
+                ThinkMax: TimeSpan.FromMilliseconds(random.Pick([5, 40, 150])),
+                Pace: delay * 3,
+                LargePercent: random.Pick([0, 0, 15]))
+            {
+                ChecksRest = random.Chance(5),
+            },
+        };
+        return random.Next(100) switch
+        {
+            < 12 => Calm(world),
+            < 27 => Upgraded(world, random),
+            _ => world,
+        };
+    }
+
+    private static Scenario Calm(Scenario world) => world with
+    {
+        Kind = "mixed, calm",
+        Faults = [],
+        Operations = [],
+        Moves = null,
+        Network = world.Network with { LossPercent = 0, LatePercent = 0 },
+        Disk = world.Disk.Calmed(),
+        Life = new(),
+        Raft = world.Raft with
+        {
+            AppendEntriesMax = 64,
+            AppendBytesMax = 1 << 20,
+            InFlightAppendsMax = 64,
+            InFlightBytesMax = 1 << 20,
+            UncommittedBytesMax = 1 << 20,
+            PendingReadsMax = 1000,
+        },
+        Mixed = world.Mixed! with { IsCalm = true, Clients = 6, ThinkMax = TimeSpan.FromMilliseconds(2) },
+    };
+
+    private static Scenario Upgraded(Scenario world, SeededRandom random) => world with
+    {
+        Kind = "mixed, upgraded",
+        Duration = world.Duration + World.PlacementDelay,
+        Mixed = world.Mixed! with { RaiseAt = random.UpTo(TimeSpan.FromSeconds(2)), Requests = 24 },
+    };
+}
