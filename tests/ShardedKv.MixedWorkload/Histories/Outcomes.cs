@@ -7,7 +7,7 @@ internal static class Outcomes
 {
     /// <summary>This attempt had no effect, and never will have one.</summary>
     public static bool DidNothing(KvReply reply) =>
-        reply is Unavailable or Busy or ReadOnly or Rejected { Reason: RejectReason.FeatureLevel };
+        reply is Unavailable or Busy or ReadOnly or TooStale or Rejected { Reason: RejectReason.FeatureLevel };
 
     public static bool IsDefinite(KvReply reply) => reply is ManyAnswered many
         ? many.Replies.All(IsDefinite)
