@@ -23,7 +23,7 @@ internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol 
         return
             from source in sources
             let model = compilation.GetSemanticModel(source)
-            from type in source.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>().Select(name => model.GetSymbolInfo(name).Symbol).OfType<INamedTypeSymbol>().Distinct<INamedTypeSymbol>(SymbolEqualityComparer.Default)
+            from type in source.GetRoot().DescendantNodes(node => !IsObsolete(node)).OfType<SimpleNameSyntax>().Select(name => model.GetSymbolInfo(name).Symbol).OfType<INamedTypeSymbol>().Distinct<INamedTypeSymbol>(SymbolEqualityComparer.Default)
             select new NamedType(FolderOf(root, source.FilePath), Path.GetFileName(source.FilePath), type);
     }
 
@@ -34,6 +34,10 @@ internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol 
 
     /// <summary>Of the build that this test is from: Debug or Release.</summary>
     private static string Configuration => new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
+
+    /// <summary>A forwarder for older callers has to name the types that they pass.</summary>
+    private static bool IsObsolete(SyntaxNode node) => node is MemberDeclarationSyntax member
+        && member.AttributeLists.SelectMany(list => list.Attributes).Any(attribute => $"{attribute.Name}" == "Obsolete");
 
     private static IEnumerable<string> SourcesBelow(string folder) => Directory.EnumerateFiles(folder, "*.cs", SearchOption.AllDirectories);
 

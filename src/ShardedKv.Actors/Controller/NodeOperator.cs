@@ -21,12 +21,9 @@ internal sealed class NodeOperator(ShardedKvExtension node) : IClusterOperator
 
     /// <inheritdoc />
     public async Task<RecordAnswer> RecordAsync(TimeSpan wait) =>
-        await AnsweredAsync(node.ConfirmedMetaAsync(Checked(wait)), silence => new MetaConfirmation.NotConfirmed(silence)).ConfigureAwait(false) switch
-        {
-            MetaConfirmation.Confirmed confirmed => new RecordAnswer.Confirmed(RecordOf(confirmed.State)),
-            MetaConfirmation.NotConfirmed not => new RecordAnswer.NotConfirmed(not.Reason),
-            var other => throw new InvalidOperationException($"no case for {other.GetType().Name}"),
-        };
+        AnswerOf(await AnsweredAsync(
+            node.ConfirmedMetaAsync(Checked(wait)),
+            silence => new MetaConfirmation.NotConfirmed(silence)).ConfigureAwait(false));
 
     /// <inheritdoc />
     public async Task<ClusterRecord?> KnownRecordAsync() =>
@@ -39,7 +36,14 @@ internal sealed class NodeOperator(ShardedKvExtension node) : IClusterOperator
         return wait;
     }
 
-    private static ClusterRecord RecordOf(MetaState state) => new(
+    internal static RecordAnswer AnswerOf(MetaConfirmation confirmation) => confirmation switch
+    {
+        MetaConfirmation.Confirmed confirmed => new RecordAnswer.Confirmed(RecordOf(confirmed.State)),
+        MetaConfirmation.NotConfirmed not => new RecordAnswer.NotConfirmed(not.Reason),
+        var other => throw new InvalidOperationException($"no case for {other.GetType().Name}"),
+    };
+
+    internal static ClusterRecord RecordOf(MetaState state) => new(
         state.Cluster,
         state.FeatureLevel,
         state.Limits,

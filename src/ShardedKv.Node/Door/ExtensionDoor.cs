@@ -49,6 +49,12 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, 
     public Task<ClusterRecord?> KnownRecordAsync() => extension.Operator.KnownRecordAsync();
 
     /// <inheritdoc />
+    public Task<MetaState?> MetaAsync() => extension.MetaAsync();
+
+    /// <inheritdoc />
+    public Task<MetaConfirmation> ConfirmedMetaAsync(TimeSpan deadline) => extension.ConfirmedMetaAsync(deadline);
+
+    /// <inheritdoc />
     public async Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline)
     {
         try

@@ -1,5 +1,9 @@
+using System.ComponentModel;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ShardedKv.Actors.Controller;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Node.Http;
@@ -20,6 +24,10 @@ public static class ConfigurationJson
             },
             [.. last.Shards.Select(shard => new ShardDocument(shard.Shard.Value, shard.Range.First, shard.Range.End, shard.Group.Value))]);
     }
+
+    [Obsolete("Pass a ClusterRecord."), EditorBrowsable(EditorBrowsableState.Never)]
+    [OverloadResolutionPriority(-1)]
+    public static ConfigurationDocument Of(MetaState meta) => Of(NodeOperator.RecordOf(meta));
 
     public static byte[] Write(ConfigurationDocument document) =>
         JsonSerializer.SerializeToUtf8Bytes(document, ConfigurationJsonContext.Default.ConfigurationDocument);

@@ -1,7 +1,11 @@
 using System.Collections.Immutable;
+using System.ComponentModel;
+using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
+using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Node.Http;
@@ -24,6 +28,11 @@ public static class QueryJson
         [.. configuration.Shards.Select(shard => shard.Group).Distinct().Order().Select(group => new GroupDocument(
             group.Value,
             record.Groups.TryGetValue(group, out var nodes) ? [.. nodes.Select(node => node.Value)] : []))]);
+
+    [Obsolete("Pass a ClusterRecord."), EditorBrowsable(EditorBrowsableState.Never)]
+    [OverloadResolutionPriority(-1)]
+    public static QueryDocument Of(MetaState meta, Configuration configuration) =>
+        Of(NodeOperator.RecordOf(meta), configuration);
 
     public static byte[] Write(QueryDocument document) => JsonSerializer.SerializeToUtf8Bytes(document, QueryJsonContext.Default.QueryDocument);
 
