@@ -158,6 +158,13 @@ begin() {
   : > "$out/writes.tsv"
 }
 
+# The public API: the lines of each library's two files, without those that it declares as removed.
+mkdir -p "$fixtures"
+for shipped in "$clone"/src/*/PublicAPI.Shipped.txt; do
+  awk 'sub(/^\*REMOVED\*/, "") {removed[$0]; next} /^[^#]/ {lines[$0]}
+    END {for (line in lines) if (!(line in removed)) print line}' "$shipped" "${shipped/%Shipped.txt/Unshipped.txt}"
+done | LC_ALL=C sort -u | gzip -9n > "$fixtures/public-api.txt.gz"
+
 # Three nodes, of which one is killed.
 begin segmented-log
 bootstrap="sharded-kv.bootstrap.nodes=[\"n1@127.0.0.1:$((port + 11))\",\"n2@127.0.0.1:$((port + 12))\",\"n3@127.0.0.1:$((port + 13))\"]"

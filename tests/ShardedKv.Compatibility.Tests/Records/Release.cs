@@ -12,8 +12,9 @@ internal sealed class Release(string commit)
     public static TheoryData<string> All => new(Directory.GetDirectories(Root).Select(folder => Path.GetFileName(folder)).Order(StringComparer.Ordinal));
 
     /// <summary>Those whose calls and command lines are kept: the first one, and the newest, which has all that came in between.</summary>
-    public static TheoryData<string> Described =>
-        new(Directory.GetDirectories(Root).Where(folder => File.Exists(Path.Combine(folder, "http-calls.txt"))).Select(folder => Path.GetFileName(folder)).Order(StringComparer.Ordinal));
+    public static TheoryData<string> Described => With("http-calls.txt");
+
+    public static TheoryData<string> WithPublicApi => With("public-api.txt.gz");
 
     public string Settings(string name) => Path.Combine(Root, commit, "settings", name);
 
@@ -40,4 +41,9 @@ internal sealed class Release(string commit)
         using var reader = new StreamReader(plain);
         return await reader.ReadToEndAsync();
     }
+
+    private static TheoryData<string> With(string file) => new(Directory.GetDirectories(Root)
+        .Where(folder => File.Exists(Path.Combine(folder, file)))
+        .Select(folder => Path.GetFileName(folder))
+        .Order(StringComparer.Ordinal));
 }
