@@ -18,8 +18,9 @@ internal static class LocalCluster
         }
 
         OneCluster.Check(plans);
+        var where = Verbs.MessageText.Line(directory.Path);
         await console.WriteLineAsync(
-            $"starting {plans.Count} {(plans.Count == 1 ? "node" : "nodes")} over {directory.Path}, shards {directory.Shape.Shards}, groups {directory.Shape.Groups}")
+            $"starting {plans.Count} {(plans.Count == 1 ? "node" : "nodes")} over {where}, shards {directory.Shape.Shards}, groups {directory.Shape.Groups}")
             .ConfigureAwait(false);
         var supervisors = plans.Select(plan => new NodeSupervisor(plan, settings.Overrides, console)).ToArray();
         var running = supervisors.Select(supervisor => supervisor.RunAsync()).ToArray();

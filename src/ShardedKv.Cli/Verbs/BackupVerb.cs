@@ -46,7 +46,7 @@ internal static class BackupVerb
             + $"in {time.GetElapsedTime(began).TotalSeconds:f1} s: backup {manifest.Backup} in {Path.GetFullPath(path)}")).ConfigureAwait(false);
         foreach (var key in run.Incomplete)
         {
-            await Console.Error.WriteLineAsync($"skv: The backup lacks parts of the large value of {key}, which was replaced or deleted hours ago while the backup ran. Make it again.")
+            await ErrorOutput.LineAsync($"The backup lacks parts of the large value of {key}, which was replaced or deleted hours ago while the backup ran. Make it again.")
                 .ConfigureAwait(false);
         }
 

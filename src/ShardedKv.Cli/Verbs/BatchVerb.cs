@@ -26,7 +26,7 @@ internal static class BatchVerb
                 {
                     var done = (BatchDone)reply;
                     failed = done.Replies.FirstOrDefault(one => !StoreVerb.IsDone(one));
-                    await Output.BytesAsync(BatchJson.Write(done)).ConfigureAwait(false);
+                    await Output.BytesAsync(PrintableText.OfJson(BatchJson.Write(done))).ConfigureAwait(false);
                 },
                 cancellation).ConfigureAwait(false);
             return failed is null ? code : (int)StoreVerb.Code(failed);

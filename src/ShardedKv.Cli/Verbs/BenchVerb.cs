@@ -51,7 +51,7 @@ internal static class BenchVerb
         }
         catch (BenchException failure)
         {
-            await Console.Error.WriteLineAsync("skv: " + failure.Message).ConfigureAwait(false);
+            await ErrorOutput.LineAsync(failure.Message).ConfigureAwait(false);
             return (int)ExitCode.Unavailable;
         }
 

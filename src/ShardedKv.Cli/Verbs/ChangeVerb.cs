@@ -61,12 +61,12 @@ internal sealed class ChangeVerb
         }
         catch (ChangeFailedException failure)
         {
-            await Console.Error.WriteLineAsync("skv: " + failure.Message).ConfigureAwait(false);
+            await ErrorOutput.LineAsync(failure.Message).ConfigureAwait(false);
             return (int)failure.Code;
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            await Console.Error.WriteLineAsync($"skv: Interrupted: the cluster finishes what it has begun. The same command with --key {key} says what became of it.")
+            await ErrorOutput.LineAsync($"Interrupted: the cluster finishes what it has begun. The same command with --key {key} says what became of it.")
                 .ConfigureAwait(false);
             return (int)ExitCode.OutcomeUnknown;
         }

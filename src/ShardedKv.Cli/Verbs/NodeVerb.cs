@@ -53,8 +53,8 @@ internal static class NodeVerb
 
         var settings = await ReadAsync(file, overrides).ConfigureAwait(false);
         var host = await NodeHost.StartAsync(settings).ConfigureAwait(false);
-        await Console.Out.WriteLineAsync(
-            $"node {settings.Name} listens on {host.HttpAddress} and {settings.RemotingHost}:{settings.RemotingPort}, data in {settings.DataDirectory}")
+        await Console.Out.WriteLineAsync(MessageText.Report(
+            $"node {settings.Name} listens on {host.HttpAddress} and {settings.RemotingHost}:{settings.RemotingPort}, data in {settings.DataDirectory}"))
             .ConfigureAwait(false);
 
         var first = await Task.WhenAny(stop.Stopped, host.Ended).ConfigureAwait(false);
@@ -65,7 +65,7 @@ internal static class NodeVerb
             return (int)ExitCode.Ok;
         }
 
-        await Console.Error.WriteLineAsync($"skv: {await host.Ended.ConfigureAwait(false)}").ConfigureAwait(false);
+        await ErrorOutput.LineAsync(await host.Ended.ConfigureAwait(false)).ConfigureAwait(false);
         return (int)ExitCode.Failed;
     }
 
@@ -75,7 +75,7 @@ internal static class NodeVerb
         var settings = NodeSettingsReader.Read(NodeFile.Read(file, overrides));
         foreach (var warning in settings.Warnings)
         {
-            await Console.Error.WriteLineAsync($"skv: warning: {warning}").ConfigureAwait(false);
+            await ErrorOutput.WarnAsync(warning).ConfigureAwait(false);
         }
 
         return settings;

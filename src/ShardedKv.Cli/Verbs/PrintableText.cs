@@ -82,7 +82,7 @@ internal static class PrintableText
     }
 
     /// <summary>A sign that changes the direction of text can make a line look like another. The two that join letters and emoji change only how these look.</summary>
-    private static bool IsSeen(Rune sign) => sign.Value is 0x200C or 0x200D
+    public static bool IsSeen(Rune sign) => sign.Value is 0x200C or 0x200D
         || Rune.GetUnicodeCategory(sign) is not (UnicodeCategory.Control or UnicodeCategory.Format or UnicodeCategory.LineSeparator or UnicodeCategory.ParagraphSeparator);
 
     private static void Escape(IBufferWriter<byte> text, ReadOnlySpan<byte> bytes)

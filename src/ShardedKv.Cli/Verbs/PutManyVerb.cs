@@ -47,8 +47,8 @@ internal sealed class PutManyVerb
                 var code = await PutAsync(puts).ConfigureAwait(false);
                 if (code != ExitCode.Ok)
                 {
-                    await Console.Error.WriteLineAsync(
-                        $"skv: {set} keys before are set. The same command with --idempotency-key {name} goes on, and sets nothing twice within the hour.").ConfigureAwait(false);
+                    await ErrorOutput.LineAsync(
+                        $"{set} keys before are set. The same command with --idempotency-key {name} goes on, and sets nothing twice within the hour.").ConfigureAwait(false);
                     return (int)code;
                 }
 
@@ -72,7 +72,7 @@ internal sealed class PutManyVerb
             }
             catch (WriteCanceledException)
             {
-                await Console.Error.WriteLineAsync("skv: Interrupted.").ConfigureAwait(false);
+                await ErrorOutput.LineAsync("Interrupted.").ConfigureAwait(false);
                 return ExitCode.OutcomeUnknown;
             }
 
@@ -81,7 +81,7 @@ internal sealed class PutManyVerb
                 return await ManyKeys.NameFailedAsync([.. puts.Select(put => put.Key).Zip(many.Replies)]).ConfigureAwait(false);
             }
 
-            await Console.Error.WriteLineAsync("skv: " + StoreVerb.Words(answer with { IdempotencyKey = null }, patience)).ConfigureAwait(false);
+            await ErrorOutput.LineAsync(StoreVerb.Words(answer with { IdempotencyKey = null }, patience)).ConfigureAwait(false);
             return StoreVerb.Code(answer.Reply);
         }
     }

@@ -31,7 +31,7 @@ internal static class RepairVerb
         var isNode = Directory.Exists(Path.Combine(directory, "stores"));
         if (!SegmentedLog.Exists(log) && !isNode)
         {
-            await Console.Error.WriteLineAsync($"skv: '{directory}' is no node's data directory, and there is no segmented log in it.").ConfigureAwait(false);
+            await ErrorOutput.LineAsync($"'{directory}' is no node's data directory, and there is no segmented log in it.").ConfigureAwait(false);
             return (int)ExitCode.DataDirectory;
         }
 

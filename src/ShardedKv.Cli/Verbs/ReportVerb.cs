@@ -36,7 +36,7 @@ internal sealed class ReportVerb
                 await Output.TextAsync(arguments.GetValue(_json) ? (json ?? Whole)(answer.Body) : text).ConfigureAwait(false);
                 return (int)code;
             case NodeAnswer.Answered refused:
-                await Console.Error.WriteLineAsync("skv: " + refused.Words).ConfigureAwait(false);
+                await ErrorOutput.LineAsync(refused.Words).ConfigureAwait(false);
                 return (int)(refused.Status switch
                 {
                     400 => ExitCode.Refused,
@@ -44,7 +44,7 @@ internal sealed class ReportVerb
                     _ => ExitCode.Unavailable,
                 });
             case var failure:
-                await Console.Error.WriteLineAsync("skv: no node answers: " + failure.Words).ConfigureAwait(false);
+                await ErrorOutput.LineAsync("no node answers: " + failure.Words).ConfigureAwait(false);
                 return (int)ExitCode.Unavailable;
         }
     }

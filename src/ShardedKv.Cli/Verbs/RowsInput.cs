@@ -21,7 +21,7 @@ internal sealed class RowsInput(string? file)
     {
         if (file is null && !Console.IsInputRedirected)
         {
-            await Console.Error.WriteLineAsync("skv: reading rows from the terminal; they end with Ctrl-D.").ConfigureAwait(false);
+            await ErrorOutput.LineAsync("reading rows from the terminal; they end with Ctrl-D.").ConfigureAwait(false);
         }
 
         using var reader = Open();

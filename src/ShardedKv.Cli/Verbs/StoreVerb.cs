@@ -90,17 +90,17 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
                 return (int)ExitCode.Ok;
             }
 
-            await Console.Error.WriteLineAsync("skv: " + Words(answer, patience)).ConfigureAwait(false);
+            await ErrorOutput.LineAsync(Words(answer, patience)).ConfigureAwait(false);
             return (int)Code(answer.Reply);
         }
         catch (ObjectException broken)
         {
-            await Console.Error.WriteLineAsync("skv: " + broken.Message).ConfigureAwait(false);
-            return (int)(broken.Reply is { MaySendAgain: true } ? ExitCode.Unavailable : ExitCode.Refused);
+            await ErrorOutput.LineAsync(broken.Message).ConfigureAwait(false);
+            return (int)(broken.Reply is OutcomeUnknown or { MaySendAgain: true } ? ExitCode.Unavailable : ExitCode.Refused);
         }
         catch (WriteCanceledException canceled)
         {
-            await Console.Error.WriteLineAsync($"skv: Interrupted: the write may or may not be done. {AskAgain(canceled.IdempotencyKey)}").ConfigureAwait(false);
+            await ErrorOutput.LineAsync($"Interrupted: the write may or may not be done. {AskAgain(canceled.IdempotencyKey)}").ConfigureAwait(false);
             return (int)ExitCode.OutcomeUnknown;
         }
     }

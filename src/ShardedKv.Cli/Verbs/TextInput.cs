@@ -22,7 +22,7 @@ internal sealed class TextInput(string what, string parts)
         {
             if (file is null && !Console.IsInputRedirected)
             {
-                await Console.Error.WriteLineAsync($"skv: reading the {what} from the terminal; it ends with Ctrl-D.").ConfigureAwait(false);
+                await ErrorOutput.LineAsync($"reading the {what} from the terminal; it ends with Ctrl-D.").ConfigureAwait(false);
             }
 
             // A terminal's read cannot be cancelled: it is left behind.

@@ -16,17 +16,17 @@ internal static class TransferVerb
         }
         catch (TransferException failure)
         {
-            await Console.Error.WriteLineAsync("skv: " + failure.Message).ConfigureAwait(false);
+            await ErrorOutput.LineAsync(failure.Message).ConfigureAwait(false);
             return (int)failure.Code;
         }
         catch (DamagedBackupException failure)
         {
-            await Console.Error.WriteLineAsync($"skv: {failure.Message}. Nothing was written.").ConfigureAwait(false);
+            await ErrorOutput.LineAsync($"{failure.Message}. Nothing was written.").ConfigureAwait(false);
             return (int)ExitCode.Damaged;
         }
         catch (OperationCanceledException)
         {
-            await Console.Error.WriteLineAsync("skv: broken off.").ConfigureAwait(false);
+            await ErrorOutput.LineAsync("broken off.").ConfigureAwait(false);
             return (int)ExitCode.Failed;
         }
     }

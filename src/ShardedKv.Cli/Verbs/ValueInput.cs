@@ -44,7 +44,7 @@ internal sealed class ValueInput
         {
             if (file is null && !Console.IsInputRedirected)
             {
-                await Console.Error.WriteLineAsync("skv: reading the value from the terminal; it ends with Ctrl-D.").ConfigureAwait(false);
+                await ErrorOutput.LineAsync("reading the value from the terminal; it ends with Ctrl-D.").ConfigureAwait(false);
             }
 
             var input = file is null ? Console.OpenStandardInput() : File.OpenRead(file);
