@@ -15,9 +15,6 @@ namespace ShardedKv.Cli;
 /// <summary>The program <c>skv</c>: a verb each for running nodes and for talking to them.</summary>
 internal static class CommandLine
 {
-    /// <summary>A text is a text: an argument that begins with @ is no file to read more arguments from, as the parser's default is.</summary>
-    private static readonly ParserConfiguration Literal = new() { ResponseFileTokenReplacer = null };
-
     /// <summary>Verbs that end in order when a signal comes, or must not be left half-way by one.</summary>
     private static readonly HashSet<string> OwnSignals = ["up", "node", "repair", "lock"];
 
@@ -66,13 +63,22 @@ internal static class CommandLine
         return root;
     }
 
-    public static async Task<int> RunAsync(string[] args)
+    public static Task<int> RunAsync(string[] args) => RunVerbAsync(args);
+
+    private static async Task<int> RunVerbAsync(string[] args)
     {
-        var parsed = Root().Parse(args, Literal);
-        if (parsed.Action is ParseErrorAction)
+        var parsed = OptionRules.Parse(Root(), args);
+        if (parsed.Action is ParseErrorAction || (parsed.Action is not HelpAction && OptionRules.Unknown(parsed) is not null))
         {
             await UsageErrors.WriteAsync(parsed).ConfigureAwait(false);
             return (int)ExitCode.Usage;
+        }
+
+        if (parsed.Action is not HelpAction && OptionRules.Doubtful(parsed) is { } word)
+        {
+            await ErrorOutput.WarnAsync(
+                $"'{word}' is not an option of 'skv {parsed.CommandResult.Command.Name}', so it is taken as an argument. "
+                + "Put -- before it if that is what you mean.").ConfigureAwait(false);
         }
 
         using var interruption = OwnSignals.Contains(parsed.CommandResult.Command.Name) ? null : new Interruption();
@@ -93,7 +99,7 @@ internal static class CommandLine
         }
         catch (Exception failure) when (Code(failure) is { } code)
         {
-            await Console.Error.WriteLineAsync("skv: " + failure.Message).ConfigureAwait(false);
+            await ErrorOutput.LineAsync(failure.Message).ConfigureAwait(false);
             return (int)code;
         }
     }

@@ -5,6 +5,9 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary>Says what is wrong with a command line, and where help is; not the help itself, which would hide it.</summary>
 internal static class UsageErrors
 {
+    /// <summary>The most errors that are shown. The parser reports one for each surplus word.</summary>
+    private const int ErrorsMax = 10;
+
     /// <summary>What other stores call it.</summary>
     private static readonly Dictionary<string, string> Synonyms = new(StringComparer.OrdinalIgnoreCase)
     {
@@ -41,35 +44,25 @@ internal static class UsageErrors
             return;
         }
 
-        var lines = command is RootCommand && parsed.UnmatchedTokens is [var word, ..]
-            ? [$"There is no verb '{word}'.{(Meant(command, word) is { } verb ? $" Did you mean {verb}?" : "")}"]
-            : parsed.Errors.Select(error => error.Message).Distinct();
-        foreach (var line in lines)
+        foreach (var line in Lines(parsed))
         {
-            await Console.Error.WriteLineAsync("skv: " + line).ConfigureAwait(false);
+            await ErrorOutput.LineAsync(line).ConfigureAwait(false);
         }
 
         await Console.Error.WriteLineAsync($"See 'skv {(command is RootCommand ? "" : command.Name + " ")}--help'.").ConfigureAwait(false);
     }
 
-    /// <returns>Null when nothing is near.</returns>
-    private static string? Meant(Command root, string word) => Synonyms.GetValueOrDefault(word)
-        ?? root.Subcommands.Select(verb => verb.Name).Where(name => Distance(name, word) <= Math.Min(2, word.Length / 2)).MinBy(name => Distance(name, word));
-
-    /// <summary>Letters to insert, delete or replace.</summary>
-    private static int Distance(string left, string right)
+    private static IEnumerable<string> Lines(ParseResult parsed)
     {
-        var row = Enumerable.Range(0, right.Length + 1).ToArray();
-        for (var i = 1; i <= left.Length; i++)
+        var (command, root) = (parsed.CommandResult.Command, parsed.RootCommandResult.Command);
+        if (command is RootCommand && parsed.UnmatchedTokens is [var word, ..] && !word.StartsWith("--", StringComparison.Ordinal))
         {
-            var diagonal = row[0];
-            row[0] = i;
-            for (var j = 1; j <= right.Length; j++)
-            {
-                (diagonal, row[j]) = (row[j], Math.Min(Math.Min(row[j], row[j - 1]) + 1, diagonal + (left[i - 1] == right[j - 1] ? 0 : 1)));
-            }
+            var meant = Synonyms.GetValueOrDefault(word) ?? Spelling.Nearest(root.Subcommands.Select(verb => verb.Name), word);
+            return [$"There is no verb '{word}'.{(meant is null ? "" : $" Did you mean {meant}?")}"];
         }
 
-        return row[^1];
+        return OptionRules.Unknown(parsed) is { } option
+            ? OptionAdvice.For(option, command, root)
+            : parsed.Errors.Select(error => error.Message.ReplaceLineEndings(" ").Replace('\t', ' ')).Distinct().Take(ErrorsMax);
     }
 }
