@@ -63,7 +63,7 @@ internal static class CommandLine
         return root;
     }
 
-    public static Task<int> RunAsync(string[] args) => RunVerbAsync(args);
+    public static Task<int> RunAsync(string[] args) => CommandGuard.RunIfAsked(args) ?? RunVerbAsync(args);
 
     private static async Task<int> RunVerbAsync(string[] args)
     {

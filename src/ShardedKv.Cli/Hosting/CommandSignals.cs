@@ -2,39 +2,44 @@ using System.Runtime.InteropServices;
 
 namespace ShardedKv.Cli.Hosting;
 
-/// <summary>Signals of a process that runs a command for somebody. Until the command runs they end the waiting; then Ctrl-C is the command's own, to which the terminal sends it, and the
-/// others are passed on.</summary>
+/// <summary>Signals of a process that runs a command for somebody. Until the command runs they end the waiting;
+/// afterwards they are passed on.</summary>
 internal sealed class CommandSignals : IDisposable
 {
     private readonly CancellationTokenSource _interrupted = new();
     private readonly PosixSignalRegistration[] _registrations;
     private readonly Lock _gate = new();
-    private Action<PosixSignal>? _passOn;
-    private PosixSignal? _early;
+    private Action<int>? _passOn;
+    private int? _early;
 
     public CommandSignals() => _registrations =
     [
-        PosixSignalRegistration.Create(PosixSignal.SIGINT, context => Take(context, 130)),
-        PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Take(context, 143)),
-        PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => Take(context, 129)),
+        PosixSignalRegistration.Create(PosixSignal.SIGINT, context => Take(context, Posix.Interrupt)),
+        PosixSignalRegistration.Create(PosixSignal.SIGTERM, context => Take(context, Posix.Terminate)),
+        PosixSignalRegistration.Create(PosixSignal.SIGHUP, context => Take(context, Posix.HangUp)),
     ];
 
     public CancellationToken Interrupted => _interrupted.Token;
 
     /// <summary>What a process ends with that such a signal ended; null while none came before the command.</summary>
-    public int? Code { get; private set; }
+    public int? Code => 128 + _early;
+
+    /// <summary>Whether the command was sent a signal.</summary>
+    public bool HasPassedOn { get; private set; }
 
     /// <summary>From now on the command runs. It gets a signal that came while it was started, too.</summary>
-    public void PassOn(Action<PosixSignal> signal)
+    /// <param name="send">Takes the signal's number.</param>
+    public void PassOn(Action<int> send)
     {
         lock (_gate)
         {
-            _passOn = signal;
+            _passOn = send;
         }
 
         if (_early is { } early)
         {
-            signal(early);
+            HasPassedOn = true;
+            send(early);
         }
     }
 
@@ -45,24 +50,24 @@ internal sealed class CommandSignals : IDisposable
         _interrupted.Dispose();
     }
 
-    private void Take(PosixSignalContext context, int code)
+    private void Take(PosixSignalContext context, int signal)
     {
         context.Cancel = true;
-        Action<PosixSignal>? passOn;
+        Action<int>? passOn;
         lock (_gate)
         {
             passOn = _passOn;
-            _early ??= passOn is null ? context.Signal : null;
+            _early ??= passOn is null ? signal : null;
         }
 
         if (passOn is null)
         {
-            Code ??= code;
             _interrupted.Cancel();
         }
-        else if (context.Signal != PosixSignal.SIGINT)
+        else
         {
-            passOn(context.Signal);
+            HasPassedOn = true;
+            passOn(signal);
         }
     }
 }

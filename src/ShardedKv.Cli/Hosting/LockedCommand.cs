@@ -1,51 +1,77 @@
 using System.ComponentModel;
-using System.Diagnostics;
-using System.Runtime.InteropServices;
+using System.IO.Pipes;
+using ShardedKv.Cli.Verbs;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Hosting;
 
-/// <summary>A command that may only run while a lock is held.</summary>
+/// <summary>A command that may only run while a lock is held. It runs under a <see cref="CommandGuard"/>, which ends
+/// it if this process dies; if the guard dies, this process ends it.</summary>
 internal sealed class LockedCommand(string[] command, CommandSignals signals)
 {
     private const string TokenVariable = "SKV_LOCK_TOKEN";
 
-    // As shells have it.
-    private const int NotFound = 127;
+    /// <summary>How much longer than the command's grace this process waits for the guard to end the command.</summary>
+    private static readonly TimeSpan GuardDelayMax = TimeSpan.FromSeconds(1);
 
     /// <param name="grace">How long the command has to end by itself once the lock is lost.</param>
     /// <returns>What to exit with.</returns>
     public async Task<int> RunAsync(HeldLock held, TimeSpan grace)
     {
-        var start = new ProcessStartInfo(command[0], command[1..]) { UseShellExecute = false };
+        using var pipe = new AnonymousPipeServerStream(PipeDirection.Out, HandleInheritability.Inheritable);
+        var start = CommandGuard.StartInfo(pipe.GetClientHandleAsString(), grace, command);
         start.Environment[TokenVariable] = held.Token.ToString();
-        using var process = new Process { StartInfo = start };
         try
         {
-            process.Start();
+            using var guard = new ProcessTree(start);
+            pipe.DisposeLocalCopyOfClientHandle();
+            signals.PassOn(signal => Send(pipe, signal));
+            return await WaitAsync(guard, pipe, grace, held.Lost).ConfigureAwait(false);
         }
         catch (Win32Exception failure)
         {
-            await Console.Error.WriteLineAsync($"skv: '{command[0]}' cannot be run: {failure.Message}").ConfigureAwait(false);
-            return NotFound;
+            await ErrorOutput.LineAsync($"The process that guards the command failed: {failure.Message}").ConfigureAwait(false);
+            return (int)ExitCode.Failed;
         }
+    }
 
-        var tree = new ProcessTree(process);
-        signals.PassOn(signal => tree.Signal(signal == PosixSignal.SIGHUP ? ProcessTree.HangUp : ProcessTree.Terminate));
+    /// <summary>Whatever has to end has ended when this returns, and only then is the lock released.</summary>
+    private async Task<int> WaitAsync(ProcessTree guard, Stream pipe, TimeSpan grace, CancellationToken lost)
+    {
         try
         {
-            await process.WaitForExitAsync(held.Lost).ConfigureAwait(false);
-            return process.ExitCode;
+            await guard.Root.WaitForExitAsync(lost).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
-            await Console.Error.WriteLineAsync("skv: The lock could not be renewed in time, and somebody else may get it; the command is ended.").ConfigureAwait(false);
+            // The guard is told first: writing the message can block.
+            await pipe.DisposeAsync().ConfigureAwait(false);
+            await Task.WhenAny(
+                guard.Root.WaitForExitAsync(CancellationToken.None),
+                Task.Delay(grace + GuardDelayMax, CancellationToken.None)).ConfigureAwait(false);
+            await guard.EndAsync(TimeSpan.Zero).ConfigureAwait(false);
+            await ErrorOutput.LineAsync(
+                "The lock could not be renewed in time, and somebody else may get it; the command is ended.").ConfigureAwait(false);
             return (int)ExitCode.LockTaken;
         }
-        finally
+
+        if (guard.WasKilled || signals.HasPassedOn)
         {
-            // Before the lock is released.
-            await tree.EndAsync(grace).ConfigureAwait(false);
+            await guard.EndAsync(grace).ConfigureAwait(false);
+        }
+
+        return guard.Root.ExitCode;
+    }
+
+    private static void Send(Stream pipe, int signal)
+    {
+        try
+        {
+            pipe.WriteByte((byte)signal);
+        }
+        catch (Exception closed) when (closed is IOException or ObjectDisposedException)
+        {
+            // The command has ended, or is being ended.
         }
     }
 }

@@ -1,117 +1,117 @@
 using System.Diagnostics;
-using System.Globalization;
-using System.Runtime.InteropServices;
 
 namespace ShardedKv.Cli.Hosting;
 
-/// <summary>A command and the processes that it has started. A shell that ends leaves its children running, and then nothing says any more that they were its own: they are noted before it is
-/// told to end. Only Linux says which they are; elsewhere the command alone is known.</summary>
-/// <remarks>Rejected: a process group of the command's own, which would take the terminal and Ctrl-C from it.</remarks>
-internal sealed class ProcessTree(Process command)
+/// <summary>A child process and all processes that descend from it. This process adopts those whose parent has ended,
+/// so none can leave the tree. That needs Linux; elsewhere only the child itself is known.</summary>
+/// <remarks>Rejected: a process group of the child's own, which would take the terminal and Ctrl-C from it.</remarks>
+internal sealed class ProcessTree : IDisposable
 {
-    public const int HangUp = 1;
-    public const int Terminate = 15;
-
-    private const int Kill = 9;
-
     private static readonly TimeSpan LookPause = TimeSpan.FromMilliseconds(10);
 
-    private readonly Lock _gate = new();
-    private readonly HashSet<Started> _noted = [];
+    /// <summary>How long to wait for killed processes. Those of another user cannot be killed.</summary>
+    private static readonly TimeSpan KillTimeMax = TimeSpan.FromSeconds(2);
 
-    /// <summary>To the command alone, which may pass it on as it pleases.</summary>
+    /// <summary>Children that this process had before, because a shell started them and then ran <c>exec skv</c>.</summary>
+    private readonly HashSet<ProcessTable.Identity> _foreign;
+
+    /// <exception cref="System.ComponentModel.Win32Exception">The program cannot be started.</exception>
+    public ProcessTree(ProcessStartInfo start)
+    {
+        _foreign = [.. ProcessTable.Read().Where(row => row.Parent == Environment.ProcessId).Select(row => row.Self)];
+        Posix.AdoptOrphans();
+        Root = Process.Start(start)!;
+    }
+
+    public Process Root { get; }
+
+    /// <summary>The root has ended with a code that says that a signal killed it, so it could not clean up.</summary>
+    public bool WasKilled => Root.HasExited && Root.ExitCode is > 128 and <= 128 + 64;
+
+    /// <summary>Signals the root alone, which may pass it on as it pleases.</summary>
     public void Signal(int signal)
     {
-        Descendants();
-        if (command.HasExited)
+        if (Root.HasExited)
         {
             return;
         }
 
         if (OperatingSystem.IsWindows())
         {
-            command.Kill(entireProcessTree: true);
+            Root.Kill(entireProcessTree: true);
         }
         else
         {
-            _ = Send(command.Id, signal);
+            Posix.Signal(Root.Id, signal);
         }
     }
 
-    /// <summary>Ends the command and its descendants; of a command that has ended, those that were there at a signal.</summary>
+    /// <summary>Does what Ctrl-C does: a shell acts on SIGINT only if the program that it waits for gets it, too.</summary>
+    public void Interrupt()
+    {
+        var job = Descendants().Where(Posix.SharesProcessGroup).ToArray();
+        Signal(Posix.Interrupt);
+        Array.ForEach(job, process => Posix.Signal(process, Posix.Interrupt));
+    }
+
+    /// <summary>Collects adopted processes that have ended, so that a long command does not pile up zombies.</summary>
+    public void ReapOrphans()
+    {
+        foreach (var row in ProcessTable.Read())
+        {
+            if (row.HasEnded && row.Parent == Environment.ProcessId && row.Self.Id != Root.Id)
+            {
+                Posix.Reap(row.Self.Id);
+            }
+        }
+    }
+
+    /// <summary>Ends the root and its descendants, first with SIGTERM and then with SIGKILL.</summary>
     /// <param name="grace">How long they have to end by themselves.</param>
     public async Task EndAsync(TimeSpan grace)
     {
-        Signal(Terminate);
-        Array.ForEach(Descendants(), process => _ = Send(process, Terminate));
-        var began = Stopwatch.GetTimestamp();
-        while ((!command.HasExited || Descendants().Length > 0) && Stopwatch.GetElapsedTime(began) < grace)
+        Signal(Posix.Terminate);
+        Array.ForEach(Descendants(), process => Posix.Signal(process, Posix.Terminate));
+        var waiting = Stopwatch.StartNew();
+        while ((!Root.HasExited || Descendants().Length > 0) && waiting.Elapsed < grace)
         {
             await Task.Delay(LookPause).ConfigureAwait(false);
         }
 
-        Array.ForEach(Descendants(), process => _ = Send(process, Kill));
-        command.Kill(entireProcessTree: true);
-        await command.WaitForExitAsync().ConfigureAwait(false);
+        if (!OperatingSystem.IsLinux())
+        {
+            Root.Kill(entireProcessTree: true);
+        }
+
+        // Repeated, because a process can start another one between the look and the signal.
+        Signal(Posix.Kill);
+        waiting.Restart();
+        while (Descendants() is { Length: > 0 } left && waiting.Elapsed < KillTimeMax)
+        {
+            Array.ForEach(left, process => Posix.Signal(process, Posix.Kill));
+            await Task.Delay(LookPause).ConfigureAwait(false);
+        }
+
+        await Root.WaitForExitAsync().ConfigureAwait(false);
     }
 
-    /// <summary>Those that run now, of the command and of all that were noted; they are noted, too.</summary>
+    /// <inheritdoc />
+    public void Dispose() => Root.Dispose();
+
+    /// <summary>Those that run now, without the root.</summary>
     private int[] Descendants()
     {
-        lock (_gate)
+        var children = ProcessTable.Read().Where(row => !_foreign.Contains(row.Self)).ToLookup(row => row.Parent);
+        var found = new HashSet<ProcessTable.Row>();
+        var parents = new Queue<int>([Environment.ProcessId]);
+        while (parents.TryDequeue(out var parent))
         {
-            if (!OperatingSystem.IsLinux() || (command.HasExited && _noted.Count == 0))
+            foreach (var child in children[parent].Where(found.Add))
             {
-                return [];
-            }
-
-            var running = Running().ToArray();
-            _noted.IntersectWith(running.Select(process => process.Self));
-            var children = running.ToLookup(process => process.Parent, process => process.Self);
-            var parents = new Queue<int>(_noted.Select(process => process.Id).Concat(command.HasExited ? [] : [command.Id]));
-            while (parents.TryDequeue(out var parent))
-            {
-                foreach (var child in children[parent].Where(_noted.Add))
-                {
-                    parents.Enqueue(child.Id);
-                }
-            }
-
-            return [.. _noted.Select(process => process.Id)];
-        }
-    }
-
-    /// <summary>Without those that have ended and wait for their parent to ask.</summary>
-    private static IEnumerable<(Started Self, int Parent)> Running()
-    {
-        foreach (var folder in Directory.EnumerateDirectories("/proc"))
-        {
-            // proc_pid_stat(5): behind the name stand the state, the parent, and as the twentieth the time of the start.
-            if (int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var id) && Fields(folder) is [not ("Z" or "X"), var parent, ..] and { Length: >= 20 } fields)
-            {
-                yield return (new Started(id, fields[19]), int.Parse(parent, CultureInfo.InvariantCulture));
+                parents.Enqueue(child.Self.Id);
             }
         }
+
+        return [.. found.Where(row => !row.HasEnded && row.Self.Id != Root.Id).Select(row => row.Self.Id)];
     }
-
-    /// <returns>None: it has ended meanwhile, or is hidden from this user.</returns>
-    private static string[] Fields(string folder)
-    {
-        try
-        {
-            var text = File.ReadAllText(Path.Combine(folder, "stat"));
-            return text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
-        }
-        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
-        {
-            return [];
-        }
-    }
-
-    [DllImport("libc", EntryPoint = "kill")]
-    [DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
-    private static extern int Send(int process, int signal);
-
-    /// <param name="At">Tells it from a later process with the same id.</param>
-    private readonly record struct Started(int Id, string At);
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ShardedKv.Cli.Hosting;
 
 namespace ShardedKv.Cli.Up;
 
@@ -17,16 +18,13 @@ internal sealed class NodeProcess : IDisposable
 
     public static NodeProcess Start(NodePlan plan, IReadOnlyList<string> overrides, NodeLog log)
     {
-        var process = new Process
-        {
-            StartInfo = new ProcessStartInfo(Environment.ProcessPath!, Arguments(plan, overrides))
-            {
-                RedirectStandardInput = true,
-                RedirectStandardOutput = true,
-                RedirectStandardError = true,
-                UseShellExecute = false,
-            },
-        };
+        var start = OwnProgram.With(
+        [
+            "node", "--config", plan.File, Verbs.NodeVerb.SupervisedOption,
+            .. overrides.SelectMany(text => new[] { "--set", text }),
+        ]);
+        start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;
+        var process = new Process { StartInfo = start };
 
         // Several nodes on one machine, and somebody who has just started them: without it they are fast after seconds, with it a tenth or two faster after minutes
         // (tests/benchmarks/first-minute.sh).
@@ -54,17 +52,4 @@ internal sealed class NodeProcess : IDisposable
 
     /// <inheritdoc />
     public void Dispose() => _process.Dispose();
-
-    private static IEnumerable<string> Arguments(NodePlan plan, IReadOnlyList<string> overrides)
-    {
-        // Under "dotnet skv.dll" this process's program is dotnet itself.
-        var program = Path.GetFileNameWithoutExtension(Environment.ProcessPath!) == "dotnet"
-            ? new[] { typeof(NodeProcess).Assembly.Location }
-            : [];
-        return
-        [
-            .. program, "node", "--config", plan.File, Verbs.NodeVerb.SupervisedOption,
-            .. overrides.SelectMany(text => new[] { "--set", text }),
-        ];
-    }
 }

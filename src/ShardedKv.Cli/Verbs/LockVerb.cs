@@ -34,8 +34,9 @@ internal sealed class LockVerb
     {
         var command = new Command(
             "lock",
-            "Run a command while holding a lock, as in: skv lock nightly -- ./report.sh. Whoever waits gets it in the order of arrival. Exits with the command's code; 14: the lock was not to be had, "
-            + "or was lost, and the command ended.")
+            "Run a command while holding a lock, as in: skv lock nightly -- ./report.sh. Whoever waits gets it in the order of arrival. "
+            + "If skv is killed, the command and its child processes are ended. Exits with the command's code, "
+            + "or with 14 if skv could not get the lock, or lost it and ended the command.")
         {
             _name, _command, _for, _wait, _try, _timeout,
         };
@@ -61,7 +62,7 @@ internal sealed class LockVerb
             var held = await GetAsync(client, name, lasts, patience, signals.Interrupted).ConfigureAwait(false);
             if (held is null)
             {
-                await Console.Error.WriteLineAsync($"skv: Somebody else has the lock {name}.").ConfigureAwait(false);
+                await ErrorOutput.LineAsync($"Somebody else has the lock {name}.").ConfigureAwait(false);
                 return (int)ExitCode.LockTaken;
             }
 
@@ -72,7 +73,7 @@ internal sealed class LockVerb
         }
         catch (LockException refused)
         {
-            await Console.Error.WriteLineAsync("skv: " + refused.Message).ConfigureAwait(false);
+            await ErrorOutput.LineAsync(refused.Message).ConfigureAwait(false);
             return (int)StoreVerb.Code(refused.Reply);
         }
         catch (OperationCanceledException) when (signals.Code is not null)
@@ -95,7 +96,7 @@ internal sealed class LockVerb
             return null;
         }
 
-        await Console.Error.WriteLineAsync($"skv: Waiting for the lock {name}.").ConfigureAwait(false);
+        await ErrorOutput.LineAsync($"Waiting for the lock {name}.").ConfigureAwait(false);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(interrupted);
         end.CancelAfter(patience ?? Timeout.InfiniteTimeSpan);
         try
@@ -120,7 +121,7 @@ internal sealed class LockVerb
                 await Output.LineAsync("free").ConfigureAwait(false);
                 return (int)ExitCode.Ok;
             default:
-                await Console.Error.WriteLineAsync("skv: " + StoreVerb.Words(answer, TimeSpan.Zero)).ConfigureAwait(false);
+                await ErrorOutput.LineAsync(StoreVerb.Words(answer, TimeSpan.Zero)).ConfigureAwait(false);
                 return (int)StoreVerb.Code(answer.Reply);
         }
     }

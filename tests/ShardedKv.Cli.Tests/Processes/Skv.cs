@@ -17,6 +17,10 @@ internal sealed class Skv : IDisposable
 
     public Process Start(params string[] arguments) => Start(SkvProcess.Program, arguments);
 
+    /// <summary>Starts it in a process group of its own, without the ignored signals that the tests may have inherited.</summary>
+    public Process StartAsJob(params string[] arguments) =>
+        Start("setsid", ["env", "--default-signal", SkvProcess.Program, .. arguments]);
+
     public Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) => RunAsync(SkvProcess.Program, arguments);
 
     /// <summary>A line of bash, in which skv is the program.</summary>

@@ -1,0 +1,171 @@
+using System.ComponentModel;
+using System.Diagnostics;
+using System.Globalization;
+using System.IO.Pipes;
+using System.Runtime.InteropServices;
+using ShardedKv.Cli.Verbs;
+
+namespace ShardedKv.Cli.Hosting;
+
+/// <summary>The process between <c>skv lock</c> and its command. It reads a pipe whose other end only <c>skv lock</c>
+/// holds. Each byte is a signal to pass on. The pipe closes when <c>skv lock</c> loses the lock or ends in any way,
+/// and then the guard ends the command with all its descendants.</summary>
+/// <remarks>Rejected: PR_SET_PDEATHSIG, which .NET cannot set between fork and exec, and which would not reach the
+/// command's children.</remarks>
+internal sealed class CommandGuard
+{
+    private const string Marker = "--guard-of-locked-command";
+
+    /// <summary>The exit code of shells for a program that cannot be run.</summary>
+    private const int NotFound = 127;
+
+    /// <summary>How long after skv's report of a SIGINT the guard's own copy of that signal may arrive.</summary>
+    private static readonly TimeSpan InterruptDelayMax = TimeSpan.FromMilliseconds(300);
+
+    private readonly TimeSpan _grace;
+    private int _ownInterrupts;
+    private volatile bool _wasSignalled;
+
+    private CommandGuard(TimeSpan grace) => _grace = grace;
+
+    /// <summary>Signals that end a process and are also sent to whole process groups. The guard must outlive them.
+    /// The numbers are SIGUSR1, SIGUSR2 and SIGALRM.</summary>
+    private static PosixSignal[] Survived =>
+    [
+        PosixSignal.SIGINT, PosixSignal.SIGTERM, PosixSignal.SIGHUP, PosixSignal.SIGQUIT,
+        .. OperatingSystem.IsLinux() ? [(PosixSignal)10, (PosixSignal)12, (PosixSignal)14] : Array.Empty<PosixSignal>(),
+    ];
+
+    /// <param name="pipe">The handle of the pipe's reading end, which the guard inherits.</param>
+    /// <param name="grace">How long the command has to end by itself.</param>
+    public static ProcessStartInfo StartInfo(string pipe, TimeSpan grace, string[] command) =>
+        OwnProgram.With([Marker, pipe, grace.ToString("c", CultureInfo.InvariantCulture), .. command]);
+
+    /// <returns>The exit code, which is the command's; null if the arguments are not from <see cref="StartInfo"/>.</returns>
+    public static Task<int>? RunIfAsked(string[] args) =>
+        args is [Marker, var pipe, var time, _, ..]
+        && int.TryParse(pipe, NumberStyles.None, CultureInfo.InvariantCulture, out var descriptor)
+        && TimeSpan.TryParseExact(time, "c", CultureInfo.InvariantCulture, out var grace)
+            ? new CommandGuard(grace).RunAsync(descriptor, args[3..])
+            : null;
+
+    /// <summary>With a name of its own, the guard survives a command that kills all processes named skv.</summary>
+    private static void Rename()
+    {
+        try
+        {
+            if (OperatingSystem.IsLinux())
+            {
+                using var name = File.Open("/proc/self/comm", FileMode.Open, FileAccess.Write, FileShare.ReadWrite);
+                name.Write("lock-guard"u8);
+            }
+        }
+        catch (Exception refused) when (refused is IOException or UnauthorizedAccessException)
+        {
+            // The guard works under its old name, too.
+        }
+    }
+
+    private async Task<int> RunAsync(int descriptor, string[] command)
+    {
+        Rename();
+        Posix.CloseOnExec(descriptor);
+        var registrations = Survived.Select(signal => PosixSignalRegistration.Create(signal, Survive)).ToList();
+        try
+        {
+            if (Posix.IsHungUp(descriptor))
+            {
+                return (int)ExitCode.LockTaken;
+            }
+
+            if (await StartAsync(command).ConfigureAwait(false) is not { } tree)
+            {
+                return NotFound;
+            }
+
+            // A Ctrl-C that came before the command existed has not reached it.
+            Volatile.Write(ref _ownInterrupts, 0);
+            if (OperatingSystem.IsLinux())
+            {
+                registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGCHLD, _ => tree.ReapOrphans()));
+            }
+
+            return await GuardAsync(tree, descriptor).ConfigureAwait(false);
+        }
+        finally
+        {
+            registrations.ForEach(registration => registration.Dispose());
+        }
+    }
+
+    /// <returns>Null if the command cannot be started. The tree is never disposed: signal handlers and the thread that
+    /// reads the pipe use it until this process ends.</returns>
+    private static async Task<ProcessTree?> StartAsync(string[] command)
+    {
+        try
+        {
+            return new ProcessTree(new ProcessStartInfo(command[0], command[1..]) { UseShellExecute = false });
+        }
+        catch (Exception failure) when (failure is Win32Exception or InvalidOperationException)
+        {
+            await ErrorOutput.LineAsync($"'{command[0]}' cannot be run: {failure.Message}").ConfigureAwait(false);
+            return null;
+        }
+    }
+
+    private async Task<int> GuardAsync(ProcessTree tree, int descriptor)
+    {
+        var closed = Task.Factory.StartNew(
+            () => PassOnSignals(tree, descriptor), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+        await Task.WhenAny(closed, tree.Root.WaitForExitAsync()).ConfigureAwait(false);
+
+        // A command that ends by itself may leave a daemon running on purpose.
+        if (closed.IsCompleted || _wasSignalled || tree.WasKilled)
+        {
+            await tree.EndAsync(_grace).ConfigureAwait(false);
+        }
+
+        return tree.Root.ExitCode;
+    }
+
+    /// <summary>Returns when the pipe closes.</summary>
+    private void PassOnSignals(ProcessTree tree, int descriptor)
+    {
+        using var pipe = new AnonymousPipeClientStream(PipeDirection.In, descriptor.ToString(CultureInfo.InvariantCulture));
+        while (pipe.ReadByte() is >= 0 and var signal)
+        {
+            _wasSignalled = true;
+            if (signal != Posix.Interrupt)
+            {
+                tree.Signal(signal);
+            }
+            else if (!TakeOwnInterrupt() || !(OperatingSystem.IsWindows() || Posix.SharesProcessGroup(tree.Root.Id)))
+            {
+                tree.Interrupt();
+            }
+        }
+    }
+
+    /// <summary>A terminal sends Ctrl-C to the whole process group, so a SIGINT that reached the guard has reached the
+    /// command, too. It must not get a second one, which many programs take as an order to skip their clean-up.</summary>
+    private bool TakeOwnInterrupt()
+    {
+        var hasArrived = SpinWait.SpinUntil(() => Volatile.Read(ref _ownInterrupts) > 0, InterruptDelayMax);
+        if (hasArrived)
+        {
+            Interlocked.Decrement(ref _ownInterrupts);
+        }
+
+        return hasArrived;
+    }
+
+    private void Survive(PosixSignalContext context)
+    {
+        context.Cancel = true;
+        _wasSignalled = true;
+        if (context.Signal == PosixSignal.SIGINT)
+        {
+            Interlocked.Increment(ref _ownInterrupts);
+        }
+    }
+}

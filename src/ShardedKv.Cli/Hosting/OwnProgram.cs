@@ -1,0 +1,19 @@
+using System.Diagnostics;
+
+namespace ShardedKv.Cli.Hosting;
+
+/// <summary>Starts this program again in another process.</summary>
+internal static class OwnProgram
+{
+    public static ProcessStartInfo With(IEnumerable<string> arguments)
+    {
+        var program = Environment.ProcessPath!;
+
+        // Under "dotnet skv.dll" this process's program is dotnet itself.
+        var isHosted = Path.GetFileNameWithoutExtension(program) == "dotnet";
+        return new ProcessStartInfo(program, isHosted ? arguments.Prepend(typeof(OwnProgram).Assembly.Location) : arguments)
+        {
+            UseShellExecute = false,
+        };
+    }
+}

@@ -1,0 +1,41 @@
+using System.Globalization;
+
+namespace ShardedKv.Cli.Hosting;
+
+/// <summary>The processes of this machine. Only Linux lists them; elsewhere the table is empty.</summary>
+internal static class ProcessTable
+{
+    public static IEnumerable<Row> Read()
+    {
+        foreach (var folder in OperatingSystem.IsLinux() ? Directory.EnumerateDirectories("/proc") : [])
+        {
+            // proc_pid_stat(5): the name is followed by the state and the parent; the twentieth field is the start time.
+            if (int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var id)
+                && Fields(folder) is [var state, var parent, ..] and { Length: >= 20 } fields)
+            {
+                yield return new Row(
+                    new Identity(id, fields[19]), int.Parse(parent, CultureInfo.InvariantCulture), state is "Z" or "X");
+            }
+        }
+    }
+
+    /// <returns>None: it has ended meanwhile, or is hidden from this user.</returns>
+    private static string[] Fields(string folder)
+    {
+        try
+        {
+            var text = File.ReadAllText(Path.Combine(folder, "stat"));
+            return text[(text.LastIndexOf(')') + 1)..].Split(' ', StringSplitOptions.RemoveEmptyEntries);
+        }
+        catch (Exception gone) when (gone is IOException or UnauthorizedAccessException)
+        {
+            return [];
+        }
+    }
+
+    /// <param name="Started">Tells the process from a later one with the same id.</param>
+    public readonly record struct Identity(int Id, string Started);
+
+    /// <param name="HasEnded">It is a zombie, which waits for its parent to collect the exit code.</param>
+    public readonly record struct Row(Identity Self, int Parent, bool HasEnded);
+}
