@@ -19,7 +19,12 @@ internal static class GetVerb
             Description = "Print how long the key stays on a line of its own before the value, such as 599980ms, or 'never'; after the revision, with that.",
         };
         var more = new Argument<string[]>("more") { Description = "Further keys. All are printed as 'scan' does then: a key, a tab and its value on each line.", Arity = ArgumentArity.ZeroOrMore };
-        var output = new Option<string?>("--output", "-o") { Description = "Write the value to this file, once it is there as a whole.", HelpName = "path" };
+        var output = new Option<string?>("--output", "-o")
+        {
+            Description = "Write the value to this path. A file is replaced once the whole value is there, and keeps its "
+                + "mode. Symbolic links are followed; pipes and devices are written to.",
+            HelpName = "path",
+        };
         var json = new Option<bool>("--json") { Description = "Print each key as a line of JSON, as 'scan --json' does." };
         var command = new Command("get", "Print a key's value, byte for byte. Exit code 1 when the key is absent. Of several keys, those that are there are printed, and the code is that of the first other one.");
         verb.AddTo(command);

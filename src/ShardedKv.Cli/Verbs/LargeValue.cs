@@ -1,4 +1,5 @@
 using System.Globalization;
+using ShardedKv.Cli.Files;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Client;
 using ShardedKv.Core.Keys;
@@ -35,12 +36,12 @@ internal static class LargeValue
             SendWrite = async last => (answer = await client.AskAsync(last, with, cancellation).ConfigureAwait(false)).Reply,
         };
         KvReply? reply = null;
-        await ProgressView.ForConsole().RunAsync($"Storing {key}", value.File?.Length ?? 0, Unit, async meter =>
+        await ProgressView.ForConsole().RunAsync(MessageText.Line($"Storing {key}"), value.File?.Length ?? 0, Unit, async meter =>
             reply = await client.PutObjectAsync(key, new BegunStream(value.Bytes, rest), write with { Progress = new Stored(meter) }, cancellation).ConfigureAwait(false)).ConfigureAwait(false);
         return answer! with { Reply = reply! };
     }
 
-    /// <param name="path">Replaced once the whole value is there; null: standard output.</param>
+    /// <param name="path">Written as <see cref="OutputFile"/> describes; null: standard output.</param>
     public static async Task GetAsync(KvClient client, Key key, Found found, string? path, CancellationToken cancellation)
     {
         await using var content = client.Store.Open(found.Value);
@@ -50,41 +51,25 @@ internal static class LargeValue
             return;
         }
 
-        var unfinished = path + ".unfinished";
         try
         {
-            await using (var file = File.Create(unfinished))
-            {
-                if (content.Length <= KvStoreObjects.PartBytes)
-                {
-                    await content.CopyToAsync(file, cancellation).ConfigureAwait(false);
-                }
-                else
-                {
-                    await ProgressView.ForConsole().RunAsync($"Reading {key}", content.Length, Unit, meter => CopyAsync(
-                        content,
-                        async bytes =>
-                        {
-                            await file.WriteAsync(bytes, cancellation).ConfigureAwait(false);
-                            meter.Add(bytes.Length);
-                        },
-                        cancellation)).ConfigureAwait(false);
-                }
-            }
-
-            File.Move(unfinished, path, overwrite: true);
+            await OutputFile.WriteAsync(path, FillAsync, cancellation).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is not ObjectException and (IOException or UnauthorizedAccessException))
         {
             throw new OutputException($"The value cannot be written to '{path}': {failure.Message}");
         }
-        finally
-        {
-            if (File.Exists(unfinished))
-            {
-                File.Delete(unfinished);
-            }
-        }
+
+        Task FillAsync(Stream file) => content.Length <= KvStoreObjects.PartBytes
+            ? content.CopyToAsync(file, cancellation)
+            : ProgressView.ForConsole().RunAsync(MessageText.Line($"Reading {key}"), content.Length, Unit, meter => CopyAsync(
+                content,
+                async bytes =>
+                {
+                    await file.WriteAsync(bytes, cancellation).ConfigureAwait(false);
+                    meter.Add(bytes.Length);
+                },
+                cancellation));
     }
 
     /// <summary>The same unchanged file for the same key is the same upload: run again, the command goes on where it broke off.</summary>
