@@ -96,13 +96,15 @@ internal static class ScanExchange
 
     private static bool IsNamed(in Utf8JsonReader reader, ReadOnlySpan<byte> name) => reader.TokenType == JsonTokenType.PropertyName && reader.ValueTextEquals(name);
 
-    private static bool IsForeign(Exception failure) => failure is JsonException or InvalidOperationException or FormatException or KeyBoundsException;
+    private static bool IsForeign(Exception failure) => failure is JsonException or InvalidOperationException or FormatException or KeyBoundsException
+        or ArgumentOutOfRangeException;
 
     private static string Of(string name, Key? key) => key is { } given ? $"&{name}={Base64Url.EncodeToString(given.Span)}" : "";
 
     private static ScannedRow ReadRow(ref Utf8JsonReader reader, Memory<byte> json)
     {
         var (key, revision, value) = (ReadOnlyMemory<byte>.Empty, 0L, ReadOnlyMemory<byte>.Empty);
+        TimeSpan? left = null;
         while (reader.Read() && reader.TokenType == JsonTokenType.PropertyName)
         {
             if (reader.ValueTextEquals("key"u8))
@@ -126,13 +128,18 @@ internal static class ScanExchange
                 reader.Read();
                 revision = reader.GetInt64();
             }
+            else if (reader.ValueTextEquals("expiresAfterMs"u8))
+            {
+                reader.Read();
+                left = TimeSpan.FromMilliseconds(reader.GetInt64());
+            }
             else
             {
                 reader.Skip();
             }
         }
 
-        return new ScannedRow(Key.Of(key), new Revision(revision), value);
+        return new ScannedRow(Key.Of(key), new Revision(revision), value) { ExpiresIn = left };
     }
 
     private static ReadOnlyMemory<byte> ReadBytes(ref Utf8JsonReader reader, Memory<byte> json, bool isBase64)

@@ -42,6 +42,20 @@ public sealed class ScanTests
         Assert.Equal(count.SessionToken, Assert.IsType<Scanned>(count.Reply).Seen.ToText());
     }
 
+    /// <summary>The store's time stands still.</summary>
+    [Fact]
+    public async Task A_row_tells_how_long_its_key_has_left()
+    {
+        await using var store = await StoreInProcess.StartAsync(4);
+        using var client = new KvClient(new KvClientOptions([store.Address]));
+        await client.AskAsync(new Put(Key.FromText("login"), default) { ExpiresAfter = ExpiryBounds.Max });
+        await client.AskAsync(new Put(Key.FromText("owner"), default));
+
+        var rows = await ShownAsync(client, new Scan(KeyRange.All));
+
+        Assert.Equal([ExpiryBounds.Max, null], rows.Select(row => row.ExpiresIn));
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public async Task The_longest_keys_bound_a_scan_and_go_on_with_it(bool isDescending)
     {

@@ -14,7 +14,7 @@ internal static class ManyKeys
     /// <returns>That of the first key that is not shown.</returns>
     public static async Task<ExitCode> PrintAsync(IReadOnlyList<Key> keys, ManyAnswered answer, bool isJson)
     {
-        ScannedRow[] rows = [.. keys.Zip(answer.Replies, static (key, reply) => reply is Found found ? new ScannedRow(key, found.Revision, found.Value) : default(ScannedRow?)).OfType<ScannedRow>()];
+        ScannedRow[] rows = [.. keys.Zip(answer.Replies, RowOf).OfType<ScannedRow>()];
         var shown = new Scanned([.. rows], rows.Length, null);
         await Output.BytesAsync(isJson ? PrintableText.OfJson(ScanJson.Lines(shown, ScanContent.Values)) : ScanVerb.Lines(shown, ScanContent.Values, isRaw: false)).ConfigureAwait(false);
         return await NameFailedAsync([.. keys.Zip(answer.Replies)]).ConfigureAwait(false);
@@ -26,16 +26,21 @@ internal static class ManyKeys
         var failed = keys.Where(key => !StoreVerb.IsDone(key.Reply)).ToArray();
         foreach (var (key, reply) in failed.Take(NamedMax))
         {
-            await Console.Error.WriteLineAsync($"skv: {key}: {Words(reply)}").ConfigureAwait(false);
+            await ErrorOutput.LineAsync($"{key}: {Words(reply)}").ConfigureAwait(false);
         }
 
         if (failed.Length > NamedMax)
         {
-            await Console.Error.WriteLineAsync($"skv: and {failed.Length - NamedMax} keys more").ConfigureAwait(false);
+            await ErrorOutput.LineAsync($"and {failed.Length - NamedMax} keys more").ConfigureAwait(false);
         }
 
         return failed.Length == 0 ? ExitCode.Ok : StoreVerb.Code(failed[0].Reply);
     }
+
+    /// <returns>Null if the key was not found.</returns>
+    private static ScannedRow? RowOf(Key key, KvReply reply) => reply is Found found
+        ? new ScannedRow(key, found.Revision, found.Value) { ExpiresIn = found.ExpiresIn }
+        : null;
 
     private static string Words(KvReply reply) => reply switch
     {

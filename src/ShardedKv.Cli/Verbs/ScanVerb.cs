@@ -20,7 +20,13 @@ internal sealed class ScanVerb
     private readonly Option<bool> _descending = new("--descending") { Description = "From the last key to the first." };
     private readonly Option<bool> _keys = new("--keys") { Description = "Print keys only, as 'skv keys' does." };
     private readonly Option<bool> _count = new("--count") { Description = "Print how many keys there are." };
-    private readonly Option<bool> _json = new("--json") { Description = "Print each row as a line of JSON; key64 and value64 are base64url, for bytes that are not text." };
+
+    private readonly Option<bool> _json = new("--json")
+    {
+        Description = "Print each row as a line of JSON, which 'skv put-many' reads. key64 and value64 are base64url, "
+            + "for bytes that are not text; expiresAfterMs is the time that a key has left.",
+    };
+
     private readonly Option<bool> _raw = new("--raw") { Description = "Print bytes as they are, to a file or another program." };
     private readonly ConnectionOptions _connection = new();
     private readonly Option<string> _timeout = SharedOptions.Timeout("How long to ask one node after the other for each part.");
@@ -64,12 +70,14 @@ internal sealed class ScanVerb
         using var client = new KvClient(_connection.Read(arguments) with { Timeout = patience });
 
         var asked = AskAsync(null, _session.Read(arguments));
+        var isExport = arguments.GetValue(_json) && scan.Content == ScanContent.Values;
+        var check = isExport ? ExportCheck.WarnAsync(_connection.Read(arguments), cancellation) : Task.CompletedTask;
         while (true)
         {
             var answer = await asked.ConfigureAwait(false);
             if (answer.Reply is not Scanned part)
             {
-                await Console.Error.WriteLineAsync("skv: " + StoreVerb.Words(answer, patience)).ConfigureAwait(false);
+                await ErrorOutput.LineAsync(StoreVerb.Words(answer, patience)).ConfigureAwait(false);
                 return (int)StoreVerb.Code(answer.Reply);
             }
 
@@ -79,6 +87,7 @@ internal sealed class ScanVerb
             await Output.BytesAsync(print(part, scan.Content)).ConfigureAwait(false);
             if (isLast || Output.HasNoReader)
             {
+                await check.ConfigureAwait(false);
                 await _session.ShowAsync(arguments, answer).ConfigureAwait(false);
                 return (int)ExitCode.Ok;
             }

@@ -67,6 +67,7 @@ internal static class ScanCodec
             writer.Bytes(1, row.Key.Span);
             writer.Number(2, row.Revision.Value);
             writer.Bytes(3, row.Value.Span);
+            writer.Number(4, MillisecondsLeft(row));
         }
 
         return bytes;
@@ -100,7 +101,11 @@ internal static class ScanCodec
     private static ReadOnlySpan<byte> Bytes(Key? key) => key is { } there ? there.Span : default;
 
     private static int SizeOf(ScannedRow row) =>
-        WireWriter.SizeOfBytes(row.Key.Memory.Length) + WireWriter.SizeOfNumber(row.Revision.Value) + WireWriter.SizeOfBytes(row.Value.Length);
+        WireWriter.SizeOfBytes(row.Key.Memory.Length) + WireWriter.SizeOfNumber(row.Revision.Value) + WireWriter.SizeOfBytes(row.Value.Length)
+        + WireWriter.SizeOfNumber(MillisecondsLeft(row));
+
+    /// <returns>0 if the key never expires.</returns>
+    private static long MillisecondsLeft(ScannedRow row) => (long)Math.Ceiling(row.ExpiresIn?.TotalMilliseconds ?? 0);
 
     private static int SizeOfFields(Scan scan) =>
         WireWriter.SizeOfBytes(Bytes(scan.Range.From).Length) + WireWriter.SizeOfBytes(Bytes(scan.Range.To).Length) + WireWriter.SizeOfBytes(Bytes(scan.After).Length)
@@ -166,7 +171,7 @@ internal static class ScanCodec
     private static ScannedRow ReadRow(ReadOnlyMemory<byte> bytes)
     {
         ReadOnlyMemory<byte> key = default, value = default;
-        var revision = 0L;
+        long revision = 0, left = 0;
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
         {
@@ -181,6 +186,9 @@ internal static class ScanCodec
                 case 3:
                     value = reader.ReadBytes(type);
                     break;
+                case 4:
+                    left = ExpiryField.Checked(reader.ReadNumber(type));
+                    break;
                 default:
                     reader.Skip(type);
                     break;
@@ -188,7 +196,7 @@ internal static class ScanCodec
         }
 
         return KeyOf(key) is { } named && revision >= 1
-            ? new ScannedRow(named, new Revision(revision), value)
+            ? new ScannedRow(named, new Revision(revision), value) { ExpiresIn = ExpiryField.ToTime(left) }
             : throw new CoreFormatException($"a scanned row with a key of {key.Length} bytes at revision {revision}");
     }
 }

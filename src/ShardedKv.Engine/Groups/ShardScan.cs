@@ -17,8 +17,10 @@ internal static class ShardScan
 
     /// <param name="valuePrefix">Of the shard's rows.</param>
     /// <param name="time">The shard's in the snapshot. A key that has expired by it is hidden; one that only a clock calls expired is shown yet (<see cref="ExpiryRules"/>).</param>
+    /// <param name="now">The shard's time by the replica's clock, from which the time that keys have left is counted.</param>
     /// <returns>Its <see cref="Scanned.Next"/> is there whenever a bound has ended it. And whether keys are hidden.</returns>
-    public static (Scanned Shown, bool Hides) Read(Scan scan, byte[] valuePrefix, LogTime time, IStoreSnapshot snapshot)
+    public static (Scanned Shown, bool Hides) Read(
+        Scan scan, byte[] valuePrefix, LogTime time, IStoreSnapshot snapshot, LogTime now = default)
     {
         var (first, end) = Bounds(scan, valuePrefix);
         if (first.AsSpan().SequenceCompareTo(end) >= 0)
@@ -28,7 +30,9 @@ internal static class ShardScan
 
         var hidden = 0;
         Key? last = null;
-        var shown = scan.Content == ScanContent.Count ? Count(Visible(), valuePrefix.Length) : Rows(Visible(), scan, valuePrefix.Length);
+        var shown = scan.Content == ScanContent.Count
+            ? Count(Visible(), valuePrefix.Length)
+            : Rows(Visible(), scan, valuePrefix.Length, LogTime.Max(time, now));
         return (last is null ? shown : shown with { Next = last }, hidden > 0);
 
         IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Visible()
@@ -87,7 +91,8 @@ internal static class ShardScan
         return new Scanned([], count, null);
     }
 
-    private static Scanned Rows(IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> rows, Scan scan, int prefix)
+    private static Scanned Rows(
+        IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> rows, Scan scan, int prefix, LogTime now)
     {
         var shown = ImmutableArray.CreateBuilder<ScannedRow>();
         var bytes = 0;
@@ -99,12 +104,21 @@ internal static class ShardScan
             }
 
             var value = scan.Content == ScanContent.Values ? ValueRow.ValueOf(row) : default;
-            shown.Add(new ScannedRow(Key.Of(key[prefix..]), ValueRow.RevisionOf(row), value));
+            shown.Add(new ScannedRow(Key.Of(key[prefix..]), ValueRow.RevisionOf(row), value)
+            {
+                ExpiresIn = TimeLeft(ValueRow.ExpiryOf(row), now),
+            });
             bytes += key.Length - prefix + value.Length;
         }
 
         return new Scanned(shown.ToImmutable(), shown.Count, null);
     }
+
+    /// <summary>A key that is still shown has at least a millisecond left, so that a put accepts the time.</summary>
+    private static TimeSpan? TimeLeft(LogTime? expiry, LogTime now) => expiry is { } at
+        ? TimeSpan.FromMilliseconds(
+            Math.Clamp(at.UnixMilliseconds - now.UnixMilliseconds, 1, (long)ExpiryBounds.Max.TotalMilliseconds))
+        : null;
 
     /// <summary>Stored keys, the second one outside.</summary>
     private static (byte[] First, byte[] End) Bounds(Scan scan, byte[] prefix)

@@ -15,6 +15,9 @@ internal static class ScanJson
     private static readonly JsonEncodedText Key64 = JsonEncodedText.Encode("key64");
     private static readonly JsonEncodedText Revision = JsonEncodedText.Encode("revision");
 
+    // Named as a put names it, so that a row can be sent back as it is.
+    private static readonly JsonEncodedText ExpiresAfterMs = JsonEncodedText.Encode("expiresAfterMs");
+
     /// <param name="content">Of the scan: rows have no value without <see cref="ScanContent.Values"/>, and with <see cref="ScanContent.Count"/> there are none.</param>
     /// <param name="text">Empty.</param>
     /// <returns>The answer, as a rule in <paramref name="text"/>.</returns>
@@ -78,6 +81,11 @@ internal static class ScanJson
         if (content == ScanContent.Values)
         {
             BytesJson.WriteValue(json, row.Value);
+        }
+
+        if (row.ExpiresIn is { } left)
+        {
+            json.WriteNumber(ExpiresAfterMs, (long)Math.Ceiling(left.TotalMilliseconds));
         }
 
         json.WriteEndObject();

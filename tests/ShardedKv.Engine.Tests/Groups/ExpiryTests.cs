@@ -57,6 +57,29 @@ public sealed class ExpiryTests
         Assert.Equal((0, new Revision(2)), (inSession.Rows.Length, inSession.Mark!.Value.Revision));
     }
 
+    /// <summary>The last case is a key that only the clock calls expired, which a listing still shows.</summary>
+    [Theory]
+    [InlineData(ScanContent.Values, 0, 900), InlineData(ScanContent.Keys, 0, 900)]
+    [InlineData(ScanContent.Values, 500, 400), InlineData(ScanContent.Values, 5000, 1)]
+    public void A_listed_key_has_the_time_that_it_has_left_also_over_the_wire(ScanContent content, long idle, double left)
+    {
+        Do(Of("login", "v", 1000));
+        Do(new Put(Key.FromText("owner"), default));
+        Pass(100);
+        using var snapshot = _group.Store.Snapshot();
+        var scan = new Scan(KeyRange.All)
+        {
+            Content = content,
+            Shard = new RoutingRange(0, RoutingRange.EndMax),
+            ShardBytesMax = 1000,
+        };
+
+        var listed = Assert.IsType<Scanned>(_group.Machine.Read(scan, snapshot, _group.Now.After(idle)));
+        var received = ScanCodec.DecodeRows(ScanCodec.Encode(listed.Rows));
+
+        Assert.Equal([left, null], received.Select(row => row.ExpiresIn?.TotalMilliseconds));
+    }
+
     [Fact]
     public void What_only_a_clock_says_is_told_to_nobody_who_could_see_it_otherwise_later()
     {

@@ -1,0 +1,43 @@
+using System.Text.Json;
+using ShardedKv.Client;
+using ShardedKv.Client.Http;
+using ShardedKv.Core.Groups;
+using ShardedKv.Node.Http;
+
+namespace ShardedKv.Cli.Verbs;
+
+/// <summary>Warns when an export may lack expiry times, because a node of an earlier version can serve it.</summary>
+internal static class ExportCheck
+{
+    /// <summary>The check is only advice, so a cluster that does not answer must not hold up the export.</summary>
+    private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(2);
+
+    private static readonly NodeRequest Request = new(HttpMethod.Get, "/v1/configuration");
+
+    public static async Task WarnAsync(KvClientOptions connection, CancellationToken cancellation)
+    {
+        if (await LevelAsync(connection, cancellation).ConfigureAwait(false) is >= FeatureLevels.Expiry and < FeatureLevels.ListedExpiry)
+        {
+            await ErrorOutput.WarnAsync(
+                "Until all nodes are upgraded, rows can lack expiresAfterMs, and their copies would never expire. "
+                + "'skv backup' keeps expiry times.").ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>Null if no node tells the cluster's feature level in time.</returns>
+    private static async Task<int?> LevelAsync(KvClientOptions connection, CancellationToken cancellation)
+    {
+        using var cluster = new ClusterHttp(connection);
+        try
+        {
+            var answer = await cluster.SendAsync(Request, TimeMax, cancellation).ConfigureAwait(false);
+            return answer is NodeAnswer.Answered { IsSuccess: true } answered
+                ? ConfigurationJson.Read(answered.Body.Span).FeatureLevel
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}

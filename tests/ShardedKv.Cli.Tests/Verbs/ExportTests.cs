@@ -1,0 +1,37 @@
+using ShardedKv.Cli.Tests.Processes;
+using ShardedKv.Core.Groups;
+using ShardedKv.Testing.Servers;
+
+namespace ShardedKv.Cli.Tests.Verbs;
+
+/// <summary>Keys that are copied through lines of JSON. The time of the stores stands still.</summary>
+public sealed class ExportTests
+{
+    [Theory, InlineData("scan --json"), InlineData("get login owner --json")]
+    public async Task A_copy_expires_when_the_original_does(string export)
+    {
+        await using var from = await StoreInProcess.StartAsync(4);
+        await using var to = await StoreInProcess.StartAsync(2);
+        using var skv = new Skv();
+        await skv.BashAsync($"skv put login 4711 --expires-after 1h -a {from.Address}; skv put owner dave -a {from.Address}");
+
+        var copied = await skv.BashAsync($"skv {export} -a {from.Address} | skv put-many -a {to.Address}");
+
+        Assert.Equal((0, "2\n", ""), copied);
+        Assert.Equal((0, "3600000ms\n4711", ""), await skv.BashAsync($"skv get login --with-expiry -a {to.Address}"));
+        Assert.Equal((0, "never\ndave", ""), await skv.BashAsync($"skv get owner --with-expiry -a {to.Address}"));
+    }
+
+    [Fact]
+    public async Task An_export_warns_while_a_node_of_an_earlier_version_can_serve_it()
+    {
+        await using var store = await StoreInProcess.StartAsync(1, FeatureLevels.TransactionParts);
+        using var skv = new Skv();
+        store.Put("owner", "dave");
+
+        var (code, output, error) = await skv.BashAsync($"skv scan --json -a {store.Address}");
+
+        Assert.Equal((0, """{"key":"owner","revision":1,"value":"dave"}""" + "\n"), (code, output));
+        Assert.StartsWith("skv: warning: Until all nodes are upgraded", error, StringComparison.Ordinal);
+    }
+}
