@@ -10,6 +10,14 @@ namespace ShardedKv.Cli.Backups;
 /// <param name="Floor">The highest revision that any of the files' shards had.</param>
 internal sealed record RestorePlan(ShardDocument Target, ImmutableArray<BackupFile> Files, Revision Floor)
 {
+    /// <summary>The source cluster may have run on after the backup. A shard that takes 10,000 writes a second needs
+    /// three years for this many revisions.</summary>
+    public const long RevisionGap = 1_000_000_000_000;
+
+    /// <summary>The restored shard counts on from here, so that it gives out no revision, and so no fencing token, that
+    /// a client may still have from the source cluster.</summary>
+    public Revision Restart => new(Floor.Value + RevisionGap);
+
     /// <summary>By which the target's keys lie in its shards.</summary>
     public KeyHashing Hashing { get; init; }
 

@@ -110,5 +110,5 @@ internal sealed class ShardRestorer(ClusterClient cluster, BackupDirectory backu
     }
 
     private Restore Part(long after) => new(
-        id, new ShardId(plan.Target.Shard), plan.Target.Range, plan.Floor, after, overwrite, [.. _part]);
+        id, new ShardId(plan.Target.Shard), plan.Target.Range, plan.Restart, after, overwrite, [.. _part]);
 }

@@ -34,6 +34,21 @@ public sealed class BackupTests : IDisposable
         Assert.All(keys, key => Assert.True(target.Put(key, "new") > Revision(source.Text(key))));
     }
 
+    /// <summary>A fencing token is a revision of its lock's shard, which may have had no key at all.</summary>
+    [Fact]
+    public async Task A_restored_cluster_gives_out_no_revision_that_its_source_used_after_the_backup()
+    {
+        await using var source = await StoreInProcess.StartAsync(4);
+        await using var target = await StoreInProcess.StartAsync(4);
+        await BackUpAsync(source, "b");
+        string[] keys = [.. Enumerable.Range(0, 30).Select(number => $"later {number}")];
+        var highest = keys.Max(key => source.Put(key, "after the backup"));
+
+        await RestoreAsync(target, "b");
+
+        Assert.All(keys, key => Assert.True(target.Put(key, "restored") > highest));
+    }
+
     /// <summary>Keys with a part in braces lie elsewhere there, and all others where they lay.</summary>
     [Theory, InlineData(1, 4), InlineData(4, 4), InlineData(16, 5)]
     public async Task Keys_of_an_older_cluster_are_found_in_one_that_goes_by_what_stands_in_braces(int shards, int newShards)
