@@ -118,16 +118,23 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
             {
                 // A cluster whose nodes do not all know of such keys yet is asked once without.
                 number.IsAnswered = true;
-                return KvExchange.Read(request, await _cluster.SendAsync(sent, timeout, cancellation).ConfigureAwait(false));
+                return Read(await _cluster.SendAsync(sent, timeout, cancellation).ConfigureAwait(false));
             }
 
-            var read = KvExchange.Read(request, answer);
+            var read = Read(answer);
             number.IsAnswered = !IsOpen(read.Reply);
             return number.IsAnswered ? read : read with { IdempotencyKey = key };
         }
         catch (OperationCanceledException canceled) when (cancellation.IsCancellationRequested)
         {
             throw new WriteCanceledException(key, canceled);
+        }
+
+        // If the caller sends the same request again, it gets a new key and could be applied twice.
+        KvAnswer Read(NodeAnswer answer)
+        {
+            var read = KvExchange.Read(request, answer);
+            return read with { Reply = read.Reply.FinalFor(request) };
         }
     }
 

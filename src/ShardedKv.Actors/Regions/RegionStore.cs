@@ -40,7 +40,7 @@ internal sealed class RegionStore(IActorRef region, ActorSystem system, TimeSpan
         catch (TimeoutException)
         {
             return request.IsWrite
-                ? new OutcomeUnknown("the region did not answer; the write may have been done")
+                ? new OutcomeUnknown("the region did not answer; the write may have been done").FinalFor(request)
                 : new Unavailable("the region did not answer");
         }
     }

@@ -4,7 +4,7 @@ namespace ShardedKv.Core.Requests;
 /// <example>
 /// <code>
 /// var reply = await store.AskAsync(new Put(Key.FromText("owner"), "dave"u8.ToArray()));
-/// if (reply is not Done) { /* reply says what happened instead, and MaySendAgain whether to try again */ }
+/// if (reply is not Done) { /* reply says what happened instead, and MaySendAgain whether a retry is safe */ }
 /// </code>
 /// </example>
 public interface IKvStore

@@ -37,13 +37,23 @@ public abstract record KvReply : GroupReply
     /// <summary>To a write: the shard's time when it was judged, by which the asking region opens its sessions. Null when no shard has judged it.</summary>
     internal LogTime? ShardTime { get; init; }
 
-    /// <summary>The same request under the same session and sequence is safe to send again and may succeed. For who cannot
-    /// repeat the session stamp, a write answered <see cref="OutcomeUnknown"/> is safe to repeat only if it has a <see cref="KvWrite.Id"/>.</summary>
+    /// <summary>True if sending the same request again is safe and may succeed. After an <see cref="OutcomeUnknown"/>
+    /// it is false for a write without a <see cref="KvWrite.Id"/>, which could be applied twice.</summary>
     public abstract bool MaySendAgain { get; }
 
     public virtual bool Equals(KvReply? other) => base.Equals(other);
 
     public override int GetHashCode() => base.GetHashCode();
+
+    /// <summary>The reply as the caller gets it. A router's own retries are safe because they reuse their session and
+    /// sequence number, but the caller's are safe only under an id.</summary>
+    internal KvReply FinalFor(KvRequest request) => this switch
+    {
+        OutcomeUnknown unknown => unknown with { IsUnsafeToRetry = request is KvWrite { Id: null } },
+        ManyAnswered many when request is PutMany && many.Replies.Any(reply => reply is OutcomeUnknown) =>
+            many with { Replies = [.. many.Replies.Select(reply => reply.FinalFor(request))] },
+        _ => this,
+    };
 
     internal static ShardMark? MarkOf(ShardId shard, Revision revision) => revision.Value == 0 ? null : new ShardMark(shard, revision);
 
@@ -162,7 +172,14 @@ public sealed record ReadOnly(string Reason) : KvReply
 /// <summary>The write may or may not have been applied, or may be yet. Honest, not a failure.</summary>
 public sealed record OutcomeUnknown(string Reason) : KvReply
 {
-    public override bool MaySendAgain => true;
+    /// <summary>False if the write had no <see cref="KvWrite.Id"/>: sending it again could apply it twice.</summary>
+    public override bool MaySendAgain => !IsUnsafeToRetry;
+
+    internal bool IsUnsafeToRetry { get; init; }
+
+    public bool Equals(OutcomeUnknown? other) => other is not null && Reason == other.Reason;
+
+    public override int GetHashCode() => Reason.GetHashCode(StringComparison.Ordinal);
 }
 
 /// <summary>Refused for a reason that repeating cannot change; nothing was done.</summary>
@@ -217,7 +234,8 @@ public enum RejectReason
     /// those of the others.</summary>
     BatchBounds = 15,
 
-    /// <summary>Somebody else has got the lock of <see cref="KvRequest.Holding"/> since, or it was released.</summary>
+    /// <summary>The token in <see cref="KvRequest.Holding"/> is not that of the lock's holder: the lock has expired or
+    /// was released, or this cluster never issued the token.</summary>
     LockLost = 16,
 
     /// <summary><see cref="AcquireLock.WaitersMax"/> wait for the lock.</summary>

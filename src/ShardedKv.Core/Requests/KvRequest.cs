@@ -1,5 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Core.Requests;
 
@@ -12,8 +13,9 @@ public abstract record KvRequest
     public Key Key { get; init; }
 
     /// <summary>
-    /// Set: the request is done only if nobody has got this lock since, as far as its keys' shards know: <see cref="RejectReason.LockLost"/>. A shard knows it from the next holder's first request
-    /// on, a read or a write. Of gets, writes of one key, <see cref="Batch"/> and <see cref="Transaction"/>.
+    /// A fencing token, for gets, writes of one key, <see cref="Batch"/> and <see cref="Transaction"/>. The request is
+    /// refused with <see cref="RejectReason.LockLost"/> once the lock's next holder has read or written in a key's
+    /// shard. A shard that sees a token for the first time also refuses it unless it belongs to the current holder.
     /// </summary>
     /// <remarks>A shard remembers a lock for a day after its last request. A read goes through the log, as a write does, and shows values of up to <see cref="Batch.ReadBytesMax"/>.</remarks>
     public LockToken? Holding { get; init; }
@@ -23,6 +25,10 @@ public abstract record KvRequest
 
     /// <summary>How new what is shown must be; null: it is no read.</summary>
     internal virtual ReadTier? ReadAt => null;
+
+    /// <summary>Of a read between nodes: the shard's time at which an earlier attempt found a key locked by a
+    /// transaction; null: none did.</summary>
+    internal LogTime? FoundLockedAt { get; init; }
 
     /// <summary>A replica may keep it until there is something to tell.</summary>
     internal virtual bool MayBeHeld => false;

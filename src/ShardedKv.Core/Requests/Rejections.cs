@@ -48,7 +48,8 @@ internal static class Rejections
         RejectReason.BatchBounds, $"the values in a batch's replies have at most {Batch.ReadBytesMax} bytes together, and this one has no room left; nothing was done for it. Ask for it by itself");
 
     private static readonly Rejected Late = new(
-        RejectReason.LockLost, "the lock whose token the request carries is not its holder's any more: its time was over, or it was released; nothing was done. Get the lock again, and use the new token");
+        RejectReason.LockLost, "the request's lock token is not valid: the lock has expired or was released, or this "
+        + "cluster never issued the token; nothing was done. Acquire the lock again and use the new token");
 
     private static readonly Rejected Object = new(
         RejectReason.IsObject, "the key's value is so large that it is stored in parts, and nothing can be added to it; nothing was changed. Write the key anew");

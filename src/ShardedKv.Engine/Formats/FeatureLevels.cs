@@ -92,7 +92,15 @@ public static class FeatureLevels
     /// export can lack expiry times, and the command line warns of that.</summary>
     public const int ListedExpiry = 27;
 
+    /// <summary>A prepared key does not expire, and only the deciding shard recognizes a retry of a transaction.
+    /// </summary>
+    internal const int TransactionAttempts = 28;
+
+    /// <summary>A shard has a fencing token confirmed by the lock's shard before it accepts it for the first time.
+    /// </summary>
+    internal const int CheckedTokens = 29;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = ListedExpiry;
+    public const int Known = CheckedTokens;
 #pragma warning restore RS0016
 }

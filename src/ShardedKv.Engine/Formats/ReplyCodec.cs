@@ -37,6 +37,7 @@ internal enum ReplyKind
     LockTaken = 26,
     LockLost = 27,
     LockReleased = 28,
+    TokenUnknown = 29,
 }
 
 /// <summary>A reply as it goes between nodes: ReplyMessage in reply.proto. Busy's hint is rounded up to milliseconds.</summary>
@@ -163,7 +164,7 @@ public static class ReplyCodec
             ReplyKind.TooStale => new TooStale(text.IsEmpty ? null : new NodeName(Text(text))),
             ReplyKind.Busy => new Busy(TimeSpan.FromMilliseconds(number)),
             ReplyKind.Unavailable => new Unavailable(Text(text)),
-            ReplyKind.OutcomeUnknown => new OutcomeUnknown(Text(text)),
+            ReplyKind.OutcomeUnknown => new OutcomeUnknown(Text(text)) { IsUnsafeToRetry = number == 1 },
             ReplyKind.ConditionFailed => new ConditionFailed(Present(number, value, leftOut)),
             ReplyKind.Replaced => new Replaced(new Revision(number), value),
             ReplyKind.Counted => ReadCounted(number, value),
@@ -181,6 +182,7 @@ public static class ReplyCodec
             ReplyKind.LockHeld or ReplyKind.LockTaken => LockCodec.ReadReply(kind == (long)ReplyKind.LockHeld, number, value),
             ReplyKind.LockLost => new LockLost(),
             ReplyKind.LockReleased => new LockReleased(),
+            ReplyKind.TokenUnknown => new TokenUnknown(),
             _ => throw new CoreFormatException($"a reply of kind {kind} with {number}"),
         };
         return reply.At(new ShardId((int)shard), new Revision(revision), time == 0 ? null : new LogTime(time - 1));
@@ -225,7 +227,7 @@ public static class ReplyCodec
         TooStale stale => (ReplyKind.TooStale, 0, stale.Hint?.Value),
         Busy busy => (ReplyKind.Busy, (long)Math.Ceiling(busy.RetryAfter.TotalMilliseconds), null),
         Unavailable unavailable => (ReplyKind.Unavailable, 0, unavailable.Reason),
-        OutcomeUnknown unknown => (ReplyKind.OutcomeUnknown, 0, unknown.Reason),
+        OutcomeUnknown unknown => (ReplyKind.OutcomeUnknown, unknown.IsUnsafeToRetry ? 1 : 0, unknown.Reason),
         ConditionFailed failed => (ReplyKind.ConditionFailed, failed.Current?.Revision.Value ?? 0, null),
         Replaced replaced => (ReplyKind.Replaced, replaced.Revision.Value, null),
         Counted counted => (ReplyKind.Counted, counted.Revision.Value, null),
@@ -243,6 +245,7 @@ public static class ReplyCodec
         LockTaken taken => (ReplyKind.LockTaken, taken.By.Number, null),
         LockLost => (ReplyKind.LockLost, 0, null),
         LockReleased => (ReplyKind.LockReleased, 0, null),
+        TokenUnknown => (ReplyKind.TokenUnknown, 0, null),
         Rejected rejected => (ReplyKind.Rejected, (long)rejected.Reason, rejected.Detail),
         _ => throw new ArgumentOutOfRangeException(nameof(reply), reply, "not a reply of the family"),
     };

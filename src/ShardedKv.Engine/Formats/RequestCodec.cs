@@ -23,6 +23,14 @@ public static class RequestCodec
     /// <exception cref="CoreFormatException">Not a request, or a kind that this program does not know.</exception>
     public static KvRequest Decode(ReadOnlyMemory<byte> bytes)
     {
+        var request = DecodeByKind(bytes);
+        return !request.IsWrite && FoundLockedField.Of(bytes) is { } time
+            ? request with { FoundLockedAt = time }
+            : request;
+    }
+
+    private static KvRequest DecodeByKind(ReadOnlyMemory<byte> bytes)
+    {
         if ((ScanCodec.Decode(bytes) ?? ManyCodec.Decode(bytes) ?? LockCodec.Decode(bytes)) is { } other)
         {
             return other;

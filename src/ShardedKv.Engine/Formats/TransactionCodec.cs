@@ -26,7 +26,8 @@ internal static class TransactionCodec
         }.SelectMany(list => list.Requests.Select(request => (list.Field, Bytes: RequestCodec.Encode(request)))).ToArray();
         var bytes = new byte[WireWriter.SizeOfNumber((long)step.Kind) + WireWriter.SizeOfMessage(16) + lists.Sum(item => WireWriter.SizeOfMessage(item.Bytes.Length))
             + step.Keys.Sum(key => WireWriter.SizeOfMessage(key.Memory.Length)) + WireWriter.SizeOfNumber((long)step.Decision)
-            + WireWriter.SizeOfNumber(step.ThenIsRefused ? 1 : 0) + WireWriter.SizeOfNumber(step.ElseIsRefused ? 1 : 0)];
+            + WireWriter.SizeOfNumber(step.ThenIsRefused ? 1 : 0) + WireWriter.SizeOfNumber(step.ElseIsRefused ? 1 : 0)
+            + WireWriter.SizeOfNumber(step.IsAttempt ? 1 : 0) + WireWriter.SizeOfBytes(step.Found.Length)];
         var writer = new WireWriter(bytes);
         writer.Number(1, (long)step.Kind);
         writer.Id(2, step.Transaction);
@@ -45,6 +46,8 @@ internal static class TransactionCodec
         writer.Number(7, (long)step.Decision);
         writer.Number(8, step.ThenIsRefused ? 1 : 0);
         writer.Number(9, step.ElseIsRefused ? 1 : 0);
+        writer.Number(10, step.IsAttempt ? 1 : 0);
+        writer.Bytes(11, step.Found.Span);
         return bytes;
     }
 
@@ -88,6 +91,12 @@ internal static class TransactionCodec
                     case 9:
                         step.ElseIsRefused = reader.ReadNumber(type) != 0;
                         break;
+                    case 10:
+                        step.IsAttempt = reader.ReadNumber(type) != 0;
+                        break;
+                    case 11:
+                        step.Found = reader.ReadBytes(type);
+                        break;
                     default:
                         reader.Skip(type);
                         break;
@@ -120,6 +129,8 @@ internal static class TransactionCodec
             Decision = view.Decision,
             ThenIsRefused = view.ThenIsRefused,
             ElseIsRefused = view.ElseIsRefused,
+            IsAttempt = view.IsAttempt,
+            Found = view.Found,
         };
         return view is { Kind: StepKind.Commit, Transaction: var id } && id == default ? new Transaction(step.If, step.Then, step.Else) : step;
     }
@@ -150,6 +161,12 @@ internal sealed class StepView
     public bool ThenIsRefused { get; set; }
 
     public bool ElseIsRefused { get; set; }
+
+    /// <summary>As <see cref="TransactionStep.IsAttempt"/>.</summary>
+    public bool IsAttempt { get; set; }
+
+    /// <summary>As <see cref="TransactionStep.Found"/>.</summary>
+    public ReadOnlyMemory<byte> Found { get; set; }
 
     public IEnumerable<RequestView> Operations => Then.Concat(Else);
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Core.Requests;
 
@@ -55,6 +56,19 @@ internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction)
 
     /// <summary>As <see cref="ThenIsRefused"/>.</summary>
     public bool ElseIsRefused { get; init; }
+
+    /// <summary>Follows the rules of <see cref="Groups.FeatureLevels.TransactionAttempts"/>. Prepare: the keys do not
+    /// expire while they are locked. Commit: the answer names the attempt; the decision Abort stands for a lost lock.
+    /// Resolve: the prepare may still be on its way, and must then do nothing.</summary>
+    public bool IsAttempt { get; init; }
+
+    /// <summary>Commit: an encoded <see cref="StepResult"/> with what the other shards have found. The deciding shard
+    /// keeps it with its answer, for retries.</summary>
+    public ReadOnlyMemory<byte> Found { get; init; }
+
+    /// <summary>Set: a retry is recognized by the digest of the whole transaction, which all attempts share. It is sent
+    /// in the session stamp, not in the step.</summary>
+    public RequestDigest? TransactionDigest { get; init; }
 
     /// <summary>All keys that it compares, reads or writes.</summary>
     public IEnumerable<Key> PartKeys => If.Select(compare => compare.Key).Concat(Then.Concat(Else).Select(operation => operation.Key)).Distinct();

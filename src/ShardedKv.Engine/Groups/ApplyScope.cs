@@ -18,6 +18,14 @@ internal sealed class ApplyScope : IDisposable
 
     public StoreBatch Batch { get; }
 
+    /// <summary>The feature level in the entry's header. A rule that came with a level applies only to entries of at
+    /// least that level, so that older entries do on replay what they did at first.</summary>
+    public int Level
+    {
+        get => parent?.Level ?? field;
+        set;
+    }
+
     /// <summary>Locks that came to somebody who has waited for them.</summary>
     public List<(Key Lock, LockHolder Holder)> Passed { get; } = [];
 

@@ -36,9 +36,17 @@ internal static class ExpiryRules
             return tier is ReadTier.EventualTier ? new NotFound() : new Busy(UntilLogged);
         }
 
+        return Present(row, LogTime.Max(logged, now), shard, revision);
+    }
+
+    /// <summary>A key that has not expired. While a transaction has locked it, its time may have passed.</summary>
+    /// <param name="now">The shard's time.</param>
+    public static Found Present(ReadOnlyMemory<byte> row, LogTime now, ShardId shard, Revision revision)
+    {
+        var left = ValueRow.ExpiryOf(row)!.Value.UnixMilliseconds - now.UnixMilliseconds;
         return new Found(ValueRow.ValueOf(row), ValueRow.RevisionOf(row))
         {
-            ExpiresIn = TimeSpan.FromMilliseconds(expiry.UnixMilliseconds - LogTime.Max(logged, now).UnixMilliseconds),
+            ExpiresIn = TimeSpan.FromMilliseconds(Math.Max(left, 1)),
             Mark = KvReply.MarkOf(shard, revision),
         };
     }
@@ -50,6 +58,12 @@ internal static class ExpiryRules
     public static bool Remove(byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         if (!(shard.Values.First <= time) || !scope.TryGet(stored, out var row) || !(ValueRow.ExpiryOf(row) <= time))
+        {
+            return false;
+        }
+
+        // A transaction that found the key present when it prepared must find it present when it is applied.
+        if (shard.Transactions.PinnedAt(StoreKeys.KeyOf(stored).Span) < ValueRow.ExpiryOf(row))
         {
             return false;
         }
@@ -105,7 +119,10 @@ internal static class ExpiryRules
         foreach (var shard in shards)
         {
             var time = now.After(shard.TimeOffset);
-            foreach (var key in shard.Expiring.Over(time, snapshot).Concat(shard.ExpiringLocks.Over(time, snapshot)))
+
+            // Naming a locked key would remove nothing, and the leader would log the same command again at once.
+            var values = shard.Expiring.Over(time, snapshot).Where(key => !LockedKeys.Contains(shard, key, snapshot));
+            foreach (var key in values.Concat(shard.ExpiringLocks.Over(time, snapshot)))
             {
                 bytes += key.Memory.Length;
                 if (keys.Count > 0 && (keys.Count >= keysMax || keys.Count == RemoveExpired.KeysMax || bytes > RemoveExpired.KeyBytesMax))

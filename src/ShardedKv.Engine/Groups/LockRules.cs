@@ -60,6 +60,13 @@ internal static class LockRules
         LockToken TokenOf(LockRow next) => new(Key.Of(KeyOf(stored)), next.Token);
     }
 
+    /// <summary>Whether the token is newer than all that this shard has seen of a lock in another shard. Such a token
+    /// may never have been issued, and believing it would shut out the real holder.</summary>
+    public static bool IsUnknown(LockToken holding, ShardGeneration shard, KeyHashing hashing, ApplyScope scope) =>
+        !shard.Range.Contains(RoutingKey.Of(holding.Lock.Span, hashing))
+        && !(scope.TryGet(StoreKeys.Value(shard.LocksPrefix, holding.Lock.Span), out var row)
+            && LockRow.Decode(row).Token >= holding.Number);
+
     /// <summary>Whether a request carries the token of a lock that somebody else has got since. What it says is remembered.</summary>
     /// <param name="time">The shard's.</param>
     public static bool IsLate(LockToken holding, ShardGeneration shard, LogTime time, KeyHashing hashing, ApplyScope scope)

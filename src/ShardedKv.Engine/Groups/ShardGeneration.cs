@@ -76,6 +76,10 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         return sessions ??= SessionTable.Load(sessionPrefix, scope.Before);
     }
 
+    /// <summary>As <see cref="SessionTable.KeptAnswer"/>. It changes nothing in the store.</summary>
+    public KvReply? KeptAnswer(in CommandView command, LogTime time, StoreLimits limits, ApplyScope scope) =>
+        (sessions ??= SessionTable.Load(sessionPrefix, scope.Before)).KeptAnswer(command, time, limits);
+
     /// <summary>The shard's own time, by which its sessions open and expire. It goes forward with its group's log time, and on from where it was when the
     /// shard comes to another group, whose log time may be anything.</summary>
     public LogTime TimeAt(LogTime logTime) => logTime.After(TimeOffset);

@@ -120,9 +120,11 @@ public sealed class ShardGroupMachine : IGroupMachine
             return new TooStale(null);
         }
 
-        if (hasLocks && IsCurrent(request.Tier) && snapshot.TryGet(StoreKeys.Value(owned.LockPrefix, request.Key.Span), out _))
+        // A transaction that locked the key after this read began cannot have committed before the read began.
+        var lockedSince = hasLocks ? LockedKeys.Since(owned, request.Key, snapshot) : null;
+        if (lockedSince is not null && IsCurrent(request.Tier) && !(lockedSince > request.FoundLockedAt))
         {
-            return TransactionWrites.Locked;
+            return LockedKeys.Refusal(owned, snapshot);
         }
 
         var prefix = owned.ValuePrefix;
@@ -141,7 +143,9 @@ public sealed class ShardGroupMachine : IGroupMachine
         }
 
         var logged = GroupRecord.LoadLogTime(snapshot).After(owned.TimeOffset);
-        return ExpiryRules.Read(row, request.Tier, logged, now.After(owned.TimeOffset), owned.Shard, revision);
+        return lockedSince < ValueRow.ExpiryOf(row)
+            ? ExpiryRules.Present(row, LogTime.Max(logged, now.After(owned.TimeOffset)), owned.Shard, revision)
+            : ExpiryRules.Read(row, request.Tier, logged, now.After(owned.TimeOffset), owned.Shard, revision);
     }
 
     /// <summary>As <see cref="Read(Get, IStoreSnapshot)"/>, of the keys of one shard.</summary>
@@ -164,9 +168,9 @@ public sealed class ShardGroupMachine : IGroupMachine
             return new TooStale(null);
         }
 
-        if (hasLocks && IsCurrent(request.Tier) && ShardScan.HasLocks(request, served.LockPrefix, snapshot))
+        if (hasLocks && MustWait(request, served, snapshot))
         {
-            return TransactionWrites.Locked;
+            return LockedKeys.Refusal(served, snapshot);
         }
 
         var (shown, hides) = ShardScan.Read(request, served.ValuePrefix, GroupRecord.LoadLogTime(snapshot).After(served.TimeOffset), snapshot);
@@ -273,6 +277,11 @@ public sealed class ShardGroupMachine : IGroupMachine
     /// <summary>Shows what others have been told already. Such a read must not show a key as it was before a transaction that shows at another one.</summary>
     private static bool IsCurrent(ReadTier tier) => tier is not (ReadTier.EventualTier or ReadTier.SessionTier);
 
+    /// <summary>A session must not see a key expire that a transaction then renews.</summary>
+    private static bool MustWait(Scan scan, OwnedShard shard, IStoreSnapshot snapshot) => scan.Tier is ReadTier.SessionTier
+        ? LockedKeys.AnyExpired(shard, scan.Range, GroupRecord.LoadLogTime(snapshot).After(shard.TimeOffset), snapshot)
+        : IsCurrent(scan.Tier) && ShardScan.HasLocks(scan, shard.LockPrefix, snapshot);
+
     private static bool IsTooStale(ReadTier tier, ShardId shard, Revision revision) => tier is ReadTier.SessionTier { Token: var token } && revision < token.Of(shard);
 
     private static ShardRecord RecordOf(OwnedShard owned, IStoreSnapshot snapshot) =>
@@ -292,6 +301,7 @@ public sealed class ShardGroupMachine : IGroupMachine
     {
         var content = EntryBatchCodec.Decode(entry.Payload);
         state.Advance(content.LogTime);
+        scope.Level = content.FeatureLevel;
         var results = new ApplyResult[content.Commands.Count];
         for (var i = 0; i < results.Length; i++)
         {
@@ -331,23 +341,7 @@ public sealed class ShardGroupMachine : IGroupMachine
             return new WrongShard(state.Configuration.Number);
         }
 
-        var shard = state.Serving[place];
-        if (TransactionWrites.IsHeldUp(command.Request, shard))
-        {
-            return TransactionWrites.Locked;
-        }
-
-        state.ShardGenerations.Touch(shard);
-        var sessions = shard.Sessions(scope);
-        var time = shard.TimeAt(state.LogTime);
-        if (sessions.Judge(command, time, state.Limits) is { } judged)
-        {
-            return judged.At(shard.Shard, shard.Revision, judged.ShardTime ?? time);
-        }
-
-        var reply = ShardWrites.Apply(command.Request, shard, time, state.Limits, scope);
-        sessions.Remember(command, reply);
-        return reply.ToReply().At(shard.Shard, shard.Revision, time);
+        return ShardCommands.Apply(command, state.Serving[place], state, scope);
     }
 
     private KvReply Apply(Restore restore, ApplyScope scope)

@@ -11,13 +11,14 @@ namespace ShardedKv.Core.Groups;
 /// <param name="Step">The Prepare as it came.</param>
 internal sealed record PreparedPart(LogTime Time, ReadOnlyMemory<byte> Step);
 
-/// <summary>How a transaction was decided here: DecisionRow of store.proto.</summary>
+/// <summary>How a transaction was decided here: DecisionRow of store.proto. Without a decision it says that a part was
+/// given up before its prepare arrived.</summary>
 /// <param name="Time">The shard's, when it was decided.</param>
 /// <param name="Key">One of the shard's, by which it is found.</param>
 /// <param name="Waiting">One key of each shard that has not resolved its part, as far as is known.</param>
 internal sealed record DecidedTransaction(LogTime Time, ReadOnlyMemory<byte> Key, Decision Decision, List<ReadOnlyMemory<byte>> Waiting);
 
-/// <summary>The transactions that one generation has a part in or has decided. Few at any time, so they are all in memory; the rows move with their shard.</summary>
+/// <summary>The transactions that one generation has a part in or has decided. They are all in memory, and their rows move with the shard.</summary>
 /// <param name="preparedPrefix">Of the rows by transaction.</param>
 /// <param name="lockPrefix">Of a row for each locked key, for readers of a snapshot.</param>
 /// <param name="decidedPrefix">Of the rows by transaction.</param>
@@ -30,6 +31,10 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     private readonly Dictionary<Guid, PreparedPart> prepared = [];
     private readonly Dictionary<Guid, DecidedTransaction> decided = [];
     private readonly Dictionary<byte[], Guid> locks = new(StoreKeyComparer.Instance);
+
+    // The decisions by age. Aborts are kept for hours, so there can be many, and the first is asked for at each entry.
+    private readonly SortedSet<(LogTime Time, Guid Transaction)> aborts = [];
+    private readonly SortedSet<(LogTime Time, Guid Transaction)> unconfirmed = [];
 
     public IReadOnlyDictionary<Guid, PreparedPart> Prepared => prepared;
 
@@ -52,7 +57,7 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
 
         foreach (var (key, row) in snapshot.Scan(decidedPrefix, StoreKeys.EndOf(decidedPrefix)))
         {
-            decided.Add(StoreKeys.TransactionOf(key.Span), ReadDecided(row));
+            Add(StoreKeys.TransactionOf(key.Span), ReadDecided(row));
         }
     }
 
@@ -62,11 +67,21 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
         prepared.Clear();
         locks.Clear();
         decided.Clear();
+        aborts.Clear();
+        unconfirmed.Clear();
     }
 
     /// <param name="by">Who asks; its own locks keep it from nothing.</param>
     public bool IsLocked(ReadOnlySpan<byte> key, Guid by = default) =>
         locks.Count > 0 && locks.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var holder) && holder != by;
+
+    /// <returns>The time by which the key's expiry is judged while it is locked; null: it is not locked, or it was
+    /// locked below <see cref="FeatureLevels.TransactionAttempts"/>.</returns>
+    public LogTime? PinnedAt(ReadOnlySpan<byte> key) =>
+        locks.Count > 0 && locks.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var holder)
+        && prepared[holder] is var part && TransactionCodec.Read(part.Step)!.IsAttempt
+            ? part.Time
+            : null;
 
     /// <param name="step">Copied: a slice would keep the whole entry alive.</param>
     public void Prepare(StepView step, ReadOnlySpan<byte> bytes, LogTime time, StoreBatch batch)
@@ -98,13 +113,14 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
 
     public void Decide(Guid transaction, DecidedTransaction decision, StoreBatch batch)
     {
-        decided[transaction] = decision;
+        Remove(transaction);
+        Add(transaction, decision);
         batch.Put(StoreKeys.Transaction(decidedPrefix, transaction), Row(decision.Time, decision.Decision, decision.Key, decision.Waiting));
     }
 
     public void Forget(Guid transaction, StoreBatch batch)
     {
-        if (decided.Remove(transaction))
+        if (Remove(transaction))
         {
             batch.Delete(StoreKeys.Transaction(decidedPrefix, transaction));
         }
@@ -120,7 +136,8 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
         }
 
         LogTime? first = null;
-        foreach (var due in prepared.Values.Select(DueOf).Concat(decided.Values.Select(decision => DueOf(decision, limits))))
+        var oldest = aborts.Take(1).Concat(unconfirmed.Take(1)).Select(one => DueOf(decided[one.Transaction], limits));
+        foreach (var due in prepared.Values.Select(DueOf).Concat(oldest))
         {
             first = first < due ? first : due;
         }
@@ -148,6 +165,18 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     /// goes on with the transaction, and may ask for the commit under a new session. For a third that question is taken. The fourth is for shards whose times run apart.</remarks>
     public static LogTime DueOf(DecidedTransaction decision, StoreLimits limits) =>
         decision.Time.After(decision.Decision == Decision.Abort ? AbortLifetimes * (long)limits.SessionLifetime.TotalMilliseconds : PatienceMilliseconds);
+
+    private void Add(Guid transaction, DecidedTransaction decision)
+    {
+        decided.Add(transaction, decision);
+        ByAge(decision).Add((decision.Time, transaction));
+    }
+
+    private bool Remove(Guid transaction) =>
+        decided.Remove(transaction, out var decision) && ByAge(decision).Remove((decision.Time, transaction));
+
+    private SortedSet<(LogTime Time, Guid Transaction)> ByAge(DecidedTransaction decision) =>
+        decision.Decision == Decision.Abort ? aborts : unconfirmed;
 
     private static byte[] Row(LogTime time, Decision decision, ReadOnlyMemory<byte> step, List<ReadOnlyMemory<byte>> waiting)
     {

@@ -43,6 +43,14 @@ internal static class TransactionWrites
         _ => [request.Key],
     };
 
+    /// <summary>Whether this is the commit of an attempt that a participant has had aborted. That does not decide the
+    /// transaction: its coordinator begins another attempt.</summary>
+    public static bool IsAbortedAttempt(in RequestView request, ShardGeneration shard) =>
+        request.Kind == RequestKind.Transaction && shard.Transactions.Decided.Count > 0
+        && TransactionCodec.Read(request.Value) is { Kind: StepKind.Commit, IsAttempt: true } step
+        && step.Decision != Decision.Abort
+        && shard.Transactions.Decided.GetValueOrDefault(step.Transaction)?.Decision == Decision.Abort;
+
     public static StoredReply Apply(in RequestView request, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
         if (TransactionCodec.Read(request.Value) is not { } step)
@@ -60,11 +68,21 @@ internal static class TransactionWrites
             return StoredReply.Rejected(RejectReason.KeyBounds);
         }
 
+        if (step is { Kind: StepKind.Commit, IsAttempt: true, Decision: Decision.Abort })
+        {
+            return StoredReply.Rejected(RejectReason.LockLost);
+        }
+
         return (step.Kind switch
         {
+            StepKind.Commit when step.IsAttempt => Commit(step, request.Key, shard, time, limits, scope) with
+            {
+                Attempt = step.Transaction,
+                FoundBytes = step.Found,
+            },
             StepKind.Commit => Commit(step, request.Key, shard, time, limits, scope),
             StepKind.Prepare => Prepare(step, request.Value, shard, time, limits, scope),
-            StepKind.Resolve => Resolve(step, shard, time, limits, scope),
+            StepKind.Resolve => Resolve(step, request.Key, shard, time, limits, scope),
             StepKind.Settle => Settle(step, request.Key, shard, time, scope),
             StepKind.Ask => new StepResult(shard.Transactions.Prepared.ContainsKey(step.Transaction) ? Decision.Abort : Decision.None),
             _ => Confirm(step, shard, time, limits, scope),
@@ -78,19 +96,19 @@ internal static class TransactionWrites
             return new StepResult(before.Decision);
         }
 
-        var conflict = Conflict(step, shard, time, scope);
-        var decision = conflict is null ? step.Decision : Decision.Else;
+        var compared = Compare(step, shard, time, scope);
+        var decision = compared.Conflict is null ? step.Decision : Decision.Else;
         if (decision == Decision.Then ? step.ThenIsRefused : step.ElseIsRefused)
         {
-            return new StepResult(Decision.Abort) { Conflict = conflict };
+            return compared with { Decision = Decision.Abort };
         }
 
         var replies = new List<StoredReply>();
         if (Do(decision == Decision.Then ? step.Then : step.Else, replies, shard, time, limits, scope) is { } refused)
         {
             return decision == Decision.Then
-                ? new StepResult(Decision.Abort) { Conflict = conflict, ThenRefused = refused }
-                : new StepResult(Decision.Abort) { Conflict = conflict, ElseRefused = refused };
+                ? compared with { Decision = Decision.Abort, ThenRefused = refused }
+                : compared with { Decision = Decision.Abort, ElseRefused = refused };
         }
 
         if (step.Keys.Count > 0)
@@ -98,21 +116,34 @@ internal static class TransactionWrites
             shard.Transactions.Decide(step.Transaction, new DecidedTransaction(time, key.ToArray(), decision, [.. step.Keys.Select(other => (ReadOnlyMemory<byte>)other.ToArray())]), scope.Batch);
         }
 
-        return new StepResult(decision) { Conflict = conflict, Replies = replies };
+        return compared with { Decision = decision, Replies = replies };
     }
 
     private static StepResult Prepare(StepView step, ReadOnlyMemory<byte> bytes, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
-        var conflict = Conflict(step, shard, time, scope);
+        if (step.IsAttempt && shard.Transactions.Decided.ContainsKey(step.Transaction))
+        {
+            // Its coordinator has given up, and does not read this answer.
+            return new StepResult(Decision.Abort);
+        }
+
+        var compared = Compare(step, shard, time, scope);
         var (then, otherwise) = (Try(step.Then, shard, time, limits, scope), Try(step.Else, shard, time, limits, scope));
         shard.Transactions.Prepare(step, bytes.Span, time, scope.Batch);
-        return new StepResult(Decision.None) { Conflict = conflict, ThenRefused = then, ElseRefused = otherwise };
+        return compared with { ThenRefused = then, ElseRefused = otherwise };
     }
 
-    private static StepResult Resolve(StepView step, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+    private static StepResult Resolve(
+        StepView step, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
         if (!shard.Transactions.Prepared.TryGetValue(step.Transaction, out var part))
         {
+            if (step.IsAttempt)
+            {
+                var givenUp = new DecidedTransaction(time, key.ToArray(), Decision.None, []);
+                shard.Transactions.Decide(step.Transaction, givenUp, scope.Batch);
+            }
+
             return new StepResult(Decision.None);
         }
 
@@ -191,27 +222,29 @@ internal static class TransactionWrites
             IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Rows(byte kind)
             {
                 var prefix = StoreKeys.OfKind(shard.LockPrefix, kind);
-                return snapshot.Scan(prefix, StoreKeys.EndOf(prefix)).Take(FoundMax - Math.Min(found.Count, FoundMax));
+                return snapshot.Scan(prefix, StoreKeys.EndOf(prefix)).TakeWhile(_ => found.Count < FoundMax);
             }
         }
 
         return found;
     }
 
-    private static Key? Conflict(StepView step, ShardGeneration shard, LogTime time, ApplyScope scope)
+    /// <returns>A result with the first comparison that does not hold, if there is one.</returns>
+    private static StepResult Compare(StepView step, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
-        foreach (var compare in step.If)
+        foreach (var (place, compare) in step.If.Index())
         {
             var stored = StoreKeys.Value(shard.ValuePrefix, compare.Key.Span);
             ExpiryRules.Remove(stored, shard, time, scope);
             var isThere = scope.TryGet(stored, out var row);
             if (!ShardWrites.Holds(compare.Condition, isThere, row))
             {
-                return Key.Of(compare.Key.ToArray());
+                var key = Key.Of(compare.Key.ToArray());
+                return new StepResult(Decision.None) { Conflict = key, ConflictPlace = step.IsAttempt ? place : null };
             }
         }
 
-        return null;
+        return new StepResult(Decision.None);
     }
 
     /// <returns>What would be refused; null: nothing. The shard is as before.</returns>

@@ -29,13 +29,15 @@ internal sealed class ClientRequests<TOrigin>
     {
         if (nodes.Refusal is { } refusal)
         {
-            told.Enqueue(new AnswerRequests<TOrigin>([origin], refusal));
+            Refuse(origin, refusal);
         }
         else
         {
             life.Submit(proposals.Add(origin), command);
         }
     }
+
+    public void Refuse(TOrigin origin, KvReply reply) => told.Enqueue(new AnswerRequests<TOrigin>([origin], reply));
 
     /// <summary>As in <see cref="GroupReplica{TOrigin}"/>.</summary>
     public IEnumerable<TOrigin> WaitingFor(LogPosition entry) => proposals.Clients(life.ProposedAt(entry));
@@ -48,16 +50,17 @@ internal sealed class ClientRequests<TOrigin>
         return tag;
     }
 
-    public void Read(TOrigin origin, ReadOnlyMemory<byte> request, MonotonicTime now)
+    /// <returns>The read; null: the bytes are none, and were refused.</returns>
+    public KvRequest? Read(TOrigin origin, ReadOnlyMemory<byte> request, MonotonicTime now)
     {
         if (PendingReads<TOrigin>.Decode(request) is { ReadAt: { } tier } read)
         {
             reads.Ask(new KeyRead<TOrigin>(origin, read), ReadMode.Of(tier), now);
+            return read;
         }
-        else
-        {
-            told.Enqueue(new AnswerRequests<TOrigin>([origin], Rejections.NoRead));
-        }
+
+        Refuse(origin, Rejections.NoRead);
+        return null;
     }
 
     public void Read(StateRead read, MonotonicTime now) => reads.Ask(read, now);

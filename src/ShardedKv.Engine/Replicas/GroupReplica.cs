@@ -45,7 +45,7 @@ internal sealed class GroupReplica<TOrigin>
         this.options = options;
         nodes = new GroupNodes(life);
         requests = new ClientRequests<TOrigin>(life, nodes);
-        locked = new LockedWrites<TOrigin>(requests.Write);
+        locked = new LockedWrites<TOrigin>(requests.Write, requests.Refuse);
         members = new MemberChanges(life, options.LagMax);
         handOffs = new GroupHandOffs<TOrigin>(life, options);
     }
@@ -149,7 +149,10 @@ internal sealed class GroupReplica<TOrigin>
     public void Read(TOrigin origin, ReadOnlyMemory<byte> request)
     {
         handOffs.Used(now);
-        requests.Read(origin, request, now);
+        if (requests.Read(origin, request, now) is { FoundLockedAt: not null } read)
+        {
+            locked.ReadAgain(origin, read, cluster?.Limits.Hashing ?? default, now);
+        }
     }
 
     /// <summary>To be asked when values were read under a lease: the process may have stood still meanwhile, and another leader have changed them.</summary>
@@ -178,7 +181,7 @@ internal sealed class GroupReplica<TOrigin>
     public void Failed(LifeEnd why, string reason)
     {
         end = why;
-        locked.SubmitAll();
+        locked.SubmitAll(now);
         life.JournalFailed(reason);
     }
 
@@ -187,6 +190,7 @@ internal sealed class GroupReplica<TOrigin>
     public void Applied(LogIndex index, HandOffView? view)
     {
         life.AppliedUpTo(index);
+        locked.Applied(index, now);
         shards = view;
         var status = life.Status;
         FollowShards(status);
@@ -275,6 +279,7 @@ internal sealed class GroupReplica<TOrigin>
                     break;
                 case ApplyEntry<TOrigin> apply:
                     expired.Committed(apply.Tags, apply.Entry.Index, now);
+                    locked.Committed(apply.Origins, apply.Entry.Index);
                     return true;
                 case StateConfirmed { Read: CatchUp.Question }:
                     catchUp.Confirmed();

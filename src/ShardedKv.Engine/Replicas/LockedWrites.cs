@@ -1,4 +1,4 @@
-using ShardedKv.Core.Formats;
+using System.Collections.Immutable;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -6,26 +6,22 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Replicas;
 
-/// <summary>Keeps writes from starving that find their keys locked by one transaction after the other. Once one has been turned away for long, its next attempt is kept back, and goes into
-/// the log right behind the step that frees its key; the one that has waited longest first.</summary>
-/// <remarks>To keep an attempt back is what a network may do too, so nothing of this is in the log, and a new leader begins without it. Rejected: a line for all that wait. A key would then
-/// be idle until the first in line asks again, while most writes get through at their second attempt.</remarks>
+/// <summary>Keeps requests from starving while one transaction after the other locks their keys. Once a write has been
+/// refused for long, its next attempt is kept back and goes into the log right after the step that frees its key,
+/// oldest first. Requests for several keys also reserve them (<see cref="LockWaiters{TOrigin}"/>).</summary>
+/// <remarks>A network may delay an attempt too, so nothing of this is in the log, and a new leader begins without it.
+/// Rejected: a queue for all that wait. A key would then be idle until the first in the queue asks again, while most
+/// writes succeed at their second attempt.</remarks>
 /// <param name="submit">Hands a write to the log.</param>
-internal sealed class LockedWrites<TOrigin>(Action<TOrigin, ReadOnlyMemory<byte>> submit)
+/// <param name="refuse">Answers a write without logging it.</param>
+internal sealed class LockedWrites<TOrigin>(
+    Action<TOrigin, ReadOnlyMemory<byte>> submit, Action<TOrigin, KvReply> refuse)
     where TOrigin : notnull
 {
-    /// <summary>Further ones ask again like any other.</summary>
-    public const int WaitingMax = 1_024;
-
-    public static readonly TimeSpan StarvesAfter = TimeSpan.FromMilliseconds(200);
-
-    /// <summary>Its key may have been freed just before it came.</summary>
+    /// <summary>A write is kept back no longer, because its key may have been freed just before it came.</summary>
     public static readonly TimeSpan KeptMax = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>Who has not been turned away for so long is through, or has given up.</summary>
-    private static readonly TimeSpan ForgottenAfter = TimeSpan.FromSeconds(1);
-
-    private readonly Dictionary<TOrigin, (MonotonicTime First, MonotonicTime Last)> refused = [];
+    private readonly LockWaiters<TOrigin> waiters = new();
 
     // By how long they have waited.
     private readonly List<Kept> kept = [];
@@ -33,89 +29,161 @@ internal sealed class LockedWrites<TOrigin>(Action<TOrigin, ReadOnlyMemory<byte>
     /// <summary>Of the writes that are kept back.</summary>
     public int Count => kept.Count;
 
-    /// <summary>An applied entry has told it that a key is locked.</summary>
-    public void Refused(TOrigin origin, MonotonicTime now)
-    {
-        if (refused.TryGetValue(origin, out var before))
-        {
-            refused[origin] = (before.First, now);
-        }
-        else if (refused.Count < WaitingMax)
-        {
-            refused[origin] = (now, now);
-        }
-    }
+    /// <summary>An applied entry has told a write that a key is locked.</summary>
+    public void Refused(TOrigin origin, MonotonicTime now) => waiters.Refused(origin, now);
 
-    /// <summary>Each is submitted exactly once, now or within <see cref="KeptMax"/> and a tick.</summary>
-    public void Write(TOrigin origin, ReadOnlyMemory<byte> command, MonotonicTime now)
+    /// <summary>A read comes again after it found a key locked. A single key needs no reservation: it can be read while
+    /// a later transaction has locked it (<see cref="KvRequest.FoundLockedAt"/>).</summary>
+    public void ReadAgain(TOrigin origin, KvRequest read, KeyHashing hashing, MonotonicTime now)
     {
-        if (refused.Count > 0 && kept.Count < WaitingMax && refused.TryGetValue(origin, out var times) && HasPassed(StarvesAfter, times.First, now) && RequestOf(command) is { } request)
+        if (read is Get || waiters.Refused(origin, now) is not { Reserved: null } waiter || !waiter.Starves(now))
         {
-            var write = new Kept(origin, command, [.. TransactionWrites.KeysOf(request).Select(Key.Of)], StepOf(request)?.Kind == StepKind.Prepare, times.First, now);
-            kept.Insert(kept.FindLastIndex(other => other.Since <= write.Since) + 1, write);
             return;
         }
 
-        submit(origin, command);
-        if (kept.Count > 0 && RequestOf(command) is { } other && StepOf(other) is { Kind: StepKind.Resolve } resolve)
+        if (read is Scan { Shard: { } shard, Range: var range })
         {
-            Freed([.. resolve.Keys.Select(Key.Of)]);
+            waiters.Reserve(waiter, key => range.Contains(key) && shard.Contains(RoutingKey.Of(key.Span, hashing)));
+        }
+        else if (read is GetMany many)
+        {
+            waiters.Reserve(waiter, many.Keys.ToHashSet().Contains);
+        }
+    }
+
+    /// <summary>Each write is submitted or refused exactly once, now or within <see cref="KeptMax"/> and a tick.
+    /// </summary>
+    public void Write(TOrigin origin, ReadOnlyMemory<byte> command, MonotonicTime now)
+    {
+        var waiter = waiters.IsEmpty ? null : waiters.Find(origin);
+        var starves = waiter?.Starves(now) == true && kept.Count < LockWaiters<TOrigin>.WaitersMax;
+        if ((!starves && kept.Count == 0 && !waiters.HasReservations) || RequestOf(command) is not { } request)
+        {
+            submit(origin, command);
+            return;
+        }
+
+        var step = request.Kind == RequestKind.Transaction ? TransactionCodec.Read(request.Value) : null;
+        var locks = step?.Kind == StepKind.Prepare;
+        if (starves)
+        {
+            Keep(new Kept(waiter!, command, KeysOf(request), locks, now), now);
+        }
+        else if (locks && waiters.AreReserved(KeysOf(request), waiter?.First ?? now, now))
+        {
+            TurnAway(origin, now);
+        }
+        else
+        {
+            submit(origin, command);
+            if (step is { Kind: StepKind.Resolve })
+            {
+                Freed([.. step.Keys.Select(Key.Of)], now);
+            }
+        }
+    }
+
+    /// <inheritdoc cref="LockWaiters{TOrigin}.Committed"/>
+    public void Committed(ImmutableArray<TOrigin?> origins, LogIndex index) => waiters.Committed(origins, index);
+
+    /// <summary>The store holds every entry up to <paramref name="index"/>.</summary>
+    public void Applied(LogIndex index, MonotonicTime now)
+    {
+        if (waiters.HasReservations)
+        {
+            waiters.Applied(index).ForEach(write => Freed([.. write.LeavesFree], now));
         }
     }
 
     public void Tick(MonotonicTime now)
     {
-        if (refused.Count + kept.Count == 0)
+        if (!waiters.IsEmpty || kept.Count > 0)
         {
-            return;
-        }
-
-        Submit(write => HasPassed(KeptMax, write.At, now));
-        foreach (var (origin, times) in refused)
-        {
-            if (HasPassed(ForgottenAfter, times.Last, now))
-            {
-                refused.Remove(origin);
-            }
+            Submit(write => HasPassed(KeptMax, write.At, now), now);
+            waiters.Tick(now);
         }
     }
 
     /// <summary>The replica ends, and is to refuse them.</summary>
-    public void SubmitAll() => Submit(static _ => true);
+    public void SubmitAll(MonotonicTime now) => Submit(static _ => true, now);
 
-    private static bool HasPassed(TimeSpan time, MonotonicTime since, MonotonicTime now) => now.Milliseconds - since.Milliseconds >= time.TotalMilliseconds;
+    private static bool HasPassed(TimeSpan time, MonotonicTime since, MonotonicTime now) =>
+        now.Milliseconds - since.Milliseconds >= time.TotalMilliseconds;
 
     private static RequestView? RequestOf(ReadOnlyMemory<byte> command) =>
-        GroupCommand.TryRead(command, FeatureLevels.Known, out var read) && read.Kind == GroupCommandKind.Write ? read.Write.Request : null;
+        GroupCommand.TryRead(command, FeatureLevels.Known, out var read) && read.Kind == GroupCommandKind.Write
+            ? read.Write.Request
+            : null;
 
-    private static StepView? StepOf(in RequestView request) => request.Kind == RequestKind.Transaction ? TransactionCodec.Read(request.Value) : null;
+    private static Key[] KeysOf(in RequestView request) =>
+        [.. TransactionWrites.KeysOf(request).Select(Key.Of).Distinct()];
 
-    /// <summary>Who would only find a key locked again, by one that goes before it, stays for that one's end.</summary>
-    private void Freed(HashSet<Key> free)
+    private void Keep(Kept write, MonotonicTime now)
     {
-        HashSet<Key> locked = [];
-        Submit(write =>
+        var waiter = write.Waiter;
+        waiter.IsUnderWay = true;
+        if (write.Keys.Length > 1)
         {
-            var goes = free.Overlaps(write.Keys) && !locked.Overlaps(write.Keys);
-            locked.UnionWith(goes && write.Locks ? write.Keys : []);
-            return goes;
-        });
+            waiters.Reserve(waiter, write.Keys.ToHashSet().Contains);
+            waiter.LeavesFree = write.Locks ? [] : write.Keys;
+        }
+
+        kept.Insert(kept.FindLastIndex(other => other.Waiter.First <= waiter.First) + 1, write);
+        if (waiter.WasKeyFreed && !MustYield(write, now))
+        {
+            // No younger transaction can have locked that key again, so there may be nothing left to wait for.
+            Submit(other => ReferenceEquals(other, write), now);
+        }
+    }
+
+    /// <summary>A write that would find its key locked again by one that goes before it stays for that one's end.
+    /// </summary>
+    private void Freed(HashSet<Key> free, MonotonicTime now)
+    {
+        waiters.Freed(free);
+        HashSet<Key> locked = [];
+        Submit(
+            write =>
+            {
+                var goes = free.Overlaps(write.Keys) && !locked.Overlaps(write.Keys) && !MustYield(write, now);
+                locked.UnionWith(goes && write.Locks ? write.Keys : []);
+                return goes;
+            },
+            now);
+    }
+
+    private bool MustYield(Kept write, MonotonicTime now) =>
+        write.Locks && waiters.AreReserved(write.Keys, write.Waiter.First, now);
+
+    private void TurnAway(TOrigin origin, MonotonicTime now)
+    {
+        waiters.Refused(origin, now);
+        refuse(origin, TransactionWrites.Locked);
     }
 
     /// <param name="goes">Is asked once about each, in their order.</param>
-    private void Submit(Predicate<Kept> goes) => kept.RemoveAll(write =>
+    private void Submit(Predicate<Kept> goes, MonotonicTime now) => kept.RemoveAll(write =>
     {
         if (!goes(write))
         {
             return false;
         }
 
-        submit(write.Origin, write.Command);
+        if (MustYield(write, now))
+        {
+            TurnAway(write.Waiter.Origin, now);
+        }
+        else
+        {
+            write.Waiter.WasKeyFreed = false;
+            submit(write.Waiter.Origin, write.Command);
+        }
+
         return true;
     });
 
     /// <param name="Locks">Its keys stay locked when it is done.</param>
-    /// <param name="Since">When it was turned away first.</param>
     /// <param name="At">When this attempt came.</param>
-    private sealed record Kept(TOrigin Origin, ReadOnlyMemory<byte> Command, Key[] Keys, bool Locks, MonotonicTime Since, MonotonicTime At);
+    private sealed record Kept(
+        LockWaiters<TOrigin>.Waiter Waiter, ReadOnlyMemory<byte> Command, Key[] Keys, bool Locks, MonotonicTime At);
 }

@@ -15,11 +15,11 @@ internal abstract class Gathering
     /// <returns>Null: one shard answers the request.</returns>
     public static Gathering? Of(KvRequest request, Func<SessionId> newId, int level) => request switch
     {
-        Transaction transaction => new TransactionGathering(transaction, transaction.Id is { } id ? SessionStamp.TransactionId(id, transaction.Key) : newId().Value),
+        Transaction transaction => TransactionGathering.For(transaction, newId, level),
         UnfinishedTransaction left => new TransactionFinish(left, level),
         Scan { Shard: null } scan => new ScanGathering(scan),
         Watch { Shard: null, From: null } watch => new WatchBeginning(watch),
-        GetMany { ShardBytesMax: 0, IsOfOneMoment: true } get when level >= FeatureLevels.Transactions => new MomentGathering(get, newId),
+        GetMany { ShardBytesMax: 0, IsOfOneMoment: true } get when level >= FeatureLevels.Transactions => new MomentGathering(get, newId, level),
         GetMany { ShardBytesMax: 0 } get => new GetGathering(get),
         PutMany put => new PutGathering(put),
         Get { Holding: not null } get => new HoldingGathering(get),
@@ -57,6 +57,21 @@ internal abstract class Gathering
 
     /// <summary>Null while parts are missing.</summary>
     public abstract KvReply? Answer { get; }
+
+    /// <summary>Hands a reply to a gathering that works for this one, and takes over what that one asks next.</summary>
+    /// <returns>As <see cref="Take"/>.</returns>
+    protected KvRequest? Delegate(Gathering inner, int part, KvReply reply)
+    {
+        var next = inner.Take(part, reply);
+        while (inner.Asks.TryDequeue(out var more))
+        {
+            Asks.Enqueue(more);
+        }
+
+        Leave(inner.Afterwards);
+        inner.Afterwards.Clear();
+        return next;
+    }
 
     /// <summary>Adds to <see cref="Afterwards"/>.</summary>
     protected void Leave(params IEnumerable<KvRequest> requests)

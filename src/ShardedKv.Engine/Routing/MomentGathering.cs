@@ -9,7 +9,7 @@ namespace ShardedKv.Core.Routing;
 /// Reads keys of several shards as they all are at one moment. They are read twice: what has not changed from one time to the next was so in between. Keys that are written all the time, or
 /// stay locked, are read by a transaction in the end, which keeps writers away from them.
 /// </summary>
-internal sealed class MomentGathering(GetMany whole, Func<SessionId> newId) : Gathering
+internal sealed class MomentGathering(GetMany whole, Func<SessionId> newId, int level) : Gathering
 {
     /// <summary>Then a transaction reads them: it writes to the log of each shard, and no read does.</summary>
     private const int ReadsMax = 4;
@@ -41,18 +41,12 @@ internal sealed class MomentGathering(GetMany whole, Func<SessionId> newId) : Ga
 
     public override KvRequest? Take(int part, KvReply reply)
     {
-        var next = asks.Take(part, reply);
-        while (asks.Asks.TryDequeue(out var more))
-        {
-            Asks.Enqueue(more);
-        }
-
+        var next = Delegate(asks, part, reply);
         if (asks.Answer is null)
         {
             return next;
         }
 
-        Leave(asks.Afterwards);
         switch (asks.Answer)
         {
             case ManyAnswered when asks is GetGathering { IsHeldUp: true } && !isTooLarge:
@@ -84,7 +78,8 @@ internal sealed class MomentGathering(GetMany whole, Func<SessionId> newId) : Ga
         return null;
     }
 
-    private TransactionGathering Transaction() => new(new Transaction([], [.. whole.Keys.Select(key => new Get(key))], []), newId().Value);
+    private TransactionGathering Transaction() =>
+        TransactionGathering.For(new Transaction([], [.. whole.Keys.Select(key => new Get(key))], []), newId, level);
 
     private void Ask(Gathering next)
     {

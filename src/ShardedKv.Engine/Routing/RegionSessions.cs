@@ -45,7 +45,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             {
                 request.Number = level >= FeatureLevels.WriteNumbers ? write.Number : null;
                 request.OpenedAt = (request.Number is { } known ? _clients.Of(known.Client, request.Shard) : null) ?? _times.Of(request.Shard, now);
-                request.Bytes = CommandCodec.Encode(new Command(SessionStamp.Of(id, request.Number, write, request.OpenedAt), write));
+                request.Bytes = Encode(SessionStamp.Of(id, request.Number, write, request.OpenedAt), write, level);
                 if (request.Number is { } number && request.OpenedAt != SessionStamp.Unknown)
                 {
                     _clients.Learn(number.Client, request.Shard, request.OpenedAt);
@@ -73,13 +73,21 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
 
         request.Ticket = session.Take();
         request.OpenedAt = session.OpenedAt;
-        request.Bytes = CommandCodec.Encode(new Command(session.Stamp(request.Ticket), request.Request));
+        request.Bytes = Encode(session.Stamp(request.Ticket), request.Request, level);
         return true;
     }
 
     /// <summary>A shard's answer tells its time; or, where it refuses that of a client's session, the right one.</summary>
     public void Heard<TClient>(PendingRequest<TClient> request, KvReply reply, MonotonicTime now)
     {
+        if (reply is Busy { ShardTime: { } lockedAt } && !request.IsWrite)
+        {
+            // This is the time of the newest entry, which may be long ago: no session is opened by it.
+            var isFirst = FoundLockedField.Of(request.Bytes) is null;
+            request.Bytes = isFirst ? FoundLockedField.AddTo(request.Bytes.Span, lockedAt) : request.Bytes;
+            return;
+        }
+
         var shard = request.Shard;
         if (reply is Rejected { Reason: RejectReason.SessionInFuture, ShardTime: { } opened } && request.Number is { } number)
         {
@@ -116,5 +124,17 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
                 _sessions.Remove(request.Shard);
             }
         }
+    }
+
+    /// <summary>Some levels change what an ordinary write does, so from the first of them on every write names the
+    /// cluster's level (<see cref="ApplyScope.Level"/>).</summary>
+    private static byte[] Encode(SessionStamp stamp, KvRequest write, int level)
+    {
+        var checksToken = write.Holding is not null && level >= FeatureLevels.CheckedTokens;
+        return CommandCodec.Encode(new Command(stamp, write)
+        {
+            Level = level > FeatureLevels.TransactionParts ? Math.Min(level, FeatureLevels.Known) : 0,
+            TokenCheck = checksToken ? TokenCheck.Unchecked : TokenCheck.Trusted,
+        });
     }
 }

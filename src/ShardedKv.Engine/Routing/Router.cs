@@ -43,7 +43,7 @@ public sealed class Router<TClient>
         _newId = newSession;
         _sessions = new RegionSessions(options, newSession);
         _watches = new WatchTable<TClient>(
-            options, AskForWatches, (request, reply) => _effects.Enqueue(new(request, null, reply)));
+            options, AskItself, (request, reply) => _effects.Enqueue(new(request, null, reply)));
     }
 
     /// <summary>The clients that wait for changes.</summary>
@@ -145,6 +145,9 @@ public sealed class Router<TClient>
             case TooStale stale:
                 request.WasTooStale = true;
                 Redirect(request, stale.Hint ?? _leaders.Of(request.Group), now);
+                break;
+            case TokenUnknown when request.Request.Holding is { } token:
+                ConfirmToken(request, token, now);
                 break;
             case Unavailable:
                 // Its node is gone, or the replica is. Who still names it as the leader will name another; asked again and again it would keep the group's keys from
@@ -320,6 +323,22 @@ public sealed class Router<TClient>
         Attempt(request, now);
     }
 
+    /// <summary>The write waits until the lock's shard has said whether the token is its holder's.</summary>
+    private void ConfirmToken(PendingRequest<TClient> write, LockToken token, MonotonicTime now)
+    {
+        write.WakeAt = write.Deadline;
+        AskItself(TokenConfirmation.Question(token), write.Deadline, Heard, now);
+
+        void Heard(KvReply answer, MonotonicTime at)
+        {
+            if (_pending.Find(write.Correlation) == write && TokenConfirmation.Verdict(token, answer) is { } verdict)
+            {
+                write.Bytes = TokenConfirmation.With(write.Bytes, verdict);
+                Attempt(write, at);
+            }
+        }
+    }
+
     private void Pause(PendingRequest<TClient> request, MonotonicTime now, TimeSpan? max = null) => request.Pause(now, _options.RetryPause, max ?? _options.RetryPauseMax);
 
     /// <summary>From now on its parts wait, and not the request itself: each has an outcome of its own, also when the time is over.</summary>
@@ -351,7 +370,8 @@ public sealed class Router<TClient>
         Answer(pending, pending.AtDeadline, now);
     }
 
-    private PendingRequest<TClient> AskForWatches(
+    /// <summary>Sends a request of the router's own, which has no client.</summary>
+    private PendingRequest<TClient> AskItself(
         KvRequest request, long deadline, Action<KvReply, MonotonicTime> onReply, MonotonicTime now)
     {
         var number = _pending.NextNumber();
@@ -369,7 +389,7 @@ public sealed class Router<TClient>
         }
         else
         {
-            _effects.Enqueue(new(request, null, reply));
+            _effects.Enqueue(new(request, null, reply.FinalFor(request.Request)));
         }
     }
 
@@ -411,7 +431,7 @@ public sealed class Router<TClient>
 
         while (now is { } from && whole.Gathering.Afterwards.TryDequeue(out var left))
         {
-            Ask(new PendingRequest<TClient>(_pending.NextNumber(), default!, left, from.Milliseconds + (long)_options.ScanTimeout.TotalMilliseconds) { Hears = static (_, _) => { } }, from);
+            AskItself(left, from.Milliseconds + (long)_options.ScanTimeout.TotalMilliseconds, static (_, _) => { }, from);
         }
     }
 }

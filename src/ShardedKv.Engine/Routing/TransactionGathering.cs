@@ -1,257 +1,214 @@
-using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Core.Routing;
 
-/// <summary>Takes a transaction through its shards: each but the last one prepares, the last one decides, the others do as it was decided (Groups.TransactionWrites).</summary>
-/// <remarks>Once a shard has given it up, that is noted where it is decided, and it begins anew under the next id, which follows from the first: sent again, it comes to the same one.</remarks>
-/// <param name="id">Of no other transaction.</param>
-internal sealed class TransactionGathering(Transaction transaction, Guid id) : Gathering
+/// <summary>Takes a transaction through its shards. Each shard but the last one prepares its part, the last one
+/// decides, and then the others apply their parts (<see cref="TransactionWrites"/>).</summary>
+/// <remarks>This class has what both coordinators share: the split into parts, and everything after the decision.
+/// </remarks>
+internal abstract class TransactionGathering(Transaction transaction) : Gathering
 {
-    private readonly List<Part> parts = [];
-    private int prepared;
-    private int missing;
+    private int unresolved;
     private Decision decided;
     private SessionToken seen = SessionToken.Empty;
-    private KvReply? answer;
-
-    private enum Phase
-    {
-        Prepares,
-        Decides,
-        Resolves,
-
-        /// <summary>Unlocks what was prepared, to begin anew.</summary>
-        GivesUp,
-    }
-
-    private Phase phase;
 
     public override bool IsScan => false;
 
-    public override KvReply? Answer => answer;
+    public override KvReply? Answer => Result;
 
-    /// <summary>It was done and all shards have answered, but one had finished its part without telling what it found.</summary>
-    public bool HasLostReplies => missing == 0 && parts.Exists(part => part.IsLost);
+    /// <summary>The transaction was applied and all shards have answered, but one of them no longer knows the results
+    /// of its operations.</summary>
+    public virtual bool HasLostReplies => unresolved == 0 && Parts.Exists(part => part.IsLost);
 
-    private Part Decider => parts[^1];
+    protected Transaction Transaction => transaction;
 
-    private Key? Conflict => transaction.If.Select(compare => (Key?)compare.Key).FirstOrDefault(key => parts.Exists(part => part.Result?.Conflict == key));
+    /// <summary>In the order of their shards. All transactions lock in this order, so they cannot deadlock.</summary>
+    protected List<TransactionPart> Parts { get; } = [];
+
+    protected TransactionPart Decider => Parts[^1];
+
+    /// <summary>The parts that are prepared before the decision.</summary>
+    protected IEnumerable<TransactionPart> Participants => Parts.Take(Parts.Count - 1);
+
+    /// <summary>The id under which the shards know the current attempt.</summary>
+    protected Guid Attempt { get; set; }
+
+    protected KvReply? Result { get; set; }
+
+    /// <param name="newId">Gives identifiers that are unique in the cluster.</param>
+    /// <param name="level">The cluster's feature level.</param>
+    public static TransactionGathering For(Transaction transaction, Func<SessionId> newId, int level) =>
+        level >= FeatureLevels.TransactionAttempts
+            ? new TransactionCoordinator(transaction, newId)
+            : new LegacyTransactionCoordinator(transaction, FirstId(transaction, newId));
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
-        var byShard = new SortedDictionary<ShardId, Part>();
-        Add(transaction.If.Select(compare => compare.Key), (part, place) => part.If.Add(place));
-        Add(transaction.Then.Select(operation => operation.Key), (part, place) => part.Then.Add(place));
-        Add(transaction.Else.Select(operation => operation.Key), (part, place) => part.Else.Add(place));
-        parts.AddRange(byShard.Values);
-        return [Next()];
-
-        void Add(IEnumerable<Key> keys, Action<Part, int> add)
-        {
-            foreach (var (place, key) in keys.Index())
-            {
-                var shard = configuration.Find(RoutingKey.Of(key.Span, hashing))!.Shard;
-                if (!byShard.TryGetValue(shard, out var part))
-                {
-                    byShard.Add(shard, part = new Part(key));
-                }
-
-                add(part, place);
-            }
-        }
+        Parts.AddRange(TransactionPart.Split(transaction, configuration, hashing));
+        return FirstSteps();
     }
 
     public override KvRequest? Take(int part, KvReply reply)
     {
         seen = seen.With(reply.Mark);
-        if (reply is not StepDone done)
+        if (unresolved == 0)
         {
-            Fail(reply);
-            return null;
+            return TakeBeforeDecision(part, reply);
         }
 
-        var result = StepResult.Of(done);
-        switch (phase)
-        {
-            case Phase.Prepares:
-                parts[prepared++].Result = result;
-                return Next();
-            case Phase.Decides:
-                Decider.Result = result;
-                Decided(result.Decision);
-                return null;
-            case Phase.GivesUp:
-                return --missing == 0 ? Again() : null;
-            default:
-                parts[part].Result = result with { Conflict = parts[part].Result!.Conflict };
-                parts[part].IsLost = result.Decision == Decision.None;
-                parts[part].IsResolved = true;
-                if (--missing == 0)
-                {
-                    Finish();
-                }
-
-                return null;
-        }
+        TakeResolved(Parts[part], reply);
+        return null;
     }
 
-    private TransactionStep Next()
-    {
-        var part = parts[prepared];
-        if (prepared < parts.Count - 1)
-        {
-            return StepOf(part, StepKind.Prepare) with { Keys = [Decider.Key] };
-        }
+    /// <summary>The same at every node for a transaction that has an id, and random for one that has none.</summary>
+    protected static Guid FirstId(Transaction transaction, Func<SessionId> newId) =>
+        transaction.Id is { } id ? SessionStamp.TransactionId(id, transaction.Key) : newId().Value;
 
-        phase = Phase.Decides;
-        return StepOf(part, StepKind.Commit) with
+    protected abstract IReadOnlyList<KvRequest> FirstSteps();
+
+    /// <inheritdoc cref="Take"/>
+    protected abstract KvRequest? TakeBeforeDecision(int part, KvReply reply);
+
+    /// <summary>What the comparisons and trial runs of several parts have found, taken together.</summary>
+    protected StepResult Findings(params IEnumerable<StepResult?> results)
+    {
+        List<StepResult> known = [.. results.OfType<StepResult>()];
+        var conflict = known.Min(result => result.ConflictPlace ?? FirstComparisonOf(result.Conflict));
+        return new StepResult(Decision.None)
         {
-            Keys = [.. parts.Take(prepared).Select(other => other.Key)],
-            Decision = Conflict is null ? Decision.Then : Decision.Else,
-            ThenIsRefused = parts.Exists(other => other.Result?.ThenRefused is not null),
-            ElseIsRefused = parts.Exists(other => other.Result?.ElseRefused is not null),
+            Conflict = conflict is { } place ? transaction.If[place].Key : null,
+            ConflictPlace = conflict,
+            ThenRefused = known.Find(result => result.ThenRefused is not null)?.ThenRefused,
+            ElseRefused = known.Find(result => result.ElseRefused is not null)?.ElseRefused,
         };
     }
 
-    private void Decided(Decision decision)
+    protected TransactionStep Prepare(TransactionPart part) =>
+        part.Step(StepKind.Prepare, Attempt) with { Keys = [Decider.Key] };
+
+    /// <param name="found">By the participants.</param>
+    protected TransactionStep Commit(StepResult found) => Decider.Step(StepKind.Commit, Attempt) with
     {
-        decided = decision;
-        if (decision == Decision.Abort)
+        Keys = [.. Participants.Select(part => part.Key)],
+        Decision = found.Conflict is null ? Decision.Then : Decision.Else,
+        ThenIsRefused = found.ThenRefused is not null,
+        ElseIsRefused = found.ElseRefused is not null,
+    };
+
+    protected TransactionStep Resolve(TransactionPart part, Decision decision) =>
+        new(part.Key, StepKind.Resolve, Attempt) { Decision = decision, Keys = part.Keys };
+
+    /// <summary>Gives the step an id if the transaction has one, so that the shard keeps its answer for a retry.
+    /// </summary>
+    /// <param name="id">The step's id is derived from it.</param>
+    protected TransactionStep Named(TransactionStep step, Guid id) => transaction.Id is null
+        ? step
+        : step with { Id = SessionStamp.StepId(id, (int)step.Kind), Number = transaction.Number };
+
+    /// <summary>Unlocks the keys of these parts. Only for an attempt that can no longer commit.</summary>
+    protected void Release(IEnumerable<TransactionPart> parts) =>
+        Leave(parts.Select(part => Resolve(part, Decision.Abort)));
+
+    /// <summary>Unlocks the keys of these parts after asking the deciding shard, which aborts the attempt unless it has
+    /// committed. For an attempt whose commit may still be on its way.</summary>
+    protected void Settle(IEnumerable<TransactionPart> parts) =>
+        Leave(parts.Select(part => new UnfinishedTransaction(part.Key, Attempt, Decider.Key, part.Keys)));
+
+    /// <returns>Null: no operation of the chosen branch was refused.</returns>
+    protected static TransactionRefused? RefusalIn(StepResult found) =>
+        (found.Conflict is null ? found.ThenRefused : found.ElseRefused) is var (key, why)
+            ? new TransactionRefused(key, (Rejected)why.ToReply())
+            : null;
+
+    /// <summary>The answer when a step has failed before any decision is known.</summary>
+    /// <param name="mayCommit">The failed step is the commit.</param>
+    protected KvReply Failure(KvReply reply, bool mayCommit) => reply switch
+    {
+        // Only the deciding shard knows whether this is a retry of a transaction that has committed.
+        Unavailable or OutcomeUnknown when transaction.Id is not null => new OutcomeUnknown(
+            "a shard did not answer in time, so it is not known whether the transaction was applied; "
+            + "send it again with the same id"),
+        OutcomeUnknown when !mayCommit => new Unavailable("a shard did not answer in time; nothing was done"),
+        _ => reply,
+    };
+
+    /// <summary>The attempt has committed: the participants apply their parts.</summary>
+    /// <param name="commit">The deciding shard's answer, with the transaction's first conflict.</param>
+    protected void Committed(StepResult commit)
+    {
+        (decided, Decider.Result, unresolved) = (commit.Decision, commit, Parts.Count - 1);
+        foreach (var (place, part) in Participants.Index())
         {
-            var refused = parts.Select(part => Conflict is null ? part.Result!.ThenRefused : part.Result!.ElseRefused).FirstOrDefault(refused => refused is not null);
-            if (refused is var (key, why))
-            {
-                answer = new TransactionRefused(key, (Rejected)why.ToReply());
-                Release();
-                return;
-            }
-
-            phase = Phase.GivesUp;
-            missing = prepared;
-            for (var part = 0; part < prepared; part++)
-            {
-                Asks.Enqueue((part, Unnamed(Resolve(parts[part], decision))));
-            }
-
-            return;
+            Asks.Enqueue((place, Named(Resolve(part, decided), Attempt)));
         }
 
-        if (prepared == 0)
+        if (unresolved == 0)
         {
             Finish();
-            return;
-        }
-
-        phase = Phase.Resolves;
-        missing = prepared;
-        for (var part = 0; part < prepared; part++)
-        {
-            Asks.Enqueue((part, Resolve(parts[part], decision)));
         }
     }
 
-    private TransactionStep Again()
+    private int? FirstComparisonOf(Key? key) =>
+        key is null ? null : transaction.If.TakeWhile(compare => compare.Key != key).Count();
+
+    private void TakeResolved(TransactionPart part, KvReply reply)
     {
-        (id, prepared, phase) = (SessionStamp.StepId(id, 0).Value, 0, Phase.Prepares);
-        parts.ForEach(part => part.Result = null);
-        return Next();
+        if (reply is not StepDone done)
+        {
+            Result = new OutcomeUnknown("the transaction was applied, but a shard did not return its results in time");
+
+            // Otherwise their keys would stay locked until the shards finish the transaction by themselves.
+            Leave(Participants.Where(left => !left.IsResolved).Select(left => Named(Resolve(left, decided), Attempt)));
+            return;
+        }
+
+        part.Result = StepResult.Of(done);
+        part.IsResolved = true;
+        if (--unresolved == 0)
+        {
+            Finish();
+        }
     }
 
     private void Finish()
     {
-        if (prepared > 0)
+        if (Parts.Count > 1)
         {
-            Leave(Unnamed(Step(Decider.Key, StepKind.Confirm)) with { Keys = [.. parts.Take(prepared).Select(part => part.Key)] });
+            // It has no id: nobody waits for it, and repeating it changes nothing.
+            Leave(new TransactionStep(Decider.Key, StepKind.Confirm, Attempt)
+            {
+                Keys = [.. Participants.Select(part => part.Key)],
+            });
         }
 
         if (HasLostReplies)
         {
-            answer = new OutcomeUnknown("the transaction was done, so slowly that a shard finished it by itself; what its operations found is not known here");
+            Result = new OutcomeUnknown(
+                "the transaction was applied, but a shard finished its part by itself and has not kept the results");
             return;
         }
 
         var replies = new KvReply[decided == Decision.Then ? transaction.Then.Length : transaction.Else.Length];
-        foreach (var part in parts)
+        foreach (var part in Parts)
         {
-            foreach (var (place, stored) in (decided == Decision.Then ? part.Then : part.Else).Zip(part.Result!.Replies))
+            if (part.Result!.ThenRefused is var (key, _))
+            {
+                Result = new OutcomeUnknown(
+                    $"the transaction committed, but the shard of '{key}' could not apply its part: "
+                    + "the key changed while it was locked, which a restore can cause");
+                return;
+            }
+
+            foreach (var (place, stored) in part.PlacesIn(decided).Zip(part.Result.Replies))
             {
                 replies[place] = stored.ToReply();
             }
         }
 
-        answer = new TransactionDone(Conflict, [.. replies]) { Seen = seen };
-    }
-
-    /// <summary>A shard did not answer in time. Before the decision was asked for, nothing is done and nothing will be.</summary>
-    private void Fail(KvReply reply)
-    {
-        answer ??= phase switch
-        {
-            Phase.Prepares => reply is OutcomeUnknown ? new Unavailable("a shard did not answer in time; nothing was done") : reply,
-            Phase.Decides => reply,
-            Phase.GivesUp => new Unavailable("the transaction took so long that a shard has given it up; nothing was done"),
-            _ => new OutcomeUnknown("the transaction was done, and a shard did not say in time what its operations found"),
-        };
-        if (phase == Phase.Prepares && transaction.Id is null)
-        {
-            Release();
-        }
-        else if (phase is Phase.Prepares or Phase.Decides)
-        {
-            // Even if nothing was done so far: a copy of the question may be under way. And whoever sends the transaction again is told by each shard that it is prepared, as before: where it
-            // is decided, it has to be known that it is not.
-            Leave(parts.Take(prepared).Select(part => new UnfinishedTransaction(part.Key, id, Decider.Key, Resolve(part, Decision.Abort).Keys)));
-        }
-        else if (phase == Phase.Resolves)
-        {
-            // Their keys would stay locked until the shards look after them by themselves.
-            Leave(parts.Take(prepared).Where(part => !part.IsResolved).Select(part => Resolve(part, decided)));
-        }
-    }
-
-    private void Release() => Leave(parts.Take(prepared).Select(part => Unnamed(Resolve(part, Decision.Abort))));
-
-    private TransactionStep Resolve(Part part, Decision decision) => Step(part.Key, StepKind.Resolve) with { Decision = decision, Keys = [.. StepOf(part, StepKind.Prepare).PartKeys] };
-
-    private TransactionStep StepOf(Part part, StepKind kind) => Step(part.Key, kind) with
-    {
-        Holding = transaction.Holding,
-        If = [.. part.If.Select(place => transaction.If[place])],
-        Then = [.. part.Then.Select(place => transaction.Then[place])],
-        Else = [.. part.Else.Select(place => transaction.Else[place])],
-    };
-
-    /// <summary>Under an id that follows from the transaction's, if it has one: asked for again, each step is answered as before.</summary>
-    private TransactionStep Step(Key key, StepKind kind) =>
-        new(key, kind, id) { Id = transaction.Id is null ? null : SessionStamp.StepId(id, (int)kind), Number = transaction.Number };
-
-    /// <summary>Nobody waits for its answer, and done again it changes nothing. Under the client's number it would be refused once the client has the transaction's.</summary>
-    private static TransactionStep Unnamed(TransactionStep step) => step with { Id = null, Number = null };
-
-    /// <summary>What concerns one shard.</summary>
-    private sealed class Part(Key key)
-    {
-        /// <summary>One of the shard's, by which it is found.</summary>
-        public Key Key => key;
-
-        /// <summary>Places in the transaction's list.</summary>
-        public List<int> If { get; } = [];
-
-        /// <summary>As <see cref="If"/>.</summary>
-        public List<int> Then { get; } = [];
-
-        /// <summary>As <see cref="If"/>.</summary>
-        public List<int> Else { get; } = [];
-
-        public StepResult? Result { get; set; }
-
-        public bool IsResolved { get; set; }
-
-        /// <summary>Somebody else has finished it.</summary>
-        public bool IsLost { get; set; }
+        Result = new TransactionDone(Decider.Result!.Conflict, [.. replies]) { Seen = seen };
     }
 }

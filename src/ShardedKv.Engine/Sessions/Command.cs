@@ -4,4 +4,11 @@ namespace ShardedKv.Core.Requests;
 
 /// <summary>A write under its session, as it stands in the log. Encoded once, at the door (<see cref="CommandCodec"/>); the bytes go
 /// unchanged into peer messages, the entry and the journal.</summary>
-public sealed record Command(SessionStamp Stamp, KvRequest Request);
+public sealed record Command(SessionStamp Stamp, KvRequest Request)
+{
+    /// <summary>What the router knows about the request's fencing token.</summary>
+    internal TokenCheck TokenCheck { get; init; }
+
+    /// <summary>The feature level whose rules are to apply, if that is higher than the request itself needs.</summary>
+    internal int Level { get; init; }
+}

@@ -11,6 +11,7 @@ public static class CommandCodec
     internal const int KvField = 2;
     internal const int DigestField = 6;
     internal const int NameField = 7;
+    internal const int TokenCheckField = 8;
 
     public static byte[] Encode(Command command)
     {
@@ -22,9 +23,10 @@ public static class CommandCodec
             + WireWriter.SizeOfNumber(stamp.LowWater)
             + WireWriter.SizeOfMessage(request)
             + (stamp.Digest is null ? 0 : WireWriter.SizeOfMessage(16))
-            + (stamp.Name is null ? 0 : WireWriter.SizeOfMessage(16));
+            + (stamp.Name is null ? 0 : WireWriter.SizeOfMessage(16))
+            + WireWriter.SizeOfNumber((long)command.TokenCheck);
 
-        var level = Math.Max(CommandLevel.Of(command.Request), CommandLevel.Of(stamp.Digest, stamp.Name));
+        var level = CommandLevel.Of(command);
         var bytes = GC.AllocateUninitializedArray<byte>(
             WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfMessage(inner) + CommandLevel.SizeOf(level));
         var writer = new WireWriter(bytes);
@@ -46,6 +48,7 @@ public static class CommandCodec
             writer.Id(NameField, name.Value);
         }
 
+        writer.Number(TokenCheckField, (long)command.TokenCheck);
         CommandLevel.Write(ref writer, level);
         return bytes;
     }

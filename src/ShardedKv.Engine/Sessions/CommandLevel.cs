@@ -14,6 +14,7 @@ internal static class CommandLevel
     /// <summary>What must be known before it may be sent.</summary>
     public static int Of(KvRequest request) => request switch
     {
+        TransactionStep { IsAttempt: true } => FeatureLevels.TransactionAttempts,
         { IsWrite: true } when ReservedKeys.Contains(request.Key.Span) => FeatureLevels.Objects,
         { Holding: not null } or AcquireLock or RenewLock or ReleaseLock or GetLock => FeatureLevels.Locks,
         Batch batch => batch.Operations.Aggregate(FeatureLevels.Batches, (level, operation) => Math.Max(level, Of(operation))),
@@ -33,7 +34,15 @@ internal static class CommandLevel
         _ => Of(RequestCodec.KindOf(request)),
     };
 
-    public static int Of(in CommandView write) => Math.Max(Of(write.Request), Of(write.Digest, write.Name));
+    public static int Of(Command command) => Math.Max(
+        Math.Max(Of(command.Request), Of(command.Stamp.Digest, command.Stamp.Name)),
+        Math.Max(Of(command.TokenCheck), command.Level));
+
+    public static int Of(in CommandView write) =>
+        Math.Max(Math.Max(Of(write.Request), Of(write.Digest, write.Name)), Of(write.TokenCheck));
+
+    private static int Of(TokenCheck check) =>
+        check == TokenCheck.Trusted ? FeatureLevels.First : FeatureLevels.CheckedTokens;
 
     /// <summary>Of a stamp.</summary>
     public static int Of(RequestDigest? digest, SessionId? name) =>

@@ -20,6 +20,8 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
 
     public RequestView Request { get; } = request;
 
+    public TokenCheck TokenCheck { get; init; }
+
     public static CommandView Of(ReadOnlyMemory<byte> bytes)
     {
         Guid session = default;
@@ -28,6 +30,7 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
         var lowWater = 0L;
         RequestDigest? digest = null;
         SessionId? name = null;
+        var check = TokenCheck.Trusted;
         ReadOnlyMemory<byte> request = default;
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
@@ -55,16 +58,22 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
                 case CommandCodec.NameField:
                     name = new SessionId(reader.ReadId(type));
                     break;
+                case CommandCodec.TokenCheckField:
+                    check = (TokenCheck)reader.ReadNumber(type);
+                    break;
                 default:
                     reader.Skip(type);
                     break;
             }
         }
 
-        return new CommandView(
-            new SessionKey(new LogTime(openedAt), new SessionId(session)), sequence, lowWater, digest, name, RequestView.Of(request));
+        var key = new SessionKey(new LogTime(openedAt), new SessionId(session));
+        return new CommandView(key, sequence, lowWater, digest, name, RequestView.Of(request)) { TokenCheck = check };
     }
 
     public Command ToCommand() =>
-        new(new SessionStamp(Session.Session, Session.OpenedAt, Sequence, LowWater) { Digest = Digest, Name = Name }, Request.ToRequest());
+        new(new SessionStamp(Session.Session, Session.OpenedAt, Sequence, LowWater) { Digest = Digest, Name = Name }, Request.ToRequest())
+        {
+            TokenCheck = TokenCheck,
+        };
 }

@@ -31,11 +31,15 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
         Span<byte> name = new byte[16 + write.Key.Memory.Length];
         id.Value.TryWriteBytes(name, bigEndian: true, out _);
         write.Key.Span.CopyTo(name[16..]);
-        var (request, digest) = (new SessionId(Digested(name)), new RequestDigest(Digested(RequestCodec.Encode(ByContent(write)))));
+        var (request, digest) = (new SessionId(Digested(name)), DigestOf(write));
         return number is null
             ? new(request, now, 1, 0) { Digest = digest }
             : new(new SessionId(number.Client), now, number.Value, number.Done) { Digest = digest, Name = request };
     }
+
+    /// <summary>Two writes under one id are the same request if this is equal.</summary>
+    internal static RequestDigest DigestOf(KvWrite write) =>
+        (write as TransactionStep)?.TransactionDigest ?? new(Digested(RequestCodec.Encode(ByContent(write))));
 
     /// <summary>What names a transaction that was given an id.</summary>
     internal static Guid TransactionId(RequestId id, Keys.Key first) => Digested([.. id.Value.ToByteArray(bigEndian: true), .. first.Span]);

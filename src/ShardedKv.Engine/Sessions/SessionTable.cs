@@ -127,6 +127,21 @@ internal sealed class SessionTable(byte[] prefix)
         return session.Count >= limits.SessionRepliesMax || session.ValueBytes >= ReplyValueBytesMax ? new Busy(RetryAfter) : null;
     }
 
+    /// <summary>What <see cref="Judge"/> would answer to a write that was applied before. Changes nothing.</summary>
+    /// <returns>Null: no answer is kept for this write.</returns>
+    public KvReply? KeptAnswer(in CommandView command, LogTime now, StoreLimits limits)
+    {
+        if (command.Digest is { } digest)
+        {
+            return Known(command.Name ?? command.Session.Session, digest, now, limits);
+        }
+
+        return Refusal(command.Session.OpenedAt, now, limits) is null
+            && sessions.TryGetValue(command.Session, out var session) && session.TryGet(command.Sequence, out var reply)
+            ? reply.ToReply()
+            : null;
+    }
+
     public void Remember(in CommandView command, StoredReply reply)
     {
         if (command is { Digest: { } digest, Name: null })

@@ -12,6 +12,10 @@ internal sealed record StepResult(Decision Decision)
     /// <summary>The first key whose comparison does not hold here.</summary>
     public Key? Conflict { get; init; }
 
+    /// <summary>Of a step with <see cref="TransactionStep.IsAttempt"/>: the place of that comparison, because a key can
+    /// be compared more than once. A shard counts in its part's list, a coordinator in the transaction's.</summary>
+    public int? ConflictPlace { get; init; }
+
     /// <summary>The first operation of Then that cannot be done.</summary>
     public (Key Key, StoredReply Why)? ThenRefused { get; init; }
 
@@ -20,12 +24,27 @@ internal sealed record StepResult(Decision Decision)
     /// <summary>Of the operations that were done, in their order.</summary>
     public List<StoredReply> Replies { get; init; } = [];
 
-    public StoredReply ToStored()
+    /// <summary>Of a commit with <see cref="TransactionStep.IsAttempt"/>: the attempt that was decided, which is an
+    /// earlier one if the transaction is a retry. Null: the attempt had been aborted before its commit came.</summary>
+    public Guid? Attempt { get; init; }
+
+    /// <summary>With <see cref="Attempt"/>: its <see cref="TransactionStep.Found"/>.</summary>
+    public ReadOnlyMemory<byte> FoundBytes { get; init; }
+
+    /// <summary>What the other shards found when <see cref="Attempt"/> prepared them.</summary>
+    public StepResult Found => Of(new StepDone((long)Decision.None, FoundBytes));
+
+    public StoredReply ToStored() => new(ReplyKind.StepDone, (long)Decision, Encode());
+
+    /// <summary>Everything but the decision.</summary>
+    public byte[] Encode()
     {
         var refusals = new[] { ThenRefused, ElseRefused }.Select((refused, place) => (Field: 2 + place, Bytes: refused is var (key, why) ? Encode(key, why) : [])).ToArray();
         var replies = BatchReplies.Encode(Replies);
         var conflict = Conflict is { } there ? there.Span : default;
-        var bytes = new byte[WireWriter.SizeOfBytes(conflict.Length) + refusals.Sum(refused => WireWriter.SizeOfBytes(refused.Bytes.Length)) + WireWriter.SizeOfBytes(replies.Length)];
+        var bytes = new byte[WireWriter.SizeOfBytes(conflict.Length) + refusals.Sum(refused => WireWriter.SizeOfBytes(refused.Bytes.Length)) + WireWriter.SizeOfBytes(replies.Length)
+            + (Attempt is null ? 0 : WireWriter.SizeOfMessage(16)) + WireWriter.SizeOfBytes(FoundBytes.Length)
+            + WireWriter.SizeOfNumber(ConflictPlace + 1 ?? 0)];
         var writer = new WireWriter(bytes);
         writer.Bytes(1, conflict);
         foreach (var (field, refused) in refusals)
@@ -34,13 +53,22 @@ internal sealed record StepResult(Decision Decision)
         }
 
         writer.Bytes(4, replies);
-        return new StoredReply(ReplyKind.StepDone, (long)Decision, bytes);
+        if (Attempt is { } attempt)
+        {
+            writer.Id(5, attempt);
+        }
+
+        writer.Bytes(6, FoundBytes.Span);
+        writer.Number(7, ConflictPlace + 1 ?? 0);
+        return bytes;
     }
 
     /// <exception cref="CoreFormatException">Not a result of a step.</exception>
     public static StepResult Of(StepDone done)
     {
-        ReadOnlyMemory<byte> conflict = default, then = default, otherwise = default, replies = default;
+        ReadOnlyMemory<byte> conflict = default, then = default, otherwise = default, replies = default, found = default;
+        Guid? attempt = null;
+        int? place = null;
         var reader = new WireReader(done.Value);
         while (reader.TryReadTag(out var field, out var type))
         {
@@ -58,6 +86,15 @@ internal sealed record StepResult(Decision Decision)
                 case 4:
                     replies = reader.ReadBytes(type);
                     break;
+                case 5:
+                    attempt = reader.ReadId(type);
+                    break;
+                case 6:
+                    found = reader.ReadBytes(type);
+                    break;
+                case 7:
+                    place = (int)reader.ReadNumber(type) - 1;
+                    break;
                 default:
                     reader.Skip(type);
                     break;
@@ -70,6 +107,9 @@ internal sealed record StepResult(Decision Decision)
             ThenRefused = then.IsEmpty ? null : DecodeRefusal(then),
             ElseRefused = otherwise.IsEmpty ? null : DecodeRefusal(otherwise),
             Replies = [.. BatchCodec.Items(replies).Select(item => KeptReply.Decode(item).Reply)],
+            ConflictPlace = place,
+            Attempt = attempt,
+            FoundBytes = found,
         };
     }
 

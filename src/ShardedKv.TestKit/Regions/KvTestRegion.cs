@@ -88,7 +88,7 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
                     _ = _group.Do(request, WatchDeadline);
                 }
 
-                return Task.FromResult(planned.Reply);
+                return Task.FromResult(planned.Reply.FinalFor(request));
             }
 
             answer = _group.Do(request, deadline ?? WatchDeadline);

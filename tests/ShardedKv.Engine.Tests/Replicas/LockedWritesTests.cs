@@ -1,3 +1,4 @@
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Replicas;
@@ -11,7 +12,7 @@ public sealed class LockedWritesTests
 {
     private static readonly Key Hot = Key.FromText("hot");
     private static readonly Key Other = Key.FromText("other");
-    private static readonly long Starved = (long)LockedWrites<string>.StarvesAfter.TotalMilliseconds;
+    private static readonly long Starved = (long)LockWaiters<string>.StarvesAfter.TotalMilliseconds;
 
     private readonly ReplicaUnderTest _under = new();
 
@@ -78,6 +79,62 @@ public sealed class LockedWritesTests
         Assert.Equal("kept", Assert.Single(_under.Single<AnswerRequests<string>>().Origins));
     }
 
+    [Fact]
+    public void A_starving_write_of_two_keys_keeps_younger_transactions_from_locking_either_until_it_is_applied()
+    {
+        var both = new Batch([new Increment(Hot), new Increment(Other)]);
+        Starve("both");
+        Write("both", both);
+        Write("frees one", Resolve(Hot));
+        Assert.Equal(["frees one", "both"], Logged());
+        _under.Replica.FoundLocked("both");
+        Applied();
+
+        Write("newcomer", Prepare(Hot));
+        Assert.Equal(["newcomer"], TurnedAway());
+        Write("frees the other", Resolve(Other));
+        Write("both", both);
+        Assert.Equal(["frees the other", "both"], Logged());
+        Applied();
+
+        Write("newcomer", Prepare(Hot));
+        Assert.Equal(["newcomer"], Logged());
+    }
+
+    [Fact]
+    public void A_starving_listing_keeps_younger_transactions_from_its_range_only_while_it_asks()
+    {
+        Starve("older");
+        ScanFor(milliseconds: 240);
+
+        Write("inside", Prepare(Hot));
+        Assert.Equal(["inside"], TurnedAway());
+        Write("outside", Prepare(Other));
+        Write("older", Prepare(Hot));
+        Write("frees it", Resolve(Hot));
+        Assert.Equal(["outside", "frees it", "older"], Logged());
+
+        _under.Pass((long)LockWaiters<string>.ReservedFor.TotalMilliseconds);
+        Write("inside", Prepare(Hot));
+        Assert.Equal(["inside"], Logged());
+    }
+
+    [Fact]
+    public void A_listing_that_waits_for_a_stuck_transaction_leaves_its_range_to_others_half_of_the_time()
+    {
+        ScanFor(milliseconds: 2_000);
+        var logged = 0;
+
+        for (var attempt = 0; attempt < 50; attempt++)
+        {
+            ScanFor(milliseconds: 40);
+            Write($"writer {attempt}", Prepare(Hot));
+            logged += Logged().Count;
+        }
+
+        Assert.Equal(25, logged);
+    }
+
     private static TransactionStep Prepare(Key key) => new(key, StepKind.Prepare, Guid.NewGuid()) { Then = [new Increment(key, 1)], Keys = [Other] };
 
     private static TransactionStep Resolve(Key key) => new(key, StepKind.Resolve, Guid.NewGuid()) { Decision = Decision.Then, Keys = [key] };
@@ -95,6 +152,26 @@ public sealed class LockedWritesTests
 
     private void Write(string origin, KvWrite write) =>
         _under.Replica.Write(origin, CommandCodec.Encode(new Command(new SessionStamp(new SessionId(Guid.NewGuid()), new LogTime(1), 1, 0), write)));
+
+    /// <summary>A listing of the hot key's prefix finds it locked and asks again every 40 ms.</summary>
+    private void ScanFor(int milliseconds)
+    {
+        var scan = new Scan(KeyRange.Prefix("h")) { Shard = new RoutingRange(0, 1L << 32), ShardBytesMax = 1024 };
+        for (; milliseconds > 0; milliseconds -= 40)
+        {
+            _under.Pass(40);
+            _under.Replica.Read("listing", FoundLockedField.AddTo(RequestCodec.Encode(scan), new LogTime(1)));
+        }
+    }
+
+    private void Applied() => _under.Replica.Applied(_under.Life.Status.Commit, null);
+
+    private List<string> TurnedAway()
+    {
+        var answer = _under.Single<AnswerRequests<string>>();
+        Assert.Equal(TransactionWrites.Locked, answer.Reply);
+        return [.. answer.Origins];
+    }
 
     private List<string?> Logged() => [.. _under.Effects().OfType<ApplyEntry<string>>().SelectMany(entry => entry.Origins)];
 }

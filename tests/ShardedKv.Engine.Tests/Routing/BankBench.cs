@@ -1,11 +1,13 @@
 using System.Collections.Immutable;
 using System.Text;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Store;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Raft;
 
@@ -21,17 +23,20 @@ internal sealed class BankBench
     private readonly Dictionary<string, KvReply> _answers = [];
     private readonly HashSet<PendingRequest<string>> _answered = [];
     private readonly Random _random;
-    private readonly MetaState _meta;
+    private MetaState _meta;
     private long _time;
 
-    public BankBench(int seed = 0, int regions = 1, int shards = 8, StoreLimits? limits = null)
+    public BankBench(int seed = 0, int regions = 1, int shards = 8, StoreLimits? limits = null, int level = FeatureLevels.Known)
     {
         _random = new Random(seed);
         Group = GroupUnderTest.Serving(limits, shards);
         var placement = new Placement(GroupUnderTest.Group, 1, [new(new ReplicaId(1), new NodeName("n1"), default)]);
         _meta = new MetaState(
             new ClusterId(new Guid(1, 0, 0, new byte[8])), limits ?? new StoreLimits(), shards, 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty,
-            [GroupUnderTest.Configuration(1, shards)], ImmutableSortedDictionary<GroupId, Placement>.Empty.Add(GroupUnderTest.Group, placement), 1, "test", 2, 3);
+            [GroupUnderTest.Configuration(1, shards)], ImmutableSortedDictionary<GroupId, Placement>.Empty.Add(GroupUnderTest.Group, placement), 1, "test", 2, 3)
+        {
+            FeatureLevel = level,
+        };
         for (var i = 0; i < regions; i++)
         {
             _regions.Add(NewRegion());
@@ -42,6 +47,20 @@ internal sealed class BankBench
 
     /// <summary>What it is true of does not arrive.</summary>
     public Func<KvRequest, bool> IsLost { get; set; } = _ => false;
+
+    /// <summary>Requests that it is true of stay on their way, and others pass them.</summary>
+    public Func<KvRequest, bool> IsDelayed { get; set; } = _ => false;
+
+    /// <summary>How many keys transactions have locked.</summary>
+    public int LockedKeys => Group.Store.Snapshot().Scan(StoreKeys.ShardsDataFirst, StoreKeys.End)
+        .Count(row => row.Key.Span[StoreKeys.ShardPrefixBytes] == StoreKeys.LockKind);
+
+    /// <summary>Keys of different shards in the order in which a transaction visits them; the last decides.</summary>
+    public static Key[] KeysInLockOrder(int count)
+    {
+        var configuration = GroupUnderTest.Configuration(1, 8);
+        return [.. KeysOfShards(count).OrderBy(key => configuration.Find(key.RoutingKey)!.Shard)];
+    }
 
     /// <summary>Keys of so many different shards.</summary>
     public static Key[] KeysOfShards(int count, int shards = 8)
@@ -91,12 +110,13 @@ internal sealed class BankBench
     /// <returns>False: none is under way.</returns>
     public bool Step()
     {
-        if (_sent.Count == 0)
+        int[] arriving = [.. Enumerable.Range(0, _sent.Count).Where(sent => !IsDelayed(_sent[sent].Request.Request))];
+        if (arriving.Length == 0)
         {
             return false;
         }
 
-        var place = _random.Next(_sent.Count);
+        var place = arriving[_random.Next(arriving.Length)];
         var (region, request) = _sent[place];
         _sent.RemoveAt(place);
         if (IsLost(request.Request))
@@ -118,6 +138,31 @@ internal sealed class BankBench
         region.Replied(request.Correlation, ReplyCodec.Decode(ReplyCodec.Encode(reply)), new MonotonicTime(_time));
         Collect();
         return true;
+    }
+
+    /// <summary>Everything arrives that can, without any time passing.</summary>
+    public void Settle()
+    {
+        while (Step())
+        {
+        }
+    }
+
+    /// <summary>Everything arrives while this much time passes.</summary>
+    public void Run(int milliseconds, int step = 10)
+    {
+        for (Settle(); milliseconds > 0; milliseconds -= step)
+        {
+            Pass(step);
+            Settle();
+        }
+    }
+
+    /// <summary>The cluster rises to the newest feature level.</summary>
+    public void RaiseLevel()
+    {
+        _meta = _meta with { Version = _meta.Version + 1, FeatureLevel = FeatureLevels.Known };
+        _regions.ForEach(region => region.Configure(_meta, new MonotonicTime(_time)));
     }
 
     /// <summary>A region is gone with all that waits for it; another is in its place. What it has sent may arrive yet.</summary>

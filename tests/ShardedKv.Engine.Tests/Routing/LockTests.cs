@@ -113,11 +113,13 @@ public sealed class LockTests
     [Fact]
     public void What_a_shard_remembers_of_other_shards_locks_is_forgotten_after_a_day()
     {
+        var token = Held("a").Token;
         foreach (var key in BankBench.KeysOfShards(8))
         {
-            _bench.Do(new Put(key, default) { Holding = new LockToken(Name, 7) });
+            _bench.Do(new Put(key, default) { Holding = token });
         }
 
+        _bench.Do(new ReleaseLock(Name, Holder("a")));
         Assert.NotNull(_bench.Group.Machine.FirstExpiry);
         _bench.Group.Now = _bench.Group.Now.After((long)TimeSpan.FromDays(1).TotalMilliseconds);
         _bench.Pass(TimeSpan.FromSeconds(1));

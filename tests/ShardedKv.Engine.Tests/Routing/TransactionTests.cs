@@ -1,4 +1,5 @@
 using System.Text;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
@@ -9,14 +10,22 @@ using static ShardedKv.Engine.Tests.Routing.BankBench;
 namespace ShardedKv.Engine.Tests.Routing;
 
 /// <summary>Transactions over one shard and over several, by way of regions that may die in their midst.</summary>
-public sealed class TransactionTests
+public class TransactionTests
 {
     private const int Accounts = 5;
     private const long Each = 100;
 
     private static readonly Key[] Keys = BankBench.KeysOfShards(Accounts);
 
-    private readonly BankBench _bench = new();
+    private readonly BankBench _bench;
+    private readonly int _level;
+
+    public TransactionTests()
+        : this(FeatureLevels.Known)
+    {
+    }
+
+    protected TransactionTests(int level) => (_level, _bench) = (level, new BankBench(level: level));
 
     [Theory]
     [InlineData(0, 0), InlineData(0, 1), InlineData(1, 0), InlineData(2, 1)]
@@ -57,7 +66,7 @@ public sealed class TransactionTests
     {
         for (var part = 0; part < 3; part++)
         {
-            var bench = new BankBench((100 * seed) + part, regions: 3);
+            var bench = new BankBench((100 * seed) + part, regions: 3, level: _level);
             var random = new Random(seed + part);
             foreach (var key in Keys)
             {
@@ -138,7 +147,7 @@ public sealed class TransactionTests
     {
         for (var seed = 0; seed < 40; seed++)
         {
-            var bench = new BankBench(seed);
+            var bench = new BankBench(seed, level: _level);
             var transaction = new Transaction([], [.. Keys[..4].Select(key => new Increment(key))], [])
             {
                 Id = RequestId.FromText("again"),
@@ -229,7 +238,7 @@ public sealed class TransactionTests
     [Fact]
     public void A_shard_that_is_full_of_answers_finishes_a_transaction_all_the_same()
     {
-        var bench = new BankBench(limits: new StoreLimits { SessionsMax = 4 });
+        var bench = new BankBench(limits: new StoreLimits { SessionsMax = 4 }, level: _level);
         var transaction = new Transaction([], [.. Keys[..2].Select(key => new Increment(key))], []);
         bench.Do(transaction);
         foreach (var (key, number) in Keys[..2].SelectMany(key => Enumerable.Range(0, 4).Select(number => (key, number))))
@@ -338,7 +347,7 @@ public sealed class TransactionTests
         var first = new Transaction([], [new Increment(keys[0], 1), new Increment(keys[3], 1)], []) { Id = RequestId.FromText("order 17") };
         for (var run = 0; run < 300; run++)
         {
-            var bench = new BankBench(run, regions: 2);
+            var bench = new BankBench(run, regions: 2, level: _level);
             bench.Ask("first", first);
             for (var step = 0; step < run % 12; step++)
             {
@@ -361,3 +370,6 @@ public sealed class TransactionTests
         }
     }
 }
+
+/// <summary>The same while a node of the previous release keeps the cluster's feature level down.</summary>
+public sealed class LegacyTransactionTests() : TransactionTests(FeatureLevels.TransactionParts);

@@ -90,6 +90,12 @@ internal sealed class AtMostOnceCheck(ReferenceStore reference, Configuration co
             return;
         }
 
+        if (command.Request is TransactionStep { Kind: StepKind.Commit, IsAttempt: true } && reply is StepDone { Value.IsEmpty: true })
+        {
+            // An aborted attempt is no answer to its transaction: the next attempt has the same stamp.
+            return;
+        }
+
         if (command.Request.Holding is { } holding && reply is Done or NotFound or BatchDone)
         {
             _locks.Done(command.Request, holding, index);

@@ -1,0 +1,48 @@
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+
+namespace ShardedKv.Core.Groups;
+
+/// <summary>Applies a client's write to its shard at most once. An answer is kept for retries only if it is final.
+/// </summary>
+internal static class ShardCommands
+{
+    public static KvReply Apply(in CommandView command, ShardGeneration shard, GroupState state, ApplyScope scope)
+    {
+        var time = shard.TimeAt(state.LogTime);
+        if (TransactionWrites.IsHeldUp(command.Request, shard))
+        {
+            // A retry of a write that was applied need not wait for its keys.
+            return shard.KeptAnswer(command, time, state.Limits, scope)?.At(shard.Shard, shard.Revision, time)
+                ?? TransactionWrites.Locked;
+        }
+
+        state.ShardGenerations.Touch(shard);
+        var sessions = shard.Sessions(scope);
+        if ((sessions.Judge(command, time, state.Limits) ?? Undecided(command, shard, state, scope)) is { } judged)
+        {
+            return judged.At(shard.Shard, shard.Revision, judged.ShardTime ?? time);
+        }
+
+        var reply = command.TokenCheck == TokenCheck.Refuted
+            ? StoredReply.Rejected(RejectReason.LockLost)
+            : ShardWrites.Apply(command.Request, shard, time, state.Limits, scope);
+        sessions.Remember(command, reply);
+        return reply.ToReply().At(shard.Shard, shard.Revision, time);
+    }
+
+    /// <summary>Answers after which the router sends the write again under the same id.</summary>
+    /// <returns>Null: the write can be decided now.</returns>
+    private static KvReply? Undecided(in CommandView command, ShardGeneration shard, GroupState state, ApplyScope scope)
+    {
+        if (TransactionWrites.IsAbortedAttempt(command.Request, shard))
+        {
+            return new StepDone((long)Decision.Abort, default);
+        }
+
+        return command is { TokenCheck: TokenCheck.Unchecked, Request.Holding: { } token }
+            && LockRules.IsUnknown(token, shard, state.Limits.Hashing, scope)
+            ? new TokenUnknown()
+            : null;
+    }
+}

@@ -1,0 +1,97 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+
+namespace ShardedKv.Core.Routing;
+
+/// <summary>Coordinates transactions below <see cref="FeatureLevels.TransactionAttempts"/>, and retries of
+/// transactions that were first sent below that level.</summary>
+/// <remarks>Every step of a transaction with an id has an id that follows from it, and every shard keeps its own
+/// answers. When an attempt is aborted, the next one's id follows from that attempt's id, so a retry replays all
+/// attempts in order. The steps must keep their exact bytes, because shards recognize a retry by their digest.
+/// </remarks>
+internal sealed class LegacyTransactionCoordinator : TransactionGathering
+{
+    private int prepared;
+
+    /// <summary>Parts of an aborted attempt that are still being unlocked.</summary>
+    private int releasing;
+
+    /// <param name="firstAttempt">No other transaction has this id.</param>
+    public LegacyTransactionCoordinator(Transaction transaction, Guid firstAttempt)
+        : base(transaction) => Attempt = firstAttempt;
+
+    private bool IsDeciding => prepared == Parts.Count - 1;
+
+    protected override IReadOnlyList<KvRequest> FirstSteps() => [Next()];
+
+    protected override KvRequest? TakeBeforeDecision(int part, KvReply reply)
+    {
+        if (reply is not StepDone done)
+        {
+            Fail(reply);
+            return null;
+        }
+
+        if (releasing > 0)
+        {
+            return --releasing == 0 ? NextAttempt() : null;
+        }
+
+        Parts[prepared].Result = StepResult.Of(done);
+        if (IsDeciding)
+        {
+            Decided(Decider.Result!);
+            return null;
+        }
+
+        prepared++;
+        return Next();
+    }
+
+    private TransactionStep Next() => Named(
+        IsDeciding ? Commit(Findings(Participants.Select(part => part.Result))) : Prepare(Parts[prepared]), Attempt);
+
+    private void Decided(StepResult commit)
+    {
+        var found = Findings(Parts.Select(part => part.Result));
+        if (commit.Decision != Decision.Abort)
+        {
+            Committed(commit with { Conflict = found.Conflict });
+        }
+        else if (RefusalIn(found) is { } refusal)
+        {
+            Result = refusal;
+            Release(Participants);
+        }
+        else
+        {
+            releasing = prepared;
+            foreach (var (place, part) in Participants.Index())
+            {
+                Asks.Enqueue((place, Resolve(part, Decision.Abort)));
+            }
+        }
+    }
+
+    private TransactionStep NextAttempt()
+    {
+        (Attempt, prepared) = (SessionStamp.StepId(Attempt, 0).Value, 0);
+        return Next();
+    }
+
+    private void Fail(KvReply reply)
+    {
+        Result = Failure(reply, mayCommit: IsDeciding && releasing == 0);
+        var locked = Participants.Take(reply is OutcomeUnknown ? prepared + 1 : prepared);
+        if (releasing > 0 || (!IsDeciding && Transaction.Id is null))
+        {
+            Release(locked);
+        }
+        else
+        {
+            // The shards will tell a retry that these parts are prepared, so the deciding shard must know better.
+            Settle(locked);
+        }
+    }
+}
