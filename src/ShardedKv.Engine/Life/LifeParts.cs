@@ -49,7 +49,7 @@ internal sealed class LifeParts
     public StoreProgress Store { get; }
 
     /// <summary>The group's time.</summary>
-    public LogClock Clock { get; } = new();
+    public LogClock Clock { get; } = new() { Runs = false };
 
     public Proposals Proposals { get; }
 
@@ -100,6 +100,7 @@ internal sealed class LifeParts
             return;
         }
 
+        Clock.Runs = status.Leader is not null;
         if (!Leader.LeadsItself)
         {
             Proposals.Deposed(Leader.Hint);

@@ -48,6 +48,8 @@ public sealed class ReplicaLife
     /// <summary>The group's, as of the newest input; null before the first tick.</summary>
     internal LogTime? LogTime => parts.Clock.Now;
 
+    internal bool Leads => parts.Leader.LeadsItself;
+
     private bool TakesPart => !resetting && !stopped;
 
     /// <summary>Once a tick of the settings (20 ms by default). Time that passes while the log is being reset does not count.</summary>
@@ -73,6 +75,9 @@ public sealed class ReplicaLife
     /// <summary>No tick: only what bounded reads are judged by. The caller tells it before every input that carries no time: a
     /// process that stood still finds answers before its next tick, and they are as old as its rest was long.</summary>
     public void TimeIs(MonotonicTime now) => parts.TimeIs(now);
+
+    /// <summary>The process was paused since the last input. That time does not count as log time.</summary>
+    internal void StoodStillUntil(MonotonicTime now) => parts.Clock.SkipTo(now);
 
     /// <summary>How the disks are that the group's replicas write to, this one's included, as far as their nodes have said. Decides who had better lead.</summary>
     public void DisksAre(GroupDisks disks) => parts.Disk.Know(disks);

@@ -23,6 +23,7 @@ internal sealed class GroupReplica<TOrigin>
     private readonly GroupNodes nodes;
     private readonly ClientRequests<TOrigin> requests;
     private readonly LockedWrites<TOrigin> locked;
+    private readonly TimeKeeping timeKeeping;
     private readonly ConfigurationFollower configurations = new();
     private readonly MemberChanges members;
     private readonly GroupHandOffs<TOrigin> handOffs;
@@ -46,6 +47,7 @@ internal sealed class GroupReplica<TOrigin>
         nodes = new GroupNodes(life);
         requests = new ClientRequests<TOrigin>(life, nodes);
         locked = new LockedWrites<TOrigin>(requests.Write, requests.Refuse);
+        timeKeeping = new TimeKeeping(options.TickInterval);
         members = new MemberChanges(life, options.LagMax);
         handOffs = new GroupHandOffs<TOrigin>(life, options);
     }
@@ -76,6 +78,11 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>Before every other input: a process may have stood still since the last one.</summary>
     public void TimeIs(MonotonicTime time)
     {
+        if (tickedAt is not null && timeKeeping.StoodStill(now, time))
+        {
+            life.StoodStillUntil(time);
+        }
+
         now = time;
         life.TimeIs(time);
     }
@@ -93,6 +100,11 @@ internal sealed class GroupReplica<TOrigin>
 
         tickedAt = now;
         life.Tick(now, applied);
+        if (firstExpiry is not null && life is { Leads: true, LogTime: { } time } && timeKeeping.IsDue(applied, time))
+        {
+            Propose(TimeKeeping.Command());
+        }
+
         Follow(firstExpiry);
         return true;
     }
