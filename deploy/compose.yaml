@@ -3,9 +3,8 @@ name: skv
 
 x-node: &node
   image: skv
-  build:
-    context: ..
-    dockerfile: deploy/container/Dockerfile
+  # The image is built here, by n1. A registry's image of the same name would be a stranger's.
+  pull_policy: never
   restart: unless-stopped
   # The node stops within 15 s by itself: leaderships, flush, locks.
   stop_grace_period: 20s
@@ -20,6 +19,10 @@ x-node: &node
 services:
   n1:
     <<: *node
+    # Only one service builds: parallel builds of one tag can fail. Compose builds before it creates any container.
+    build:
+      context: ..
+      dockerfile: deploy/container/Dockerfile
     hostname: n1
     ports: ["127.0.0.1:8081:8080"]
     volumes: ["n1:/var/lib/skv"]

@@ -2,9 +2,10 @@
 FROM --platform=$BUILDPLATFORM mcr.microsoft.com/dotnet/sdk:10.0 AS build
 ARG TARGETARCH
 WORKDIR /source
-COPY global.json .
+COPY global.json .editorconfig ./
 COPY src src
-RUN dotnet publish -c Release -a $TARGETARCH src/ShardedKv.Cli -o /opt/skv
+# Without analyzers, so that a new rule in a newer SDK image cannot break this build.
+RUN dotnet publish -c Release -a $TARGETARCH -p:RunAnalyzers=false src/ShardedKv.Cli -o /opt/skv
 
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /opt/skv /opt/skv
