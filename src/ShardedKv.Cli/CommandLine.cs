@@ -68,17 +68,18 @@ internal static class CommandLine
     private static async Task<int> RunVerbAsync(string[] args)
     {
         var parsed = OptionRules.Parse(Root(), args);
-        if (parsed.Action is ParseErrorAction || (parsed.Action is not HelpAction && OptionRules.Unknown(parsed) is not null))
+        var isHelp = parsed.Action is HelpAction;
+        if (parsed.Action is ParseErrorAction || (!isHelp && OptionRules.Unknown(parsed) is not null))
         {
             await UsageErrors.WriteAsync(parsed).ConfigureAwait(false);
             return (int)ExitCode.Usage;
         }
 
-        if (parsed.Action is not HelpAction && OptionRules.Doubtful(parsed) is { } word)
+        if (!isHelp && OptionRules.Doubtful(parsed) is { } word)
         {
             await ErrorOutput.WarnAsync(
-                $"'{word}' is not an option of 'skv {parsed.CommandResult.Command.Name}', so it is taken as an argument. "
-                + "Put -- before it if that is what you mean.").ConfigureAwait(false);
+                $"'{word}' is not an option of 'skv {parsed.CommandResult.Command.Name}', "
+                + "so it is taken as an argument. Put -- before it if that is what you mean.").ConfigureAwait(false);
         }
 
         using var interruption = OwnSignals.Contains(parsed.CommandResult.Command.Name) ? null : new Interruption();

@@ -5,7 +5,7 @@ using Microsoft.Win32.SafeHandles;
 
 namespace ShardedKv.Cli.Files;
 
-/// <summary>What .NET's file classes do not offer: a file's type, its owner, and the real path of a directory.</summary>
+/// <summary>What .NET does not offer: a file's type, its owner, and the real path of a directory.</summary>
 [UnsupportedOSPlatform("windows")]
 internal static class UnixFiles
 {

@@ -41,7 +41,7 @@ internal sealed class CommandGuard
     public static ProcessStartInfo StartInfo(string pipe, TimeSpan grace, string[] command) =>
         OwnProgram.With([Marker, pipe, grace.ToString("c", CultureInfo.InvariantCulture), .. command]);
 
-    /// <returns>The exit code, which is the command's; null if the arguments are not from <see cref="StartInfo"/>.</returns>
+    /// <returns>The command's exit code; null if the arguments are not from <see cref="StartInfo"/>.</returns>
     public static Task<int>? RunIfAsked(string[] args) =>
         args is [Marker, var pipe, var time, _, ..]
         && int.TryParse(pipe, NumberStyles.None, CultureInfo.InvariantCulture, out var descriptor)
@@ -116,7 +116,10 @@ internal sealed class CommandGuard
     private async Task<int> GuardAsync(ProcessTree tree, int descriptor)
     {
         var closed = Task.Factory.StartNew(
-            () => PassOnSignals(tree, descriptor), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            () => PassOnSignals(tree, descriptor),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default);
         await Task.WhenAny(closed, tree.Root.WaitForExitAsync()).ConfigureAwait(false);
 
         // A command that ends by itself may leave a daemon running on purpose.
@@ -131,7 +134,8 @@ internal sealed class CommandGuard
     /// <summary>Returns when the pipe closes.</summary>
     private void PassOnSignals(ProcessTree tree, int descriptor)
     {
-        using var pipe = new AnonymousPipeClientStream(PipeDirection.In, descriptor.ToString(CultureInfo.InvariantCulture));
+        var handle = descriptor.ToString(CultureInfo.InvariantCulture);
+        using var pipe = new AnonymousPipeClientStream(PipeDirection.In, handle);
         while (pipe.ReadByte() is >= 0 and var signal)
         {
             _wasSignalled = true;
@@ -147,7 +151,7 @@ internal sealed class CommandGuard
     }
 
     /// <summary>A terminal sends Ctrl-C to the whole process group, so a SIGINT that reached the guard has reached the
-    /// command, too. It must not get a second one, which many programs take as an order to skip their clean-up.</summary>
+    /// command, too. It must not get a second one, which many programs take as an order to quit at once.</summary>
     private bool TakeOwnInterrupt()
     {
         var hasArrived = SpinWait.SpinUntil(() => Volatile.Read(ref _ownInterrupts) > 0, InterruptDelayMax);

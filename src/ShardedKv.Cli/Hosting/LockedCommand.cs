@@ -30,7 +30,8 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
         }
         catch (Win32Exception failure)
         {
-            await ErrorOutput.LineAsync($"The process that guards the command failed: {failure.Message}").ConfigureAwait(false);
+            await ErrorOutput.LineAsync($"The process that guards the command failed: {failure.Message}")
+                .ConfigureAwait(false);
             return (int)ExitCode.Failed;
         }
     }
@@ -44,14 +45,15 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
         }
         catch (OperationCanceledException)
         {
-            // The guard is told first: writing the message can block.
+            // The message comes last, because writing it can block.
             await pipe.DisposeAsync().ConfigureAwait(false);
             await Task.WhenAny(
                 guard.Root.WaitForExitAsync(CancellationToken.None),
                 Task.Delay(grace + GuardDelayMax, CancellationToken.None)).ConfigureAwait(false);
             await guard.EndAsync(TimeSpan.Zero).ConfigureAwait(false);
             await ErrorOutput.LineAsync(
-                "The lock could not be renewed in time, and somebody else may get it; the command is ended.").ConfigureAwait(false);
+                "The lock could not be renewed in time, and somebody else may get it; the command is ended.")
+                .ConfigureAwait(false);
             return (int)ExitCode.LockTaken;
         }
 

@@ -11,9 +11,7 @@ internal static class OwnProgram
 
         // Under "dotnet skv.dll" this process's program is dotnet itself.
         var isHosted = Path.GetFileNameWithoutExtension(program) == "dotnet";
-        return new ProcessStartInfo(program, isHosted ? arguments.Prepend(typeof(OwnProgram).Assembly.Location) : arguments)
-        {
-            UseShellExecute = false,
-        };
+        var all = isHosted ? arguments.Prepend(typeof(OwnProgram).Assembly.Location) : arguments;
+        return new ProcessStartInfo(program, all) { UseShellExecute = false };
     }
 }

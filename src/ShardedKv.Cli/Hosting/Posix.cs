@@ -14,7 +14,8 @@ internal static class Posix
     public static void Signal(int process, int signal) => _ = kill(process, signal);
 
     /// <summary>Whether a terminal's Ctrl-C for this process reaches the other one, too.</summary>
-    public static bool SharesProcessGroup(int process) => !OperatingSystem.IsWindows() && getpgid(process) == getpgid(0);
+    public static bool SharesProcessGroup(int process) =>
+        !OperatingSystem.IsWindows() && getpgid(process) == getpgid(0);
 
     /// <summary>Whether the other end of a pipe is closed. Always false on Windows.</summary>
     public static bool IsHungUp(int descriptor)

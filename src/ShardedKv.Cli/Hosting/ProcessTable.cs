@@ -9,7 +9,7 @@ internal static class ProcessTable
     {
         foreach (var folder in OperatingSystem.IsLinux() ? Directory.EnumerateDirectories("/proc") : [])
         {
-            // proc_pid_stat(5): the name is followed by the state and the parent; the twentieth field is the start time.
+            // proc_pid_stat(5): after the name come the state, the parent and, as the twentieth, the start time.
             if (int.TryParse(Path.GetFileName(folder), CultureInfo.InvariantCulture, out var id)
                 && Fields(folder) is [var state, var parent, ..] and { Length: >= 20 } fields)
             {

@@ -12,7 +12,7 @@ internal sealed class ProcessTree : IDisposable
     /// <summary>How long to wait for killed processes. Those of another user cannot be killed.</summary>
     private static readonly TimeSpan KillTimeMax = TimeSpan.FromSeconds(2);
 
-    /// <summary>Children that this process had before, because a shell started them and then ran <c>exec skv</c>.</summary>
+    /// <summary>Children that a shell started before it ran <c>exec skv</c>.</summary>
     private readonly HashSet<ProcessTable.Identity> _foreign;
 
     /// <exception cref="System.ComponentModel.Win32Exception">The program cannot be started.</exception>
@@ -46,7 +46,7 @@ internal sealed class ProcessTree : IDisposable
         }
     }
 
-    /// <summary>Does what Ctrl-C does: a shell acts on SIGINT only if the program that it waits for gets it, too.</summary>
+    /// <summary>Acts like Ctrl-C: a shell heeds SIGINT only if the program that it waits for gets it, too.</summary>
     public void Interrupt()
     {
         var job = Descendants().Where(Posix.SharesProcessGroup).ToArray();

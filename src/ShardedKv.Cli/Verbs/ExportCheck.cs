@@ -16,7 +16,8 @@ internal static class ExportCheck
 
     public static async Task WarnAsync(KvClientOptions connection, CancellationToken cancellation)
     {
-        if (await LevelAsync(connection, cancellation).ConfigureAwait(false) is >= FeatureLevels.Expiry and < FeatureLevels.ListedExpiry)
+        var level = await LevelAsync(connection, cancellation).ConfigureAwait(false);
+        if (level is >= FeatureLevels.Expiry and < FeatureLevels.ListedExpiry)
         {
             await ErrorOutput.WarnAsync(
                 "Until all nodes are upgraded, rows can lack expiresAfterMs, and their copies would never expire. "

@@ -21,8 +21,8 @@ internal static class GetVerb
         var more = new Argument<string[]>("more") { Description = "Further keys. All are printed as 'scan' does then: a key, a tab and its value on each line.", Arity = ArgumentArity.ZeroOrMore };
         var output = new Option<string?>("--output", "-o")
         {
-            Description = "Write the value to this path. A file is replaced once the whole value is there, and keeps its "
-                + "mode. Symbolic links are followed; pipes and devices are written to.",
+            Description = "Write the value to this path. A file is replaced once the whole value is there, and "
+                + "keeps its mode. Symbolic links are followed; pipes and devices are written to.",
             HelpName = "path",
         };
         var json = new Option<bool>("--json") { Description = "Print each key as a line of JSON, as 'scan --json' does." };

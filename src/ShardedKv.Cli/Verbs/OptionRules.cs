@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Help;
 using System.CommandLine.Parsing;
 using System.Text.RegularExpressions;
 
@@ -11,26 +12,19 @@ internal static partial class OptionRules
     /// <summary>A text is a text: an argument that begins with @ is no file to read more arguments from.</summary>
     private static readonly ParserConfiguration Literal = new() { ResponseFileTokenReplacer = null };
 
-    /// <summary>Parses a command line. In <c>cas flag --if-absent true</c> the parser gives "true" to the switch;
-    /// here it is the value, because the verb has none otherwise.</summary>
+    private static readonly ParserConfiguration Unbundled = new()
+    {
+        ResponseFileTokenReplacer = null,
+        EnablePosixBundling = false,
+    };
+
+    /// <summary>Parses a command line, and takes back data that the parser mistakes for part of an option.</summary>
     public static ParseResult Parse(RootCommand root, string[] args)
     {
         var parsed = root.Parse(args, Literal);
-        var verb = parsed.CommandResult;
-        var lacksData = verb.Command.Arguments.Any(argument =>
-            argument.Arity.MaximumNumberOfValues == 1 && verb.GetResult(argument) is not { Tokens.Count: > 0 });
-        var greedy = verb.Children.OfType<OptionResult>()
-            .Where(result => result is { Option: Option<bool>, Tokens: [_] })
-            .Select(result => result.IdentifierToken?.Value)
-            .ToHashSet();
-        if (!lacksData || greedy.Count == 0)
-        {
-            return parsed;
-        }
 
-        var options = args.TakeWhile(word => word != "--").Select(word => greedy.Contains(word) ? word + "=true" : word);
-        var again = root.Parse([.. options, .. args.SkipWhile(word => word != "--")], Literal);
-        return again.Errors.Count == 0 ? again : parsed;
+        // The parser reads "-hello" as -h and "ello": it would print the help, store nothing, and exit with 0.
+        return parsed.Action is HelpAction ? root.Parse(args, Unbundled) : WithoutValuesOfSwitches(parsed, root, args);
     }
 
     /// <summary>The first word before <c>--</c> that has the form of a long option, and is neither an option of the
@@ -46,6 +40,28 @@ internal static partial class OptionRules
         parsed.Tokens.Any(token => token is { Type: TokenType.Option, Value: "--key64" })
             ? null
             : Data(parsed).FirstOrDefault(word => ShortOption().IsMatch(word));
+
+    /// <summary>In <c>cas flag --if-absent true</c> the parser gives "true" to the switch. Here it is the value,
+    /// because the verb has none otherwise.</summary>
+    private static ParseResult WithoutValuesOfSwitches(ParseResult parsed, RootCommand root, string[] args)
+    {
+        var verb = parsed.CommandResult;
+        var lacksData = verb.Command.Arguments.Any(argument =>
+            argument.Arity.MaximumNumberOfValues == 1 && verb.GetResult(argument) is not { Tokens.Count: > 0 });
+        var greedy = verb.Children.OfType<OptionResult>()
+            .Where(result => result is { Option: Option<bool>, Tokens: [_] })
+            .Select(result => result.IdentifierToken?.Value)
+            .ToHashSet();
+        if (!lacksData || greedy.Count == 0)
+        {
+            return parsed;
+        }
+
+        var options = args.TakeWhile(word => word != "--")
+            .Select(word => greedy.Contains(word) ? word + "=true" : word);
+        var again = root.Parse([.. options, .. args.SkipWhile(word => word != "--")], Literal);
+        return again.Errors.Count == 0 ? again : parsed;
+    }
 
     private static IEnumerable<string> Data(ParseResult parsed)
     {

@@ -15,11 +15,13 @@ internal static class TransactionVerb
         var input = new TextInput("transaction", "transaction");
         var command = new Command(
             "transaction",
-            "Compare keys, then do one of two lists of operations in one atomic step, whichever shards the keys lie in. It is a JSON object such as "
+            "Compare keys, then do one of two lists of operations in one atomic step, whichever shards the keys lie "
+            + "in. It is a JSON object such as "
             + "{\"if\":[{\"key\":\"owner\",\"ifValue\":\"dave\"}],\"then\":[{\"op\":\"put\",\"key\":\"owner\",\"value\":\"eve\"}],\"else\":[{\"op\":\"get\",\"key\":\"owner\"}]}; "
             + "a comparison has ifRevision, ifValue, ifAbsent or ifPresent, and the ops are those of 'skv batch'. Prints the replies, and the key that did not compare. "
-            + "An operation can have a condition of its own. If that fails, only this operation is skipped: the others are "
-            + "done, skv prints a warning, and the exit code does not change. Put a condition under 'if' to guard the whole list. "
+            + "An operation can have a condition of its own. If that fails, only this operation is skipped: "
+            + "the others are done, skv prints a warning, and the exit code does not change. "
+            + "Put a condition under 'if' to guard the whole list. "
             + "Exit code 0: all comparisons held, and 'then' was done. 9: one did not, and 'else' was done. 3: an operation was refused, and nothing was done.");
         command.Aliases.Add("txn");
         verb.AddTo(command);
@@ -30,7 +32,9 @@ internal static class TransactionVerb
             Transaction? asked = null;
             var code = await verb.RunAsync(
                 arguments,
-                async token => asked = await input.ReadAsync(arguments, TransactionJson.TextBytesMax, TransactionJson.Read, token).ConfigureAwait(false),
+                async token => asked = await input
+                    .ReadAsync(arguments, TransactionJson.TextBytesMax, TransactionJson.Read, token)
+                    .ConfigureAwait(false),
                 async reply =>
                 {
                     var done = (TransactionDone)reply;
@@ -61,10 +65,13 @@ internal static class TransactionVerb
         {
             [] => null,
             [var only] => $"operation {only} was skipped because its own condition failed",
-            _ => $"operations {string.Join(", ", skipped.Take(NamedMax))}{more} were skipped because their own conditions failed",
+            _ => $"operations {string.Join(", ", skipped.Take(NamedMax))}{more} "
+                + "were skipped because their own conditions failed",
         };
         var others = skipped.Length < operations.Length ? " The other operations were done." : "";
-        return what is null ? null : $"In '{list}', {what}.{others} Put a condition under 'if' to guard the whole list.";
+        return what is null
+            ? null
+            : $"In '{list}', {what}.{others} Put a condition under 'if' to guard the whole list.";
     }
 
     /// <summary>A conditional delete of an absent key is answered "not found", whatever its condition.</summary>

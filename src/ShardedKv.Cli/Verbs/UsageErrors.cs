@@ -55,14 +55,18 @@ internal static class UsageErrors
     private static IEnumerable<string> Lines(ParseResult parsed)
     {
         var (command, root) = (parsed.CommandResult.Command, parsed.RootCommandResult.Command);
-        if (command is RootCommand && parsed.UnmatchedTokens is [var word, ..] && !word.StartsWith("--", StringComparison.Ordinal))
+        if (command is RootCommand && parsed.UnmatchedTokens is [var word, ..]
+            && !word.StartsWith("--", StringComparison.Ordinal))
         {
-            var meant = Synonyms.GetValueOrDefault(word) ?? Spelling.Nearest(root.Subcommands.Select(verb => verb.Name), word);
+            var meant = Synonyms.GetValueOrDefault(word)
+                ?? Spelling.Nearest(root.Subcommands.Select(verb => verb.Name), word);
             return [$"There is no verb '{word}'.{(meant is null ? "" : $" Did you mean {meant}?")}"];
         }
 
         return OptionRules.Unknown(parsed) is { } option
             ? OptionAdvice.For(option, command, root)
-            : parsed.Errors.Select(error => error.Message.ReplaceLineEndings(" ").Replace('\t', ' ')).Distinct().Take(ErrorsMax);
+            : parsed.Errors.Select(error => error.Message.ReplaceLineEndings(" ").Replace('\t', ' '))
+                .Distinct()
+                .Take(ErrorsMax);
     }
 }

@@ -17,7 +17,7 @@ internal static class ShardScan
 
     /// <param name="valuePrefix">Of the shard's rows.</param>
     /// <param name="time">The shard's in the snapshot. A key that has expired by it is hidden; one that only a clock calls expired is shown yet (<see cref="ExpiryRules"/>).</param>
-    /// <param name="now">The shard's time by the replica's clock, from which the time that keys have left is counted.</param>
+    /// <param name="now">The shard's time by the replica's clock. The time left is counted from it.</param>
     /// <returns>Its <see cref="Scanned.Next"/> is there whenever a bound has ended it. And whether keys are hidden.</returns>
     public static (Scanned Shown, bool Hides) Read(
         Scan scan, byte[] valuePrefix, LogTime time, IStoreSnapshot snapshot, LogTime now = default)

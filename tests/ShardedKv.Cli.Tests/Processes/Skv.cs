@@ -17,7 +17,7 @@ internal sealed class Skv : IDisposable
 
     public Process Start(params string[] arguments) => Start(SkvProcess.Program, arguments);
 
-    /// <summary>Starts it in a process group of its own, without the ignored signals that the tests may have inherited.</summary>
+    /// <summary>Starts it in a process group of its own, with no signal ignored.</summary>
     public Process StartAsJob(params string[] arguments) =>
         Start("setsid", ["env", "--default-signal", SkvProcess.Program, .. arguments]);
 

@@ -13,7 +13,8 @@ public sealed class ExportTests
         await using var from = await StoreInProcess.StartAsync(4);
         await using var to = await StoreInProcess.StartAsync(2);
         using var skv = new Skv();
-        await skv.BashAsync($"skv put login 4711 --expires-after 1h -a {from.Address}; skv put owner dave -a {from.Address}");
+        await skv.BashAsync($"skv put login 4711 --expires-after 1h -a {from.Address}");
+        await skv.BashAsync($"skv put owner dave -a {from.Address}");
 
         var copied = await skv.BashAsync($"skv {export} -a {from.Address} | skv put-many -a {to.Address}");
 

@@ -105,6 +105,16 @@ public sealed class LockedCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_job_that_the_shell_started_before_it_became_skv_is_left_alone()
+    {
+        var ended = await _skv.BashAsync(
+            $"mkfifo go; ( (timeout 20 cat go; echo alive) & exec {SkvProcess.Program} lock n -- sh -c 'kill -9 $$'); "
+            + "echo $?; timeout 20 sh -c ': > go'");
+
+        Assert.Equal((0, "137\nalive\n", ""), ended);
+    }
+
+    [Fact]
     public async Task Orphans_of_a_running_command_do_not_stay_as_zombies()
     {
         using var skv = Start("orphan=$(sleep 0.1 & echo $!); while test -e /proc/$orphan; do sleep 0.05; done");
@@ -113,7 +123,8 @@ public sealed class LockedCommandTests : IAsyncLifetime
     }
 
     private static async Task<string> LineAsync(Process skv) =>
-        await skv.StandardOutput.ReadLineAsync().WaitAsync(Soon) ?? throw new EndOfStreamException("skv printed no line");
+        await skv.StandardOutput.ReadLineAsync().WaitAsync(Soon)
+        ?? throw new EndOfStreamException("skv printed no line");
 
     private static async Task<(int Code, string Output)> EndAsync(Process skv)
     {

@@ -66,13 +66,16 @@ public sealed class OperationConditionTests : IAsyncLifetime
 
     [Fact]
     public async Task The_help_says_what_an_operations_own_condition_does() => Assert.Contains(
-        "only this operation is skipped", (await _skv.RunAsync("transaction", "--help")).Output, StringComparison.Ordinal);
+        "only this operation is skipped",
+        (await _skv.RunAsync("transaction", "--help")).Output,
+        StringComparison.Ordinal);
 
     [Theory]
     [InlineData("batch", """[{"op":"put","key":"owner","value":"z","ifPresent":false}]""", 9)]
     [InlineData("batch", """[{"op":"put","key":"new","value":"z","ifAbsent":false}]""", 9)]
     [InlineData("transaction", """{"then":[{"op":"put","key":"owner","value":"z","ifPresent":false}]}""", 0)]
-    [InlineData("transaction", """{"if":[{"key":"owner","ifPresent":false}],"then":[{"op":"delete","key":"owner"}]}""", 9)]
+    [InlineData(
+        "transaction", """{"if":[{"key":"owner","ifPresent":false}],"then":[{"op":"delete","key":"owner"}]}""", 9)]
     [InlineData("put-many", """{"key":"owner","value":"z","ifPresent":false}""", 2)]
     public async Task A_condition_that_is_false_is_never_ignored(string verb, string json, int expected)
     {

@@ -26,10 +26,14 @@ public sealed class OptionRulesTests : IAsyncLifetime
 
     [Theory]
     [InlineData("put login 4711 --ttl 10s", "'skv put' has no option '--ttl'. Did you mean --expires-after?")]
-    [InlineData("put login 4711 --expire-after=1m", "'skv put' has no option '--expire-after'. Did you mean --expires-after?")]
-    [InlineData("put login eve --if-revision 1", "'skv put' has no option '--if-revision'. It is an option of 'skv cas'.")]
-    [InlineData("put login --stdin", "'skv put' has no option '--stdin'. Standard input is read when no other input is given.")]
-    [InlineData("scan --prefix=cart/", "'skv scan' has no option '--prefix'. Give the prefix as an argument, without '--prefix'.")]
+    [InlineData("put login 4711 --expire-after=1m",
+        "'skv put' has no option '--expire-after'. Did you mean --expires-after?")]
+    [InlineData("put login eve --if-revision 1",
+        "'skv put' has no option '--if-revision'. It is an option of 'skv cas'.")]
+    [InlineData("put login --stdin",
+        "'skv put' has no option '--stdin'. Standard input is read when no other input is given.")]
+    [InlineData("scan --prefix=cart/",
+        "'skv scan' has no option '--prefix'. Give the prefix as an argument, without '--prefix'.")]
     [InlineData("lock --list", "'skv lock' has no option '--list'.")]
     [InlineData("--timeout=1s put login 4711", "Put '--timeout' after the verb 'put'.")]
     public async Task An_unknown_option_is_a_usage_error_and_nothing_is_stored(string line, string message)
@@ -77,13 +81,13 @@ public sealed class OptionRulesTests : IAsyncLifetime
         Assert.Equal(("--help@v1", "--@v2"), (_store.Text("--ttl"), _store.Text("-t")));
     }
 
-    [Fact]
-    public async Task A_word_with_one_dash_is_still_data_but_gets_a_warning()
+    [Theory, InlineData("-t"), InlineData("-hello")]
+    public async Task A_word_with_one_dash_is_data_but_gets_a_warning(string word)
     {
-        var (code, _, error) = await _skv.RunAsync("put", "k", "-t");
+        var (code, _, error) = await _skv.RunAsync("put", "k", word);
 
-        Assert.Equal((0, "-t@v1"), (code, _store.Text("k")));
-        Assert.StartsWith("skv: warning: '-t' is not an option of 'skv put'", error, StringComparison.Ordinal);
+        Assert.Equal((0, word + "@v1"), (code, _store.Text("k")));
+        Assert.StartsWith($"skv: warning: '{word}' is not an option of 'skv put'", error, StringComparison.Ordinal);
     }
 
     [Theory]

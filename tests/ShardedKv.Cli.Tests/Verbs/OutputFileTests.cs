@@ -31,7 +31,8 @@ public sealed class OutputFileTests : IAsyncLifetime
     [Fact]
     public async Task A_new_file_gets_the_usual_mode_and_its_neighbours_are_left_alone() => Assert.Equal(
         (0, "640\nf\nf.unfinished\nnewmine", ""),
-        await _skv.BashAsync("printf mine > f.unfinished; umask 027; skv get k -o f && stat -c %a f && ls -A && cat f*"));
+        await _skv.BashAsync(
+            "printf mine > f.unfinished; umask 027; skv get k -o f && stat -c %a f && ls -A && cat f*"));
 
     [SkippableFact]
     public async Task A_file_keeps_its_owner()
