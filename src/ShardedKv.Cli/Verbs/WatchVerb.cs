@@ -70,7 +70,7 @@ internal sealed class WatchVerb
         }
         catch (WatchException ended)
         {
-            await Console.Error.WriteLineAsync("skv: " + Words(ended.Reply)).ConfigureAwait(false);
+            await ErrorOutput.LineAsync(Words(ended.Reply)).ConfigureAwait(false);
             return (int)(ended.Reply is Compacted ? ExitCode.Compacted : StoreVerb.Code(ended.Reply));
         }
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)

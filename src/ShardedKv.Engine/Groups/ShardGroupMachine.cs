@@ -86,7 +86,7 @@ public sealed class ShardGroupMachine : IGroupMachine
     public KvReply Read(KvRequest request, IStoreSnapshot snapshot, LogTime now) => request switch
     {
         Get get => Read(get, snapshot, now),
-        Scan scan => Read(scan, snapshot),
+        Scan scan => Read(scan, snapshot, now),
         Watch watch => Read(watch, snapshot, now),
         GetMany many => ManyReads.Read(many, get => Read(get, snapshot, now)),
         GetLock turn => Read(turn, snapshot, now),
@@ -149,7 +149,7 @@ public sealed class ShardGroupMachine : IGroupMachine
     }
 
     /// <summary>As <see cref="Read(Get, IStoreSnapshot)"/>, of the keys of one shard.</summary>
-    internal KvReply Read(Scan request, IStoreSnapshot snapshot)
+    private KvReply Read(Scan request, IStoreSnapshot snapshot, LogTime now)
     {
         var view = OwnershipAt(snapshot);
         if (request.Shard is not { } range)
@@ -173,7 +173,8 @@ public sealed class ShardGroupMachine : IGroupMachine
             return LockedKeys.Refusal(served, snapshot);
         }
 
-        var (shown, hides) = ShardScan.Read(request, served.ValuePrefix, GroupRecord.LoadLogTime(snapshot).After(served.TimeOffset), snapshot);
+        var logged = GroupRecord.LoadLogTime(snapshot).After(served.TimeOffset);
+        var (shown, hides) = ShardScan.Read(request, served.ValuePrefix, logged, now.After(served.TimeOffset), snapshot);
         return shown with { Mark = KvReply.MarkOf(served.Shard, ShardScan.Seen(request, revision, hides)) };
     }
 

@@ -20,7 +20,7 @@ internal static class ShardScan
     /// <param name="now">The shard's time by the replica's clock. The time left is counted from it.</param>
     /// <returns>Its <see cref="Scanned.Next"/> is there whenever a bound has ended it. And whether keys are hidden.</returns>
     public static (Scanned Shown, bool Hides) Read(
-        Scan scan, byte[] valuePrefix, LogTime time, IStoreSnapshot snapshot, LogTime now = default)
+        Scan scan, byte[] valuePrefix, LogTime time, LogTime now, IStoreSnapshot snapshot)
     {
         var (first, end) = Bounds(scan, valuePrefix);
         if (first.AsSpan().SequenceCompareTo(end) >= 0)
