@@ -3,6 +3,7 @@ using Akka.Event;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
@@ -24,6 +25,7 @@ internal sealed class NodeParts : IDisposable
     private readonly PlacementFeed _placements;
     private readonly OwnLeaders _leaders;
     private readonly Rehearsal _rehearsal;
+    private bool _hasComparedSettings;
 
     public NodeParts(IActorContext context, ITimerScheduler timers, NodeSpec spec)
     {
@@ -165,6 +167,7 @@ internal sealed class NodeParts : IDisposable
         }
 
         Connections.Follow(meta, Self, Replicas.Hosted(), Entry.Entry.Drained is not null);
+        CompareSettingsOnce(meta);
         Replicas.Take(meta);
         _spec.Region.Tell(meta);
         _placements.Take(meta);
@@ -225,6 +228,20 @@ internal sealed class NodeParts : IDisposable
     {
         Replicas.Dispose();
         _spec.Directory.Dispose();
+    }
+
+    private void CompareSettingsOnce(MetaState meta)
+    {
+        if (_hasComparedSettings || meta.Configurations.IsEmpty)
+        {
+            return;
+        }
+
+        _hasComparedSettings = true;
+        foreach (var warning in FixedSettings.Warnings(_spec.Settings, meta))
+        {
+            _log.Warning("{0}", warning);
+        }
     }
 
     private void Enter(BootstrapRecord record)
