@@ -29,7 +29,7 @@ internal static class ReplicaRows
         report.HandOffs is { } held ? [.. held.Serving.Select(shard => shard.Value)] : [])
     {
         Members = replica.Leads ? MembersRow.Of(report.Status, report.PlacementVersion) : null,
-        Sizes = [.. report.Sizes.Select(size => new SizeRow(size.Key.Value, size.Value))],
+        Sizes = [.. report.Sizes.Select(size => new SizeRow(size.Key.Value, size.Value.Bytes, size.Value.Rows))],
         IsClear = report.HandOffs is { IsClear: true },
         Frozen = report.HandOffs is { } handOffs ? [.. handOffs.Frozen.Select(frozen => frozen.Shard.Value)] : [],
         Copies = report.HandOffs is { } coming ? [.. coming.Staging.Select(staged => Copy(staged, report.Copies))] : [],

@@ -121,7 +121,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             case BeginScrub begin:
                 _opened.Scrub.Tell(begin);
                 break;
-            case ReportDue or SizesDue or SizesKnown or DeleteMessagesSuccess:
+            case ReportDue or DeleteMessagesSuccess:
                 break;
             case DeleteMessagesFailure failed:
                 // The next deletion makes up for it.

@@ -5,6 +5,7 @@ using ShardedKv.Actors.Nodes;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Nodes;
+using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;
@@ -18,9 +19,9 @@ internal sealed class ReplicaReporter(ReplicaSpec spec, GroupStore store, IActor
     private ReplicaStatus? _reported;
     private long _placementVersion;
     private bool _isLevel;
-    private readonly ShardSizes _sizes = new(store, spec.OnDisk, context.Self, timers);
+    private readonly ShardSizes _sizes = new(store, spec.OnDisk);
     private ImmutableArray<CopyProgress> _copies = [];
-    private ImmutableSortedDictionary<ShardId, long> _reportedSizes = ImmutableSortedDictionary<ShardId, long>.Empty;
+    private ImmutableSortedDictionary<ShardId, RangeSize>? _reportedSizes;
 
     /// <param name="placementVersion">As in <see cref="ReplicaReport"/>.</param>
     /// <param name="isLevel">As in <see cref="ReplicaReport"/>.</param>
@@ -40,10 +41,10 @@ internal sealed class ReplicaReporter(ReplicaSpec spec, GroupStore store, IActor
         spec.Counters.Copies = copies;
         if (status.Role == ReplicaRole.Leader)
         {
-            _sizes.MeasureWhenDue();
+            _sizes.CountWhenDue();
         }
 
-        var sizes = _sizes.Bytes;
+        var sizes = _sizes.Sizes;
         var hasMoved = _reported?.Applied != status.Applied || !ReferenceEquals(sizes, _reportedSizes) || !_copies.SequenceEqual(copies)
             || _placementVersion != placementVersion || HaveMembersMoved(status);
         if (changed || (hasMoved && !timers.IsTimerActive(nameof(ReportDue))))

@@ -1,88 +1,70 @@
 using System.Collections.Immutable;
-using Akka.Actor;
-using Akka.Event;
-using ShardedKv.Core.Groups;
+using System.Diagnostics;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
 using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>What the shards hold that a group serves, estimated from the store's sample now and then while the replica leads: the controller weighs shards by
-/// it. Read beside the actor, for it grows with the data.</summary>
-internal sealed class ShardSizes(GroupStore store, Action<Action> onDisk, IActorRef self, ITimerScheduler timers)
+/// <summary>
+/// Has a group's shards counted while the replica leads, for the status and for the controller, which weighs shards by
+/// their sizes. The counting runs beside the actor and takes a bounded share of one thread's time.
+/// </summary>
+internal sealed class ShardSizes(GroupStore store, Action<Action> onDisk)
 {
-    private static readonly TimeSpan Pause = TimeSpan.FromSeconds(30);
+    /// <summary>After each turn the counting rests so many times as long as the turn took.</summary>
+    private const int RestFactor = 50;
 
-    private volatile Measured _newest = Measured.Nothing;
-    private ConfigNumber? _measuredAt;
-    private int _isMeasuring;
+    private static readonly TimeSpan TurnMax = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan PassPauseMin = TimeSpan.FromSeconds(2);
 
-    /// <summary>Another object after each measuring. Empty before the first, and of a shard that it did not find.</summary>
-    public ImmutableSortedDictionary<ShardId, long> Bytes => _newest.Bytes;
+    /// <summary>A turn that took longer than this allows for was held up by something else.</summary>
+    private static readonly TimeSpan RestMax = TimeSpan.FromSeconds(10);
 
-    /// <summary>While the replica leads: when the pause is over, and when a configuration has changed which shards there are. The answer comes as
-    /// <see cref="SizesKnown"/>.</summary>
-    public void MeasureWhenDue()
+    private readonly ShardCounter _counter = new(store);
+    private IEnumerator<ShardId>? _pass;
+    private long _restingSince;
+    private TimeSpan _rest;
+    private volatile bool _isCounting;
+
+    /// <inheritdoc cref="ShardCounter.Sizes"/>
+    public ImmutableSortedDictionary<ShardId, RangeSize> Sizes => _counter.Sizes;
+
+    /// <summary>To be called at each tick while the replica leads.</summary>
+    public void CountWhenDue()
     {
-        var configuration = store.ConfigurationAt;
-        if ((configuration == _measuredAt && timers.IsTimerActive(nameof(SizesDue))) || Interlocked.Exchange(ref _isMeasuring, 1) != 0)
+        if (!_isCounting && Stopwatch.GetElapsedTime(_restingSince) >= _rest)
         {
-            return;
+            _isCounting = true;
+            onDisk(TakeTurn);
         }
-
-        _measuredAt = configuration;
-        timers.StartSingleTimer(nameof(SizesDue), SizesDue.Instance, Pause);
-        onDisk(() =>
-        {
-            try
-            {
-                _newest = new Measured(Measure());
-                self.Tell(SizesKnown.Instance, ActorRefs.NoSender);
-            }
-            catch (StoreException)
-            {
-                // The store tells its replica itself; sizes are not worth a word.
-            }
-            finally
-            {
-                Volatile.Write(ref _isMeasuring, 0);
-            }
-        });
     }
 
-    private ImmutableSortedDictionary<ShardId, long> Measure()
+    private void TakeTurn()
     {
-        using var held = store.Hold();
-        if (held.Generation.Shards is not { } shards)
+        var began = Stopwatch.GetTimestamp();
+        var hasMore = false;
+        try
         {
-            return Measured.Nothing.Bytes;
+            _pass ??= _counter.Pass().GetEnumerator();
+            do
+            {
+                hasMore = _pass.MoveNext();
+            }
+            while (hasMore && Stopwatch.GetElapsedTime(began) < TurnMax);
         }
-
-        var sizes = ImmutableSortedDictionary.CreateBuilder<ShardId, long>();
-        foreach (var shard in shards.Status(held.Snapshot).Shards.Where(shard => shard.State == ShardState.Serving))
+        catch (Exception failure) when (failure is StoreException or ObjectDisposedException)
         {
-            var (first, end) = StoreKeys.ValuesOf(KeyspaceId.Default, shard.Shard, shard.Generation);
-            sizes[shard.Shard] = held.Generation.Store.ApproximateSize(first, end).Bytes;
+            // The store has failed or is closing, and tells its replica so itself.
+            hasMore = false;
         }
-
-        return sizes.ToImmutable();
+        finally
+        {
+            _pass = hasMore ? _pass : null;
+            var earned = RestFactor * Stopwatch.GetElapsedTime(began);
+            _rest = TimeSpan.FromTicks(Math.Clamp(earned.Ticks, hasMore ? 0 : PassPauseMin.Ticks, RestMax.Ticks));
+            _restingSince = Stopwatch.GetTimestamp();
+            _isCounting = false;
+        }
     }
-
-    private sealed record Measured(ImmutableSortedDictionary<ShardId, long> Bytes)
-    {
-        public static readonly Measured Nothing = new(ImmutableSortedDictionary<ShardId, long>.Empty);
-    }
-}
-
-/// <summary>To a replica that leads: time to look again.</summary>
-internal sealed class SizesDue : IDeadLetterSuppression
-{
-    public static readonly SizesDue Instance = new();
-}
-
-/// <summary>To a replica: its next report has sizes.</summary>
-internal sealed class SizesKnown : IDeadLetterSuppression
-{
-    public static readonly SizesKnown Instance = new();
 }

@@ -44,7 +44,8 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
 /// <param name="Address">Of its actor system, as it says itself.</param>
 internal sealed record HeardRow(string Node, string Address);
 
-internal sealed record SizeRow(int Shard, long Bytes);
+/// <param name="Keys">Null in reports of programs that do not count them.</param>
+internal sealed record SizeRow(int Shard, long Bytes, long? Keys = null);
 
 /// <param name="Number">Of the configuration that gives the shard to the group.</param>
 /// <param name="Rows">That were copied since this replica leads; 0 where it does not.</param>

@@ -17,7 +17,7 @@ internal sealed record ReplicaReportRow(
     /// <summary>The group fetches no shard, has none of another group's yet, and owes no group a word.</summary>
     public bool IsClear { get; init; }
 
-    /// <summary>About, of the leader; none before it has looked, and in reports of programs that do not.</summary>
+    /// <summary>As the leader last counted them; none before it has counted, and in reports of programs that do not.</summary>
     public ImmutableArray<SizeRow> Sizes { get; init; } = [];
 
     /// <summary>The group's members, from its leader; null elsewhere, and in reports of programs that do not know how members change.</summary>

@@ -101,6 +101,9 @@ internal static class StatusMerge
         var rows = meta.Placements.Values.ToDictionary(p => p.Group, p => p.Replicas.Select(r => Find(reports, r, p.Group)).ToList());
         var leaders = groups.ToDictionary(group => new GroupId(group.Group), group => group.LeaderNode);
         var copies = rows.SelectMany(group => Copies(group.Key, group.Value)).ToLookup(copy => copy.Shard, copy => copy.Copy);
+        var sizes = rows
+            .SelectMany(group => SizesOf(group.Value), (group, size) => (Group: group.Key, Size: size))
+            .ToLookup(row => (row.Group, row.Size.Shard), row => row.Size);
         var loads = LoadReport.ShardsOf(Loads(reports));
         return [.. meta.Configurations[^1].Shards.Select(s => new ShardRow(
             s.Shard.Value,
@@ -109,7 +112,8 @@ internal static class StatusMerge
             s.Group.Value,
             StateOf(s.Shard.Value, Newest(rows.GetValueOrDefault(s.Group) ?? []), leaders.GetValueOrDefault(s.Group)))
         {
-            Bytes = SizeOf(s.Shard.Value, rows.GetValueOrDefault(s.Group) ?? []),
+            Bytes = sizes[(s.Group, s.Shard.Value)].FirstOrDefault()?.Bytes,
+            Keys = sizes[(s.Group, s.Shard.Value)].FirstOrDefault()?.Keys,
             Copy = copies[s.Shard.Value].MaxBy(copy => copy.Number),
             Load = loads.GetValueOrDefault(s.Shard.Value),
         })];
@@ -130,8 +134,8 @@ internal static class StatusMerge
             : [];
     }
 
-    private static long? SizeOf(int shard, IEnumerable<ReplicaReportRow?> owners) => owners
-        .OfType<ReplicaReportRow>().Where(row => row.Role == "leader").MaxBy(row => row.Term)?.Sizes.FirstOrDefault(size => size.Shard == shard)?.Bytes;
+    private static ImmutableArray<SizeRow> SizesOf(IEnumerable<ReplicaReportRow?> owners) => owners
+        .OfType<ReplicaReportRow>().Where(row => row.Role == "leader").MaxBy(row => row.Term)?.Sizes ?? [];
 
     private static string StateOf(int shard, ReplicaReportRow? owner, string? leader) => owner is null ? "Unknown"
         : owner.Serving.Contains(shard) && leader is null ? "Leaderless"

@@ -68,13 +68,16 @@ internal static class StatusTable
 
     public static string Shards(ClusterStatus status)
     {
-        var text = new StringBuilder().AppendLine($"{"SHARD",-8}{"RANGE",-24}{"GROUP",-8}{"STATE",-10}{"SIZE",-12}COPY");
+        var text = new StringBuilder()
+            .AppendLine($"{"SHARD",-8}{"RANGE",-24}{"GROUP",-8}{"STATE",-10}{"SIZE",-12}{"KEYS",-12}COPY");
         foreach (var shard in status.Shards)
         {
             var range = $"[{shard.First}, {shard.End})";
             var frozen = status.Groups.Where(group => group.Frozen.Contains(shard.Shard)).Select(group => $"not collected at g{group.Group}");
-            text.AppendLine($"{"s" + shard.Shard,-8}{range,-24}{"g" + shard.Group,-8}{shard.State,-10}{Size(shard.Bytes),-12}{string.Join("; ", frozen.Prepend(Copy(shard)).Where(word => word.Length > 0))}"
-                .TrimEnd());
+            var copy = string.Join("; ", frozen.Prepend(Copy(shard)).Where(word => word.Length > 0));
+            var keys = shard.Keys?.ToString(CultureInfo.InvariantCulture) ?? "?";
+            var place = $"{"s" + shard.Shard,-8}{range,-24}{"g" + shard.Group,-8}{shard.State,-10}";
+            text.AppendLine($"{place}{Size(shard.Bytes),-12}{keys,-12}{copy}".TrimEnd());
         }
 
         return text.ToString();
@@ -83,6 +86,7 @@ internal static class StatusTable
     private static string Size(long? bytes) => bytes switch
     {
         null => "?",
+        < 1 << 10 => FormattableString.Invariant($"{bytes.Value} B"),
         < 1 << 20 => FormattableString.Invariant($"{bytes.Value / 1024.0:0.#} KiB"),
         < 1 << 30 => FormattableString.Invariant($"{bytes.Value / (double)(1 << 20):0.#} MiB"),
         _ => FormattableString.Invariant($"{bytes.Value / (double)(1 << 30):0.#} GiB"),

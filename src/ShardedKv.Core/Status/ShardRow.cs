@@ -7,8 +7,14 @@ namespace ShardedKv.Actors.Status;
 /// and has no leader.</param>
 public sealed record ShardRow(int Shard, string First, string End, int Group, string State)
 {
-    /// <summary>What it holds, about, as its group's leader last looked (every 30 s); absent when that is not known.</summary>
+    /// <summary>
+    /// The bytes of its keys and values, with about 25 more for each key, as its group's leader last counted them: a
+    /// few seconds ago, or longer with millions of keys. Absent when that is not known.
+    /// </summary>
     public long? Bytes { get; init; }
+
+    /// <summary>How many keys it had at the same count. Absent when that is not known.</summary>
+    public long? Keys { get; init; }
 
     /// <summary>What clients ask for its keys alone. Absent: nothing, or it is not known.</summary>
     public LoadRow? Load { get; init; }

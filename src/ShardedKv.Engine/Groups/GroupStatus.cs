@@ -23,6 +23,14 @@ public sealed record ShardStatus(ShardId Shard, RoutingRange Range, ShardState S
     /// <summary>The group that has it next; null while no configuration gives it away.</summary>
     public GroupId? To { get; init; }
 
+    /// <summary>A restore writes keys without raising the revision; this changes with each of its parts.</summary>
+    internal RestoreMark? Restored { get; init; }
+
     internal static ShardStatus Of(ShardId shard, ShardRecord record) =>
-        new(shard, record.Range, record.State, record.Generation, record.Revision) { From = record.From, To = record.To };
+        new(shard, record.Range, record.State, record.Generation, record.Revision)
+        {
+            From = record.From,
+            To = record.To,
+            Restored = record.Restored,
+        };
 }

@@ -5,7 +5,7 @@ import { cluster } from './cluster.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
 import { goTo } from './route.js';
-import { counted, roughSize } from './words.js';
+import { counted, size } from './words.js';
 
 /** The id of the last change that was asked for here. */
 export let lastAsked = null;
@@ -53,7 +53,7 @@ export function askToMove(shard) {
   const from = shards.find(each => each.shard === shard)?.group;
   open('move', 'Move a shard', 'Move', [
     h('label', null, 'Shard', h('select', { name: 'shard' }, shards.map(each =>
-      h('option', { value: each.shard, selected: each.shard === shard }, `s${each.shard}, now in g${each.group}${each.bytes === null ? '' : `, ${roughSize(each.bytes)}`}`)))),
+      h('option', { value: each.shard, selected: each.shard === shard }, `s${each.shard}, now in g${each.group}${each.bytes === null ? '' : `, ${size(each.bytes)}`}`)))),
     h('label', null, 'To group', h('select', { name: 'group' }, groups().filter(group => group.group !== from).map(group =>
       h('option', { value: group.group }, `g${group.group}, ${counted(shardsOf(group).length, 'shard')}, led by ${group.leaderNode ?? 'nobody'}`)))),
     h('p', null, 'It is served all the time, and stays there until groups are added or removed again.'),
@@ -84,7 +84,7 @@ export function askToJoin() {
 export function askToLeave() {
   open('leave', 'Remove groups', 'Remove', [
     h('fieldset', null, h('legend', null, 'Which?'),
-      groups().map(group => box('group', group.group, `g${group.group}: ${counted(shardsOf(group).length, 'shard')}, ${roughSize(bytesOf(shardsOf(group)))}`))),
+      groups().map(group => box('group', group.group, `g${group.group}: ${counted(shardsOf(group).length, 'shard')}, ${size(bytesOf(shardsOf(group)))}`))),
     h('p', null, 'The other groups get their shards; then these groups are dissolved. No data is lost.'),
     warning('The others need room for it on their disks, and copying takes disk and network from clients.'),
   ], form => ({ groups: need(chosen(form, 'group'), 'one group at least').map(Number) }));

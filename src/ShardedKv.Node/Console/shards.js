@@ -7,7 +7,7 @@ import { isServed } from './judge.js';
 import { movesOf } from './moves.js';
 import { goTo } from './route.js';
 import { signOf } from './signs.js';
-import { counted, duration, figure, roughSize, unknown } from './words.js';
+import { counted, duration, figure, size, unknown } from './words.js';
 
 /** Thousands of rows that change every second keep a processor busy, so they come only when they are asked for. */
 const rowsFirst = 128;
@@ -16,6 +16,7 @@ const columns = [
   { field: 'shard', title: 'Shard', of: shard => -shard.shard },
   { field: 'group', title: 'Group', of: shard => -shard.group },
   { field: 'bytes', title: 'Size', of: shard => shard.bytes ?? -1, class: 'number wide' },
+  { field: 'keys', title: 'Keys', of: shard => shard.keys ?? -1, class: 'number wide' },
   { field: 'requestsPerSecond', title: 'Requests/s', of: shard => shard.load?.requestsPerSecond ?? -1, class: 'number' },
   { field: 'writesPerSecond', title: 'Writes/s', of: shard => shard.load?.writesPerSecond ?? -1, class: 'number wide' },
   { field: 'meanMs', title: 'Latency', of: shard => shard.load?.meanMs ?? -1, class: 'number' },
@@ -54,7 +55,8 @@ export function showShards(target, query) {
       h('tbody', null, shown.map(shard => h('tr', { key: shard.shard },
         h('th', { scope: 'row' }, `s${shard.shard}`),
         h('td', null, `g${shard.group}`),
-        h('td', { class: 'number wide' }, roughSize(shard.bytes)),
+        h('td', { class: 'number wide' }, size(shard.bytes)),
+        h('td', { class: 'number wide' }, shard.keys?.toLocaleString('en') ?? unknown),
         h('td', { class: 'number' }, figure(shard.load?.requestsPerSecond)),
         h('td', { class: 'number wide' }, figure(shard.load?.writesPerSecond)),
         h('td', { class: 'number' }, shard.load ? duration(shard.load.meanMs) : unknown),

@@ -27,9 +27,6 @@ export function size(bytes) {
   return step === 0 ? counted(bytes, 'byte') : `${figure(bytes / 1024 ** step)} ${['KiB', 'MiB', 'GiB'][step - 1]}`;
 }
 
-/** Of a shard, which is known about. @param {number | null | undefined} bytes */
-export const roughSize = bytes => bytes < 1024 && bytes !== null ? '0 KiB' : size(bytes);
-
 /** A time of days to seconds, in its largest unit. @param {number} ms */
 export function span(ms) {
   const [length, unit] = [[86400e3, 'day'], [3600e3, 'hour'], [60e3, 'minute']].find(([length]) => ms >= 2 * length) ?? [1e3, 'second'];

@@ -33,6 +33,10 @@ internal sealed class StoreReader : IDisposable
     private SqliteStatement? large;
     private int passingBytes;
 
+    // From the first count on.
+    private SqliteStatement? countWithLarge;
+    private SqliteStatement? countWithoutLarge;
+
     public StoreReader(string path)
     {
         connection = SqliteConnection.OpenReader(path);
@@ -69,6 +73,16 @@ internal sealed class StoreReader : IDisposable
 
     /// <summary>About what is in a range, rows of deleted ranges included.</summary>
     public RangeSize SampledSize(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end) => SizeSample.Read(sample, first, end);
+
+    /// <inheritdoc cref="RangeCount.Read"/>
+    public (RangeSize Size, byte[]? Next) Count(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax)
+    {
+        // The file can gain its table of large values while this connection is open.
+        var statement = countWithLarge is not null || connection.Number(RangeCount.HasLarge) > 0
+            ? countWithLarge ??= connection.Prepare(RangeCount.Select)
+            : countWithoutLarge ??= connection.Prepare(RangeCount.SelectWithoutLarge);
+        return RangeCount.Read(statement, first, end, rowsMax);
+    }
 
     public void LimitCache(long bytes) => connection.LimitCache(bytes);
 

@@ -188,6 +188,25 @@ internal sealed class BaseView
         }
     }
 
+    /// <summary>As <see cref="StoreReader.Count"/>.</summary>
+    public (RangeSize Size, byte[]? Next) Count(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax)
+    {
+        var reader = Lock();
+        try
+        {
+            return reader.Count(first, end, rowsMax);
+        }
+        catch (StoreException failure)
+        {
+            Failed(failure);
+            throw;
+        }
+        finally
+        {
+            Monitor.Exit(reader);
+        }
+    }
+
     private StoreReader Lock()
     {
         var own = Environment.CurrentManagedThreadId % readers.Length;

@@ -115,6 +115,16 @@ public sealed class SqliteOrderedStore : IOrderedStore
         return snapshot.ApproximateSize(first, end);
     }
 
+    /// <summary>Counts the first rows of [first, end) exactly, without reading values. Only durable rows count.</summary>
+    /// <returns>Their size, and the key at which to go on; null when the range has ended.</returns>
+    /// <exception cref="StoreException">The file is damaged or cannot be read.</exception>
+    public (RangeSize Size, byte[]? Next) Count(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax)
+    {
+        ArgumentOutOfRangeException.ThrowIfLessThan(rowsMax, 1);
+        using var snapshot = Enter(isLong: false);
+        return snapshot.Count(first, end, rowsMax);
+    }
+
     /// <summary>Somebody reads the file or waits for a flush at this moment.</summary>
     internal bool IsBusy => queue.State is var state && (state.FrozenCount > 0 || state.View.IsRead);
 

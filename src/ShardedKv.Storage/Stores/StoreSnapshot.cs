@@ -77,6 +77,19 @@ internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool 
         return size;
     }
 
+    /// <summary>As <see cref="SqliteOrderedStore.Count"/>. Deleted ranges are stepped over.</summary>
+    public (RangeSize Size, byte[]? Next) Count(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax)
+    {
+        var hidden = SnapshotMerge.HiddenRanges(state, sequence)[^1].AtOrAfter(first);
+        if (hidden is not { } range || range.First.AsSpan().SequenceCompareTo(end) >= 0)
+        {
+            return state.View.Count(first, end, rowsMax);
+        }
+
+        var (size, next) = state.View.Count(first, range.First, rowsMax);
+        return (size, next ?? (range.End.AsSpan().SequenceCompareTo(end) < 0 ? range.End : null));
+    }
+
     public void Dispose()
     {
         if (Interlocked.Exchange(ref disposed, 1) == 0)

@@ -56,7 +56,7 @@ internal sealed class HostedNode : IReplicaRecords
             default, default, default, default, default, Membership.Of(voters.Select(voter => new ReplicaId(voter))), []),
         null,
         [],
-        ImmutableSortedDictionary<ShardId, long>.Empty);
+        ImmutableSortedDictionary<ShardId, Core.Store.RangeSize>.Empty);
 
     /// <summary>It was there before the node's start.</summary>
     public HostedReplica Kept(int group, long replica)

@@ -1,0 +1,100 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Store;
+using ShardedKv.Raft;
+using ShardedKv.Storage;
+
+namespace ShardedKv.Actors.Replicas;
+
+/// <summary>Counts the keys and bytes of a group's shards in its store's file, a few thousand rows at a time.</summary>
+/// <remarks>A shard is counted again only after it has changed. One caller at a time.</remarks>
+internal sealed class ShardCounter(GroupStore store)
+{
+    private const int StepRowsMax = 4_096;
+
+    /// <summary>From so many rows on, the store's sample stands in for a shard that has not been counted yet.</summary>
+    private const int EstimatedRowsMin = 50_000;
+
+    private readonly Dictionary<ShardId, Seen> _seen = [];
+
+    /// <summary>
+    /// Rows are the users' keys. Bytes include the parts of large values. Another object after each change.
+    /// </summary>
+    public ImmutableSortedDictionary<ShardId, RangeSize> Sizes { get; private set; } =
+        ImmutableSortedDictionary<ShardId, RangeSize>.Empty;
+
+    /// <summary>Goes once over the shards that the group serves. Each element is one step; no step holds the store.</summary>
+    /// <exception cref="StoreException">The store cannot be read.</exception>
+    public IEnumerable<ShardId> Pass()
+    {
+        foreach (var seen in ChangedShards())
+        {
+            // The file has a write only after the next flush; a count before that has to be repeated.
+            var isFlushed = store.Durable >= seen.At;
+            var total = default(RangeSize);
+            foreach (var (first, end, areUsersKeys) in RangesOf(seen.Status))
+            {
+                for (var next = first; next is not null;)
+                {
+                    (var part, next) = Count(next, end);
+                    total = new RangeSize(total.Rows + (areUsersKeys ? part.Rows : 0), total.Bytes + part.Bytes);
+                    yield return seen.Status.Shard;
+                }
+            }
+
+            seen.IsCounted = isFlushed;
+            Sizes = Sizes.SetItem(seen.Status.Shard, total);
+        }
+    }
+
+    private List<Seen> ChangedShards()
+    {
+        using var held = store.Hold();
+        var served = (held.Generation.Shards?.Status(held.Snapshot).Shards ?? [])
+            .Where(shard => shard.State == ShardState.Serving)
+            .ToDictionary(shard => shard.Shard);
+        foreach (var gone in _seen.Keys.Where(shard => !served.ContainsKey(shard)).ToArray())
+        {
+            _seen.Remove(gone);
+            Sizes = Sizes.Remove(gone);
+        }
+
+        foreach (var shard in served.Values.Where(shard => _seen.GetValueOrDefault(shard.Shard)?.Status != shard))
+        {
+            _seen[shard.Shard] = new Seen(shard, held.Snapshot.Applied.Index);
+            var prefix = PrefixOf(shard);
+            if (!Sizes.ContainsKey(shard.Shard)
+                && held.Generation.Store.ApproximateSize(prefix, StoreKeys.EndOf(prefix)) is var estimate
+                && estimate.Rows >= EstimatedRowsMin)
+            {
+                Sizes = Sizes.Add(shard.Shard, estimate);
+            }
+        }
+
+        return [.. _seen.Values.Where(seen => !seen.IsCounted)];
+    }
+
+    private (RangeSize Size, byte[]? Next) Count(byte[] first, byte[] end)
+    {
+        using var held = store.Hold();
+        return held.Generation.Store.Count(first, end, StepRowsMax);
+    }
+
+    private static byte[] PrefixOf(ShardStatus shard) =>
+        StoreKeys.ValuePrefix(KeyspaceId.Default, shard.Shard, shard.Generation);
+
+    private static (byte[] First, byte[] End, bool AreUsersKeys)[] RangesOf(ShardStatus shard)
+    {
+        var prefix = PrefixOf(shard);
+        var reserved = StoreKeys.Value(prefix, ReservedKeys.Prefix);
+        var after = StoreKeys.Value(prefix, ReservedKeys.Range.To!.Value.Span);
+        return [(prefix, reserved, true), (reserved, after, false), (after, StoreKeys.EndOf(prefix), true)];
+    }
+
+    /// <param name="At">The store had applied this entry when the shard was first seen so.</param>
+    private sealed record Seen(ShardStatus Status, LogIndex At)
+    {
+        public bool IsCounted { get; set; }
+    }
+}
