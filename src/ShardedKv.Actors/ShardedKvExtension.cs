@@ -136,7 +136,13 @@ public sealed class ShardedKvExtension : IExtension
 
     /// <summary>As <see cref="Region"/>, without an actor's costs.</summary>
     /// <returns>What goes on with it must not wait (<see cref="RegionAsk"/>).</returns>
-    internal Task<Core.Requests.KvReply> AskAsync(Core.Requests.KvRequest request, TimeSpan deadline, RequestDoor door)
+    /// <exception cref="TimeoutException">The region has not answered within <paramref name="timeout"/>.</exception>
+    internal Task<Core.Requests.KvReply> AskAsync(
+        Core.Requests.KvRequest request,
+        TimeSpan deadline,
+        RequestDoor door,
+        TimeSpan timeout,
+        CancellationToken cancellation)
     {
         var ask = new RegionAsk(request, deadline, door);
         using (RequestThreads.Begin())
@@ -144,7 +150,7 @@ public sealed class ShardedKvExtension : IExtension
             Region.Tell(ask, ActorRefs.NoSender);
         }
 
-        return ask.Reply;
+        return ask.WaitAsync(Region, timeout, cancellation);
     }
 
     /// <summary>Has the group led from where entities of the application are. Where that cannot be, or an operator keeps leaders in their places, nothing happens; <see cref="Placement"/>

@@ -9,6 +9,7 @@ internal static class RequestWords
     {
         Get => "get",
         Scan => "scan",
+        Watch => "watch",
         GetMany => "get-many",
         PutMany => "put-many",
         Put => "put",
@@ -30,6 +31,8 @@ internal static class RequestWords
     {
         Done or Found or Scanned or Replaced or Counted or BatchDone or TransactionDone { Conflict: null } or Restored or LockHeld or LockReleased => "ok",
         ManyAnswered many => many.Replies.Select(OutcomeOf).FirstOrDefault(outcome => outcome is not ("ok" or "absent")) ?? "ok",
+        Watched => "ok",
+        Compacted => "rejected",
         NotFound => "absent",
         ConditionFailed or TransactionDone or LockTaken or LockLost => "condition-failed",
         Rejected or TransactionRefused => "rejected",

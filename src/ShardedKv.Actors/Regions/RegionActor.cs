@@ -75,6 +75,9 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             case RegionAsk ask:
                 Accept(ask.Request, ask.Deadline, new RegionClient(ActorRefs.Nobody, ask.Door, Stopwatch.GetTimestamp()) { Ask = ask });
                 break;
+            case CancelWatch cancel:
+                _router.Watches.Cancel(cancel.Watch, _clock.Now);
+                break;
             case OversizedRequest oversized:
                 Sender.Tell(oversized.Answer);
                 break;

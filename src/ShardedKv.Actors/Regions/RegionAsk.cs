@@ -1,4 +1,6 @@
+using Akka.Actor;
 using Akka.Dispatch;
+using Akka.Event;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Requests;
@@ -10,10 +12,14 @@ namespace ShardedKv.Actors.Regions;
 /// <param name="continuations">RunContinuationsAsynchronously for callers who know nothing of that: they go on with threads of the pool.</param>
 internal sealed class RegionAsk(KvRequest request, TimeSpan deadline, RequestDoor door, TaskCreationOptions continuations = TaskCreationOptions.None) : IRunnable
 {
+    /// <summary>How long a cancelled watch waits for its last token. A region that runs gives it at once.</summary>
+    private static readonly TimeSpan LastAnswerTimeMax = TimeSpan.FromSeconds(1);
+
     private readonly TaskCompletionSource<KvReply> _answered = new(continuations);
     private KvReply? _reply;
 
-    public KvRequest Request => request;
+    /// <summary>A watch is copied: the region finds it by its identity, and callers may share one object.</summary>
+    public KvRequest Request { get; } = request is Watch watch ? watch with { } : request;
 
     /// <summary>The caller's span; null: nobody follows it.</summary>
     public string? Parent { get; } = Spans.Current;
@@ -23,6 +29,15 @@ internal sealed class RegionAsk(KvRequest request, TimeSpan deadline, RequestDoo
     public RequestDoor Door => door;
 
     public Task<KvReply> Reply => _answered.Task;
+
+    /// <summary>Waits for the reply. The region forgets a watch at once whose caller has cancelled.</summary>
+    /// <param name="region">It has been told this request.</param>
+    /// <exception cref="TimeoutException">The region has not answered within <paramref name="timeout"/>.</exception>
+    /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
+    public Task<KvReply> WaitAsync(IActorRef region, TimeSpan timeout, CancellationToken cancellation) =>
+        Request is Watch { From: not null } waiting
+            ? WaitForChangesAsync(waiting, region, timeout, cancellation)
+            : Reply.WaitAsync(timeout, cancellation);
 
     /// <summary>To be called once.</summary>
     public void Answer(KvReply reply)
@@ -35,4 +50,28 @@ internal sealed class RegionAsk(KvRequest request, TimeSpan deadline, RequestDoo
     public void Run() => _answered.TrySetResult(_reply!);
 
     public void Execute() => Run();
+
+    private async Task<KvReply> WaitForChangesAsync(
+        Watch waiting, IActorRef region, TimeSpan timeout, CancellationToken cancellation)
+    {
+        try
+        {
+            return await Reply.WaitAsync(timeout, cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException)
+        {
+            region.Tell(new CancelWatch(waiting), ActorRefs.NoSender);
+            Task last = Reply.WaitAsync(LastAnswerTimeMax, CancellationToken.None);
+            await last.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (Reply.IsCompletedSuccessfully)
+            {
+                WatchCanceledException.ThrowIfAdvanced(waiting, Reply.Result, cancellation);
+            }
+
+            throw;
+        }
+    }
 }
+
+/// <summary>To the region: the caller of this very watch waits no longer.</summary>
+internal sealed record CancelWatch(Watch Watch) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

@@ -35,7 +35,7 @@ internal sealed class RegionStore(IActorRef region, ActorSystem system, TimeSpan
 
         try
         {
-            return await ask.Reply.WaitAsync(within + SilenceMax, cancellation).ConfigureAwait(false);
+            return await ask.WaitAsync(region, within + SilenceMax, cancellation).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

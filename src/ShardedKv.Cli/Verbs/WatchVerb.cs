@@ -11,6 +11,9 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary><c>skv watch</c>: a line for each change, until it is interrupted or nobody reads it any more.</summary>
 internal sealed class WatchVerb
 {
+    private const string Interrupted = "No node can report changes now. The watch keeps trying and misses none.";
+    private const string Resumed = "The watch works again.";
+
     /// <summary>How soon it ends behind the program that it was piped to.</summary>
     private static readonly TimeSpan ReaderInterval = TimeSpan.FromMilliseconds(250);
 
@@ -53,10 +56,22 @@ internal sealed class WatchVerb
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         await using var reader = new Timer(_ => EndWithoutReader(ending), null, ReaderInterval, ReaderInterval);
         var at = watch.From;
+        var isInterrupted = false;
         try
         {
-            await foreach (var news in client.WatchAsync(watch, ending.Token).ConfigureAwait(false))
+            await foreach (var reply in client.Store.WatchRepliesAsync(watch, null, ending.Token).ConfigureAwait(false))
             {
+                if (isInterrupted == (reply is Watched))
+                {
+                    isInterrupted = !isInterrupted;
+                    await ErrorOutput.LineAsync(isInterrupted ? Interrupted : Resumed).ConfigureAwait(false);
+                }
+
+                if (reply is not Watched news)
+                {
+                    continue;
+                }
+
                 if (at is null)
                 {
                     await ShowAsync(arguments, news.Next).ConfigureAwait(false);

@@ -5,39 +5,79 @@ namespace ShardedKv.Core.Requests;
 /// <summary>A watch without an end.</summary>
 public static class KvStoreWatches
 {
+    private static readonly TimeSpan PauseFirst = TimeSpan.FromMilliseconds(10);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
 #pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
     /// <summary>
-    /// Tells changes as they happen until it is cancelled, through moves, restarts and outages of the store. The first answer has none and says that the watch has begun. To go on later where you
-    /// have stopped, keep the <see cref="Watched.Next"/> of the last answer that you are done with.
+    /// Yields changes as they happen until it is cancelled, through moves, restarts and outages of the store. The first
+    /// answer of a new watch has no changes and says that the watch has begun. To continue later, keep the
+    /// <see cref="Watched.Next"/> of the last answer that you have handled.
     /// </summary>
-    /// <param name="deadline">As in <see cref="IKvStore.AskAsync"/>: so long nothing may change until an answer without changes is passed on.</param>
-    /// <exception cref="WatchException">The watch could not begin, or cannot go on: changes are missing (<see cref="Compacted"/>).</exception>
+    /// <remarks>
+    /// Nothing is yielded during an outage; <see cref="WatchRepliesAsync"/> also reports those. After a cancellation
+    /// one last answer can come, with the newest token.
+    /// </remarks>
+    /// <param name="deadline">How long to wait before yielding an answer without changes.</param>
+    /// <exception cref="WatchException">
+    /// The watch could not begin, or cannot go on because changes are missing (<see cref="Compacted"/>).
+    /// </exception>
     /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
     public static async IAsyncEnumerable<Watched> WatchAsync(
         this IKvStore store, Watch watch, TimeSpan? deadline = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
-        var hasBegun = false;
-        var pause = TimeSpan.FromMilliseconds(10);
-        while (true)
+        await foreach (var reply in store.WatchRepliesAsync(watch, deadline, cancellation).ConfigureAwait(false))
         {
-            var reply = await store.AskAsync(watch, deadline, cancellation).ConfigureAwait(false);
             if (reply is Watched news)
             {
-                hasBegun = true;
-                pause = TimeSpan.FromMilliseconds(10);
-                watch = watch with { From = news.Next };
                 yield return news;
             }
-            else if (hasBegun && reply.MaySendAgain)
+        }
+    }
+
+    /// <summary>
+    /// Like <see cref="WatchAsync"/>, but also yields each failure before it tries again. A <see cref="Watched"/> means
+    /// that the watch works. Any other reply, usually <see cref="Unavailable"/>, means that changes may be happening
+    /// that the caller will only hear of later. A node that is cut off says so within seconds.
+    /// </summary>
+    /// <inheritdoc cref="WatchAsync"/>
+    public static async IAsyncEnumerable<KvReply> WatchRepliesAsync(
+        this IKvStore store,
+        Watch watch,
+        TimeSpan? deadline = null,
+        [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        var hasBegun = false;
+        var pause = PauseFirst;
+        while (true)
+        {
+            KvReply reply;
+            try
             {
-                await Task.Delay(pause, cancellation).ConfigureAwait(false);
-                pause = pause * 2 < PauseMax ? pause * 2 : PauseMax;
+                reply = await store.AskAsync(watch, deadline, cancellation).ConfigureAwait(false);
+            }
+            catch (WatchCanceledException canceled)
+            {
+                reply = canceled.Last;
+            }
+
+            // A node that has taken the token and waits for a shard has begun the watch, too.
+            hasBegun |= reply is Watched or Unavailable { Reason: Watch.SilenceReason };
+            if (reply is not Watched && !(hasBegun && reply.MaySendAgain))
+            {
+                throw new WatchException(reply, watch.From);
+            }
+
+            yield return reply;
+            cancellation.ThrowIfCancellationRequested();
+            if (reply is Watched news)
+            {
+                (watch, pause) = (watch with { From = news.Next }, PauseFirst);
             }
             else
             {
-                throw new WatchException(reply, watch.From);
+                await Task.Delay(pause, cancellation).ConfigureAwait(false);
+                pause = pause * 2 < PauseMax ? pause * 2 : PauseMax;
             }
         }
     }

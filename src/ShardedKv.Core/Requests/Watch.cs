@@ -11,7 +11,12 @@ namespace ShardedKv.Core.Requests;
 /// <para>Each change comes once, those of one shard in the order in which they were made; a key lies in one shard. Answers say where to go on, at any node, after a move, a restart or a
 /// pause of the watcher. So the store keeps nothing for a watcher between two questions, and a slow one costs no memory: it reads later what its shards keep. That is
 /// the last 8 MiB at least of a shard's changes, from its first watch on until a day after its last; to who comes from before that the answer is <see cref="Compacted"/>, and never a gap.</para>
-/// <para>An answer comes with the first change, or without any at the request's deadline.</para>
+/// <para>
+/// An answer comes with the first change. An answer without changes comes at the request's deadline, or earlier when
+/// the token needs renewing, and means that the leader of every watched shard was heard within the last few seconds.
+/// When one of them cannot be heard for that long, the reply is <see cref="Unavailable"/>, whatever the deadline: ask
+/// again with the same token, at another node if there is one.
+/// </para>
 /// </remarks>
 /// <example>
 /// <code>
@@ -32,6 +37,11 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
     /// <summary>Keys and values of an answer, about: it ends with the change that reaches it.</summary>
     public const int BytesMax = 1024 * 1024;
 
+    /// <summary>Why a watch that has begun is answered <see cref="Unavailable"/> by a node that serves.</summary>
+    internal const string SilenceReason =
+        "this node does not hear the leader of a watched shard; ask again with the same token, at another node if "
+        + "there is one";
+
     /// <summary>Changes after it are told: the <see cref="Watched.Next"/> of the answer before, or the <see cref="Scanned.Seen"/> of a scan's first answer. Null: those from now on.</summary>
     public SessionToken? From { get; init; }
 
@@ -48,7 +58,7 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
 }
 
 /// <summary>The answer to a <see cref="Watch"/>.</summary>
-/// <param name="Changes">Those of a shard in their order; none when the watch began with this answer, and when nothing has changed until the deadline.</param>
+/// <param name="Changes">Those of a shard in their order; none when the watch began with this answer, and when nothing has changed.</param>
 /// <param name="Next">For <see cref="Watch.From"/>: goes on behind these.</param>
 public sealed record Watched(ImmutableArray<KeyChange> Changes, SessionToken Next) : KvReply
 {

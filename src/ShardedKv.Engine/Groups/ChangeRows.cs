@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
@@ -27,7 +28,12 @@ internal sealed class ChangeRows(byte[] prefix, KeptChanges? kept)
     /// <summary>From now on; what is there already counts as the older half.</summary>
     /// <param name="newest">The shard's revision.</param>
     /// <param name="until">As <see cref="KeptChanges.Until"/>.</param>
-    public void Keep(Revision newest, LogTime until) => Kept = (Kept ?? new KeptChanges(newest.Next(), 0, default)) with { Until = until };
+    /// <param name="omitsParts">As <see cref="KeptChanges.OmitsParts"/>. False leaves that as it is.</param>
+    public void Keep(Revision newest, LogTime until, bool omitsParts = false)
+    {
+        var before = Kept ?? new KeptChanges(newest.Next(), 0, default);
+        Kept = before with { Until = until, OmitsParts = before.OmitsParts || omitsParts };
+    }
 
     /// <summary>By the entry that is being applied.</summary>
     /// <param name="revision">The one after that of the last change.</param>
@@ -35,7 +41,9 @@ internal sealed class ChangeRows(byte[] prefix, KeptChanges? kept)
     {
         if (Kept is not null)
         {
-            added.Add(change.Value is { Length: > KeyChange.ValueBytesMax } ? change with { Value = null } : change);
+            var omitsValue = change.Value is { Length: > KeyChange.ValueBytesMax }
+                || (Kept.OmitsParts && ReservedKeys.Contains(change.Key.Span));
+            added.Add(omitsValue ? change with { Value = null } : change);
             last = revision;
         }
     }

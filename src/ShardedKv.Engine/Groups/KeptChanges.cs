@@ -10,7 +10,14 @@ namespace ShardedKv.Core.Groups;
 /// <param name="Until">In the shard's time: nobody has asked for it lately, and all goes.</param>
 internal sealed record KeptChanges(Revision Newer, long Bytes, LogTime Until)
 {
-    public int Size => WireWriter.SizeOfNumber(Newer.Value) + WireWriter.SizeOfNumber(Bytes) + WireWriter.SizeOfNumber(Until.UnixMilliseconds);
+    /// <summary>
+    /// Writes of the parts of large values are kept without their bytes. No watcher sees them, and one upload would
+    /// push all other changes out.
+    /// </summary>
+    public bool OmitsParts { get; init; }
+
+    public int Size => WireWriter.SizeOfNumber(Newer.Value) + WireWriter.SizeOfNumber(Bytes)
+        + WireWriter.SizeOfNumber(Until.UnixMilliseconds) + WireWriter.SizeOfNumber(OmitsParts ? 1 : 0);
 
     /// <summary>
     /// Nodes with watchers renew it every hour. When none has for two hours, a new watch renews it before it begins:
@@ -25,16 +32,17 @@ internal sealed record KeptChanges(Revision Newer, long Bytes, LogTime Until)
         writer.Number(1, Newer.Value);
         writer.Number(2, Bytes);
         writer.Number(3, Until.UnixMilliseconds);
+        writer.Number(4, OmitsParts ? 1 : 0);
     }
 
     /// <exception cref="CoreFormatException">The bytes say nothing of the kind.</exception>
     public static KeptChanges Read(ReadOnlyMemory<byte> bytes)
     {
-        Span<long> numbers = stackalloc long[4];
+        Span<long> numbers = stackalloc long[5];
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
         {
-            if (field is >= 1 and < 4)
+            if (field is >= 1 and < 5)
             {
                 numbers[field] = reader.ReadNumber(type);
             }
@@ -46,6 +54,9 @@ internal sealed record KeptChanges(Revision Newer, long Bytes, LogTime Until)
 
         return numbers[1] > 0 && numbers[2] >= 0 && numbers[3] >= 0
             ? new KeptChanges(new Revision(numbers[1]), numbers[2], new LogTime(numbers[3]))
+            {
+                OmitsParts = numbers[4] != 0,
+            }
             : throw new CoreFormatException($"{numbers[2]} bytes of changes are kept from revision {numbers[1]} on");
     }
 }

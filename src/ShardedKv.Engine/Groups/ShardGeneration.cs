@@ -158,7 +158,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         Restored = manifest.Restored;
         if (manifest.ChangesUntil is { } until)
         {
-            Changes.Keep(manifest.Revision, until);
+            Changes.Keep(manifest.Revision, until, manifest.ChangesOmitParts);
         }
 
         Copy = null;

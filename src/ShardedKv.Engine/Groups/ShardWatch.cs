@@ -64,7 +64,8 @@ internal static class ShardWatch
             return new WrongShard(state.Configuration.Number);
         }
 
-        shard.Changes.Keep(shard.Revision, shard.TimeAt(state.LogTime).After((long)KeepChanges.For.TotalMilliseconds));
+        var until = shard.TimeAt(state.LogTime).After((long)KeepChanges.For.TotalMilliseconds);
+        shard.Changes.Keep(shard.Revision, until, command.OmitsParts);
         state.ShardGenerations.Touch(shard);
         return new Watched([], SessionToken.Empty).At(shard.Shard, shard.Revision);
     }

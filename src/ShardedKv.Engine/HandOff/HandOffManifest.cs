@@ -31,11 +31,15 @@ public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time
     /// <summary>The shard's changes are among its rows, and its next group goes on keeping them until then, in the shard's time; null: nobody watches.</summary>
     public LogTime? ChangesUntil { get; init; }
 
+    /// <summary>As <see cref="Groups.KeptChanges.OmitsParts"/>.</summary>
+    internal bool ChangesOmitParts { get; init; }
+
     /// <summary>As HandOffManifestMessage of handoff.proto.</summary>
     internal int Size => WireWriter.SizeOfNumber((long)Hash) + WireWriter.SizeOfNumber(Revision.Value)
         + WireWriter.SizeOfNumber(Time.UnixMilliseconds) + (Restored is null ? 0 : WireWriter.SizeOfMessage(Restored.Size))
         + WireWriter.SizeOfNumber(Range.First) + WireWriter.SizeOfNumber(Range.End) + WireWriter.SizeOfNumber(IsShardTime ? 1 : 0)
-        + WireWriter.SizeOfNumber(ChangesUntil?.UnixMilliseconds ?? 0);
+        + WireWriter.SizeOfNumber(ChangesUntil?.UnixMilliseconds ?? 0)
+        + WireWriter.SizeOfNumber(ChangesOmitParts ? 1 : 0);
 
     internal void Write(ref WireWriter writer)
     {
@@ -52,12 +56,13 @@ public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time
         writer.Number(6, Range.End);
         writer.Number(7, IsShardTime ? 1 : 0);
         writer.Number(8, ChangesUntil?.UnixMilliseconds ?? 0);
+        writer.Number(9, ChangesOmitParts ? 1 : 0);
     }
 
     /// <exception cref="CoreFormatException">The bytes are no manifest.</exception>
     internal static HandOffManifest Read(ReadOnlyMemory<byte> bytes)
     {
-        var numbers = new long[9];
+        var numbers = new long[10];
         RestoreMark? restored = null;
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
@@ -67,7 +72,7 @@ public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time
                 case 4:
                     restored = RestoreMark.Read(reader.ReadBytes(type));
                     break;
-                case >= 1 and < 9:
+                case >= 1 and < 10:
                     numbers[field] = reader.ReadNumber(type);
                     break;
                 default:
@@ -78,7 +83,12 @@ public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time
 
         var range = new RoutingRange(numbers[5], numbers[6]);
         return numbers[2] >= 0 && numbers[3] >= 0 && range.First >= 0 && range.First < range.End && range.End <= RoutingRange.EndMax
-            ? new HandOffManifest((ulong)numbers[1], new Revision(numbers[2]), new LogTime(numbers[3]), restored, range) { IsShardTime = numbers[7] != 0, ChangesUntil = numbers[8] > 0 ? new LogTime(numbers[8]) : null }
+            ? new HandOffManifest((ulong)numbers[1], new Revision(numbers[2]), new LogTime(numbers[3]), restored, range)
+            {
+                IsShardTime = numbers[7] != 0,
+                ChangesUntil = numbers[8] > 0 ? new LogTime(numbers[8]) : null,
+                ChangesOmitParts = numbers[9] != 0,
+            }
             : throw new CoreFormatException("not a manifest of a hand-off");
     }
 }

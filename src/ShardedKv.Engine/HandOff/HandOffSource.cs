@@ -125,7 +125,7 @@ internal static class HandOffSource
         GroupRecord.LoadLogTime(snapshot).After(record.TimeOffset),
         record.Restored,
         record.Range)
-    { ChangesUntil = record.Changes?.Until };
+    { ChangesUntil = record.Changes?.Until, ChangesOmitParts = record.Changes is { OmitsParts: true } };
 
     /// <summary>What the shard tells watchers and the copy lacks.</summary>
     /// <param name="after">The row behind which a part begins.</param>

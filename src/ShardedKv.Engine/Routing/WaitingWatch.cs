@@ -6,43 +6,38 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Core.Routing;
 
 /// <summary>A client's watch until it is answered.</summary>
-/// <param name="shards">That can have keys of its range: one or all.</param>
-internal sealed class WaitingWatch<TClient>(PendingRequest<TClient> request, Watch watch, ImmutableArray<ShardAssignment> shards)
+/// <param name="shards">The shards that can have keys of its range: one, or all.</param>
+internal sealed class WaitingWatch<TClient>(PendingRequest<TClient> request, ImmutableArray<ShardAssignment> shards)
 {
-    private readonly SessionToken from = watch.From!;
+    private readonly Watch _watch = (Watch)request.Request;
 
-    public PendingRequest<TClient> Request => request;
+    public PendingRequest<TClient> Request { get; } = request;
 
-    public KeyRange Range => watch.Range;
+    /// <summary>Rises in the order in which requests arrive.</summary>
+    public long Number => Request.Correlation.Value;
+
+    public KeyRange Range => _watch.Range;
+
+    public SessionToken From => _watch.From!;
 
     public ImmutableArray<ShardAssignment> Shards => shards;
 
-    public bool IsAnswered { get; set; }
+    /// <summary>When it is to be answered without changes: at its deadline, or earlier with a newer token.</summary>
+    public long DueAt { get; set; } = request.Deadline;
 
-    /// <summary>Shards whose newest changes here do not reach back to where the client is, with how far they were asked themselves.</summary>
+    /// <summary>Its deadline has passed, and it only waits for the reply to a question that was just asked.</summary>
+    public bool IsOverdue { get; set; }
+
+    /// <summary>
+    /// The shards whose feeds do not reach back to the client's token, each with the revision up to which the shard
+    /// itself has been read for this client.
+    /// </summary>
     public Dictionary<ShardId, Revision> Behind { get; } = [];
 
-    /// <param name="tip">Of the shard's feed.</param>
-    /// <returns>Up to where the client knows of the shard.</returns>
-    public Revision PositionIn(ShardId shard, Revision tip) =>
-        Behind.TryGetValue(shard, out var asked) ? asked
-        : from.Of(shard) is var seen && seen > tip ? seen
-        : tip;
+    /// <summary>When a shard was last asked for this client alone.</summary>
+    public long AskedAt { get; set; }
 
-    public Revision SeenOf(ShardId shard) => from.Of(shard);
-
-    public bool Watches(ShardId shard) => shards.Length > 1 || shards[0].Shard == shard;
-
-    public SessionToken From => from;
-
-    /// <param name="changes">Any of its shards', in their order.</param>
-    /// <returns>Those that the client has to be told; the same list when it is all of them.</returns>
-    public ImmutableArray<KeyChange> Among(ImmutableArray<KeyChange> changes) =>
-        changes.All(IsWanted) ? changes : changes.RemoveAll(change => !IsWanted(change));
-
-    private bool IsWanted(KeyChange change) => change.Revision > from.Of(change.At.Shard) && watch.Range.Contains(change.Key);
-
-    /// <param name="reached">For each shard that has changed.</param>
-    public Watched Answer(ImmutableArray<KeyChange> changes, IEnumerable<ShardMark> reached, ClusterId cluster) =>
-        new(changes, from.Reach(reached, cluster));
+    /// <summary>Whether the client has yet to be told of this change.</summary>
+    public bool Wants(KeyChange change) =>
+        change.Revision > From.Of(change.At.Shard) && Range.Contains(change.Key);
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
@@ -7,269 +8,315 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Routing;
 
-/// <summary>Clients of this node that wait for changes. However many they are, each shard that they watch is asked once at a time, and tells its news as soon as there are any.</summary>
-/// <remarks>Nothing is kept of a client between two of its requests, so none can be too slow. One that is further behind than what was heard here lately has its own questions asked.</remarks>
-/// <param name="ask">Has a question brought to its shard, until the deadline; the last one hears the answer.</param>
-/// <param name="answer">Tells a client.</param>
-internal sealed class WatchTable<TClient>(
-    RouterOptions options,
-    Func<KvRequest, long, Action<KvReply, MonotonicTime>, MonotonicTime, PendingRequest<TClient>> ask,
-    Action<PendingRequest<TClient>, KvReply> answer)
+/// <summary>Decides when the clients of this node that wait for changes are answered, and with what.</summary>
+/// <remarks>
+/// Nothing is kept of a client between two of its requests, so no client can be too slow. Changes come from the
+/// shards' feeds; a client that is further behind than a feed reaches has the shard asked for it alone. An answer
+/// without changes is only given when every watched shard's feed was recently confirmed.
+/// </remarks>
+internal sealed class WatchTable<TClient>
 {
-    private static readonly TimeSpan Unwanted = TimeSpan.FromMinutes(1);
+    /// <summary>
+    /// Changes to other keys push a waiting client's position out of what the shard keeps. The client gets a new token
+    /// when half of that room is used, so that it can still resume when this node stops.
+    /// </summary>
+    private const long TokenLagBytesMax = ChangeRows.HalfBytesMax / 2;
 
-    private static readonly TimeSpan KeepInterval = TimeSpan.FromHours(1);
+    /// <summary>Such tokens are sent at most this often.</summary>
+    private const long TokenMilliseconds = 1_000;
 
-    /// <summary>After it a shard's question is asked anew, if anybody wants to know yet.</summary>
-    private static readonly TimeSpan QuestionMax = TimeSpan.FromSeconds(30);
+    /// <summary>A shard gets at least this long to reply, also when the client's deadline is shorter.</summary>
+    private const long ReplyMillisecondsMin = 200;
 
-    private readonly Dictionary<ShardId, ShardFeed> feeds = [];
-    private readonly List<WaitingWatch<TClient>> waiting = [];
-    private ClusterId cluster;
+    private static readonly Unavailable Silent = new(Watch.SilenceReason);
 
-    /// <summary>What was told last to those who watch all shards: most ask with it again, and are told the same once more.</summary>
-    private SessionToken? tips;
+    private readonly RouterOptions _options;
+    private readonly Func<KvRequest, long, Action<KvReply, MonotonicTime>, MonotonicTime, PendingRequest<TClient>> _ask;
+    private readonly Action<PendingRequest<TClient>, KvReply> _answer;
+    private readonly WaitingWatches<TClient> _waiting = new();
+    private readonly ShardFeeds<TClient> _feeds;
+    private MonotonicTime _tickedAt;
 
-    public int Count => waiting.Count;
+    /// <param name="ask">Sends a request to its shard until a deadline, and passes the reply to a callback.</param>
+    /// <param name="answer">Answers a client.</param>
+    public WatchTable(
+        RouterOptions options,
+        Func<KvRequest, long, Action<KvReply, MonotonicTime>, MonotonicTime, PendingRequest<TClient>> ask,
+        Action<PendingRequest<TClient>, KvReply> answer)
+    {
+        (_options, _ask, _answer) = (options, ask, answer);
+        _feeds = new ShardFeeds<TClient>(options, ask, TellChanges, FeedEnded);
+    }
+
+    public int Count => _waiting.Count;
+
+    /// <inheritdoc cref="WaitingWatches{TClient}.Visits"/>
+    public long Visits => _waiting.Visits;
 
     /// <param name="request">Its request is a watch that has begun.</param>
     public void Accept(PendingRequest<TClient> request, Configuration configuration, MetaState meta, MonotonicTime now)
     {
-        if (waiting.Count >= options.WatchesMax)
+        if (Count >= _options.WatchesMax)
         {
-            answer(request, new Busy(TimeSpan.FromSeconds(1)));
+            _answer(request, new Busy(TimeSpan.FromSeconds(1)));
             return;
         }
 
-        cluster = meta.Cluster;
-        var watch = (Watch)request.Request;
-        Accept(new WaitingWatch<TClient>(request, watch, RangeShards.Of(watch.Range, configuration, meta.Limits.Hashing)), now);
+        _feeds.Configure(meta);
+        var shards = RangeShards.Of(((Watch)request.Request).Range, configuration, meta.Limits.Hashing);
+        Accept(new WaitingWatch<TClient>(request, shards), now);
     }
 
-    /// <summary>Nothing has changed until their deadlines: that is an answer, too.</summary>
     public void Tick(MonotonicTime now)
     {
-        foreach (var watch in waiting.Where(watch => now.Milliseconds >= watch.Request.Deadline).ToArray())
+        _tickedAt = now;
+        foreach (var feed in _feeds.All.ToArray())
         {
-            Answer(watch, []);
+            var isWatched = _waiting.AnyOf(feed.Shard);
+            _feeds.Tick(feed, isWatched, now);
+            if (isWatched && _feeds.IsSilent(feed, now))
+            {
+                Array.ForEach(_waiting.Of(feed.Shard), watch => TryEndSilent(watch, now));
+            }
+            else if (feed.BytesSinceTokens >= TokenLagBytesMax && now.Milliseconds >= feed.NextTokensAt)
+            {
+                ScheduleNewTokens(feed, now);
+            }
         }
 
-        Forget();
+        while (_waiting.FirstDue(now) is { } due)
+        {
+            AnswerDue(due, now);
+        }
     }
 
-    /// <summary>Ends them all.</summary>
+    /// <summary>The client waits no longer. It is answered at once, with the newest token that it can have.</summary>
+    /// <param name="request">The very object that was accepted.</param>
+    public void Cancel(KvRequest request, MonotonicTime now)
+    {
+        if (_waiting.Find(request) is { } watch)
+        {
+            Answer(watch, IsCurrent(watch, now) ? AnswerOf(watch, []) : Silent);
+        }
+    }
+
+    /// <summary>Ends all watches. A client whose token has become old gets a new one instead of the reply.</summary>
     public void Close(KvReply reply)
     {
-        foreach (var watch in waiting.ToArray())
+        foreach (var watch in _waiting.All())
         {
-            Answer(watch, reply);
+            var last = IsCurrent(watch, _tickedAt) ? AnswerOf(watch, []) : null;
+            Answer(watch, last is null || last.Next.Marks.SequenceEqual(watch.From.Marks) ? reply : last);
         }
 
-        Forget();
-        feeds.Clear();
+        _feeds.Clear();
     }
 
     private void Accept(WaitingWatch<TClient> watch, MonotonicTime now)
     {
         var changes = ImmutableArray.CreateBuilder<KeyChange>();
+        var isAnySilent = false;
         foreach (var shard in watch.Shards)
         {
-            var seen = watch.SeenOf(shard.Shard);
-            var feed = FeedOf(shard, seen, now);
-            if (seen >= feed.Since)
-            {
-                changes.AddRange(watch.Among(feed.After(seen)));
-            }
-            else
+            var seen = watch.From.Of(shard.Shard);
+            var feed = _feeds.Follow(shard, seen, now);
+            isAnySilent |= _feeds.IsSilent(feed, now);
+            if (seen < feed.Since)
             {
                 watch.Behind.Add(shard.Shard, seen);
             }
+            else if (seen < feed.Tip)
+            {
+                changes.AddRange(feed.After(seen).Where(watch.Wants));
+            }
         }
 
+        // What other shards have told is passed on also while one is silent.
         if (changes.Count > 0)
         {
-            Answer(watch, changes.ToImmutable());
+            _answer(watch.Request, AnswerOf(watch, changes.ToImmutable()));
             return;
         }
 
-        waiting.Add(watch);
-        foreach (var shard in watch.Shards.Where(shard => watch.Behind.ContainsKey(shard.Shard)))
+        _waiting.Add(watch);
+        if (isAnySilent && TryEndSilent(watch, now))
+        {
+            return;
+        }
+
+        foreach (var shard in watch.Behind.Keys.Order())
         {
             AskFor(watch, shard, now);
         }
     }
 
-    private ShardFeed FeedOf(ShardAssignment shard, Revision seen, MonotonicTime now)
+    private void TellChanges(ImmutableArray<KeyChange> news)
     {
-        if (!feeds.TryGetValue(shard.Shard, out var feed))
+        // Many clients of the same keys have the same token. They share one answer, which is then encoded once.
+        (WaitingWatch<TClient> Watch, Watched Answer)? shared = null;
+        foreach (var (watch, changes) in _waiting.Match(news))
         {
-            feed = new ShardFeed(shard, seen);
-            feeds.Add(shard.Shard, feed);
-            Ask(feed, now);
-        }
-
-        feed.WantedAt = now;
-        return feed;
-    }
-
-    private void Ask(ShardFeed feed, MonotonicTime now)
-    {
-        if (feed.KeptAt is { } kept && now.Milliseconds - kept.Milliseconds < KeepInterval.TotalMilliseconds)
-        {
-            ask(feed.Question, Until(now), (reply, at) => Heard(feed, reply, at), now);
-            return;
-        }
-
-        ask(feed.Keep, Until(now), (_, at) =>
-        {
-            if (feeds.GetValueOrDefault(feed.Shard) == feed)
+            var mayShare = changes == news && watch.Behind.Count == 0;
+            if (mayShare && shared is var (first, same) && first.Shards.Length == watch.Shards.Length
+                && (ReferenceEquals(first.From, watch.From) || first.From.Equals(watch.From)))
             {
-                // Refused, as by a full disk, it may be kept all the same: the question will tell.
-                feed.KeptAt = at;
-                Ask(feed, at);
-            }
-        }, now);
-    }
-
-    private static long Until(MonotonicTime now) => now.Milliseconds + (long)QuestionMax.TotalMilliseconds;
-
-    private void Heard(ShardFeed feed, KvReply reply, MonotonicTime now)
-    {
-        if (feeds.GetValueOrDefault(feed.Shard) != feed)
-        {
-            return;
-        }
-
-        if (reply is not (Watched or Unavailable))
-        {
-            Ended(feed, reply, now);
-            return;
-        }
-
-        // A shard that nobody leads for a while will tell later what it has to.
-        var news = reply is Watched told ? feed.Take(told, cluster) : [];
-        var before = tips;
-        Watched? shared = null;
-        var isWatched = false;
-        foreach (var watch in waiting.Where(watch => watch.Watches(feed.Shard)).ToArray())
-        {
-            isWatched = true;
-            if (news.IsEmpty || watch.Behind.ContainsKey(feed.Shard) || watch.Among(news) is not { IsEmpty: false } changes)
-            {
+                Answer(watch, same);
                 continue;
             }
 
-            var isUsual = watch is { Behind.Count: 0, Shards.Length: > 1 } && ReferenceEquals(watch.From, before) && changes == news;
-            var answered = isUsual && shared is not null ? shared : AnswerOf(watch, changes);
-            if (watch.Shards.Length > 1 && !answered.Next.Equals(tips))
-            {
-                tips = answered.Next;
-            }
-
-            shared = isUsual ? answered : shared;
-            Answer(watch, ReferenceEquals(answered.Next, tips) || watch.Shards.Length == 1 ? answered : answered with { Next = tips! });
-        }
-
-        Forget();
-        if (isWatched || now.Milliseconds - feed.WantedAt.Milliseconds < Unwanted.TotalMilliseconds)
-        {
-            Ask(feed, now);
-        }
-        else
-        {
-            feeds.Remove(feed.Shard);
+            var answer = AnswerOf(watch, changes);
+            shared = mayShare ? (watch, answer) : shared;
+            Answer(watch, answer);
         }
     }
 
-    /// <summary>The shard does not tell what comes next. That concerns all who have come just as far; who is ahead of them begins a feed of their own.</summary>
-    private void Ended(ShardFeed feed, KvReply reply, MonotonicTime now)
+    /// <summary>The reply concerns the clients that had got exactly as far as the feed. The others begin anew.</summary>
+    private void FeedEnded(ShardFeed feed, KvReply? reply, MonotonicTime now)
     {
-        feeds.Remove(feed.Shard);
-        var ahead = new List<WaitingWatch<TClient>>();
-        foreach (var watch in waiting.Where(watch => watch.Watches(feed.Shard)).ToArray())
+        // The newest token comes first, because the next feed begins there.
+        foreach (var watch in _waiting.Of(feed.Shard).OrderByDescending(watch => watch.From.Of(feed.Shard)))
         {
-            if (watch.SeenOf(feed.Shard) > feed.Tip)
-            {
-                watch.IsAnswered = true;
-                watch.Behind.Clear();
-                ahead.Add(watch);
-            }
-            else if (!watch.Behind.ContainsKey(feed.Shard))
+            if (reply is not null && watch.From.Of(feed.Shard) <= feed.Tip && !watch.Behind.ContainsKey(feed.Shard))
             {
                 Answer(watch, reply);
             }
-        }
-
-        Forget();
-        foreach (var watch in ahead)
-        {
-            Accept(new WaitingWatch<TClient>(watch.Request, (Watch)watch.Request.Request, watch.Shards), now);
+            else
+            {
+                _waiting.Remove(watch);
+                Accept(new WaitingWatch<TClient>(watch.Request, watch.Shards), now);
+            }
         }
     }
 
-    /// <summary>What a client has missed is asked of the shard, for this client alone.</summary>
-    private void AskFor(WaitingWatch<TClient> watch, ShardAssignment shard, MonotonicTime now)
+    /// <summary>Asks the shard for what this client has missed.</summary>
+    private void AskFor(WaitingWatch<TClient> watch, ShardId shard, MonotonicTime now)
     {
-        var mark = KvReply.MarkOf(shard.Shard, watch.Behind[shard.Shard]);
-        ask(
-            new Watch(watch.Range) { Shard = shard.Range, From = SessionToken.Empty.With(mark) },
-            watch.Request.Deadline,
-            (reply, at) => CaughtUp(watch, shard, reply, at),
-            now);
+        var from = SessionToken.Empty.With(KvReply.MarkOf(shard, watch.Behind[shard]));
+        var question = new Watch(watch.Range) { Shard = _feeds[shard].Assignment.Range, From = from };
+        var deadline = now.Milliseconds + (long)_feeds.SilenceMax.TotalMilliseconds;
+        watch.AskedAt = now.Milliseconds;
+        _ask(question, deadline, (reply, at) => TakeMissed(watch, shard, reply, at), now);
     }
 
-    private void CaughtUp(WaitingWatch<TClient> watch, ShardAssignment shard, KvReply reply, MonotonicTime now)
+    private void TakeMissed(WaitingWatch<TClient> watch, ShardId shard, KvReply reply, MonotonicTime now)
     {
-        if (watch.IsAnswered)
+        if (!_waiting.Contains(watch))
         {
             return;
         }
 
         if (reply is not Watched told)
         {
-            Answer(watch, reply);
+            Answer(watch, reply.MaySendAgain ? Silent : reply);
+            return;
+        }
+
+        var position = watch.Behind[shard] = told.Mark?.Revision ?? watch.Behind[shard];
+        if (!told.Changes.IsEmpty)
+        {
+            Answer(watch, AnswerOf(watch, [.. ShardFeed.InCluster(told.Changes, _feeds.Cluster)]));
+        }
+        else if (position < _feeds[shard].Since)
+        {
+            AskFor(watch, shard, now);
         }
         else
         {
-            var position = told.Mark is { } mark && mark.Revision > watch.Behind[shard.Shard] ? mark.Revision : watch.Behind[shard.Shard];
-            watch.Behind[shard.Shard] = position;
-            if (!told.Changes.IsEmpty)
-            {
-                Answer(watch, [.. told.Changes.Select(change => change with { At = change.At with { Cluster = cluster } })]);
-            }
-            else if (feeds.TryGetValue(shard.Shard, out var feed) && position >= feed.Since)
-            {
-                var missed = watch.Among(feed.After(position));
-                watch.Behind.Remove(shard.Shard);
-                if (!missed.IsEmpty)
-                {
-                    Answer(watch, missed);
-                }
-            }
-            else
-            {
-                AskFor(watch, shard, now);
-            }
+            JoinFeed(watch, _feeds[shard], position, now);
         }
-
-        Forget();
     }
 
-    private void Answer(WaitingWatch<TClient> watch, ImmutableArray<KeyChange> changes) => Answer(watch, AnswerOf(watch, changes));
+    private void JoinFeed(WaitingWatch<TClient> watch, ShardFeed feed, Revision position, MonotonicTime now)
+    {
+        watch.Behind.Remove(feed.Shard);
+        ImmutableArray<KeyChange> missed = [.. feed.After(position).Where(watch.Wants)];
+        if (!missed.IsEmpty)
+        {
+            Answer(watch, AnswerOf(watch, missed));
+        }
+        else if (watch.IsOverdue)
+        {
+            AnswerDue(watch, now);
+        }
+        else
+        {
+            // Its token is old by an unknown amount.
+            _waiting.Reschedule(watch, Math.Min(watch.DueAt, now.Milliseconds + TokenMilliseconds));
+        }
+    }
 
-    private Watched AnswerOf(WaitingWatch<TClient> watch, ImmutableArray<KeyChange> changes) => watch.Answer(
-        changes,
-        watch.Shards.Select(shard => new ShardMark(shard.Shard, watch.PositionIn(shard.Shard, feeds.TryGetValue(shard.Shard, out var feed) ? feed.Tip : default))),
-        cluster);
+    private void ScheduleNewTokens(ShardFeed feed, MonotonicTime now)
+    {
+        (feed.BytesSinceTokens, feed.NextTokensAt) = (0, now.Milliseconds + TokenMilliseconds);
+        foreach (var watch in _waiting.Of(feed.Shard).Where(watch => watch.From.Of(feed.Shard) < feed.Tip))
+        {
+            _waiting.Reschedule(watch, watch.IsOverdue ? watch.DueAt : now.Milliseconds);
+        }
+    }
+
+    /// <summary>One of its shards is silent. It only goes on waiting for what it has missed in the others.</summary>
+    private bool TryEndSilent(WaitingWatch<TClient> watch, MonotonicTime now)
+    {
+        var ends = watch.Behind.Keys.All(shard => _feeds.IsSilent(_feeds[shard], now));
+        if (ends)
+        {
+            Answer(watch, Silent);
+        }
+
+        return ends;
+    }
+
+    private void AnswerDue(WaitingWatch<TClient> watch, MonotonicTime now)
+    {
+        var unconfirmed = LastUnconfirmed(watch, now);
+        if (unconfirmed is null && watch.Behind.Count == 0)
+        {
+            Answer(watch, AnswerOf(watch, []));
+            return;
+        }
+
+        if (now.Milliseconds < watch.Request.Deadline)
+        {
+            _waiting.Reschedule(watch, Math.Min(watch.Request.Deadline, now.Milliseconds + TokenMilliseconds));
+            return;
+        }
+
+        var askedAt = unconfirmed?.Contact.ProbedAt?.Milliseconds ?? watch.AskedAt;
+        var until = watch.IsOverdue ? watch.DueAt : askedAt + ReplyMillisecondsMin;
+        if (now.Milliseconds >= until)
+        {
+            Answer(watch, Silent);
+            return;
+        }
+
+        watch.IsOverdue = true;
+        _waiting.Reschedule(watch, until);
+        unconfirmed?.WhenConfirmed.Enqueue(at =>
+        {
+            if (_waiting.Contains(watch))
+            {
+                AnswerDue(watch, at);
+            }
+        });
+    }
+
+    private bool IsCurrent(WaitingWatch<TClient> watch, MonotonicTime now) =>
+        watch.Behind.Count == 0 && LastUnconfirmed(watch, now) is null;
+
+    /// <remarks>The last one, because probes are sent in the order of the shards, and mostly answered so.</remarks>
+    private ShardFeed? LastUnconfirmed(WaitingWatch<TClient> watch, MonotonicTime now) =>
+        watch.Shards.Select(shard => _feeds[shard.Shard]).LastOrDefault(feed => !_feeds.IsCurrent(feed, now));
+
+    private Watched AnswerOf(WaitingWatch<TClient> watch, ImmutableArray<KeyChange> changes)
+    {
+        var reached = watch.Shards.Select(assignment => assignment.Shard).Select(shard =>
+            new ShardMark(shard, watch.Behind.TryGetValue(shard, out var read) ? read : _feeds[shard].Tip));
+        return new Watched(changes, watch.From.Reach(reached, _feeds.Cluster));
+    }
 
     private void Answer(WaitingWatch<TClient> watch, KvReply reply)
     {
-        if (!watch.IsAnswered)
-        {
-            watch.IsAnswered = true;
-            answer(watch.Request, reply);
-        }
+        _waiting.Remove(watch);
+        _answer(watch.Request, reply);
     }
-
-    private void Forget() => waiting.RemoveAll(static watch => watch.IsAnswered);
 }

@@ -17,20 +17,26 @@ internal sealed record KeepChanges(RoutingRange Shard) : KvRequest(default(Key))
     /// <summary>In the shard's time.</summary>
     public static readonly TimeSpan For = TimeSpan.FromDays(1);
 
+    /// <summary>As <see cref="KeptChanges.OmitsParts"/>. Needs <see cref="FeatureLevels.LeanChanges"/>.</summary>
+    public bool OmitsParts { get; init; }
+
     public override bool IsWrite => true;
 
     internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)Shard.First);
 
     public byte[] Encode()
     {
-        var size = WireWriter.SizeOfNumber(Shard.First) + WireWriter.SizeOfNumber(Shard.End);
-        var bytes = new byte[WireWriter.SizeOfNumber(CommandFormat) + WireWriter.SizeOfMessage(size) + CommandLevel.SizeOf(FeatureLevels.Watches)];
+        var size = WireWriter.SizeOfNumber(Shard.First) + WireWriter.SizeOfNumber(Shard.End)
+            + WireWriter.SizeOfNumber(OmitsParts ? 1 : 0);
+        var level = OmitsParts ? FeatureLevels.LeanChanges : FeatureLevels.Watches;
+        var bytes = new byte[WireWriter.SizeOfNumber(CommandFormat) + WireWriter.SizeOfMessage(size) + CommandLevel.SizeOf(level)];
         var writer = new WireWriter(bytes);
         writer.Number(1, CommandFormat);
         writer.Message(Field, size);
         writer.Number(1, Shard.First);
         writer.Number(2, Shard.End);
-        CommandLevel.Write(ref writer, FeatureLevels.Watches);
+        writer.Number(3, OmitsParts ? 1 : 0);
+        CommandLevel.Write(ref writer, level);
         return bytes;
     }
 
@@ -38,7 +44,7 @@ internal sealed record KeepChanges(RoutingRange Shard) : KvRequest(default(Key))
     /// <exception cref="CoreFormatException">No shard has such a range.</exception>
     public static KeepChanges Decode(ReadOnlyMemory<byte> bytes)
     {
-        long first = 0, end = 0;
+        long first = 0, end = 0, omitsParts = 0;
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
         {
@@ -50,6 +56,9 @@ internal sealed record KeepChanges(RoutingRange Shard) : KvRequest(default(Key))
                 case 2:
                     end = reader.ReadNumber(type);
                     break;
+                case 3:
+                    omitsParts = reader.ReadNumber(type);
+                    break;
                 default:
                     reader.Skip(type);
                     break;
@@ -57,7 +66,7 @@ internal sealed record KeepChanges(RoutingRange Shard) : KvRequest(default(Key))
         }
 
         return first >= 0 && first < end && end <= RoutingRange.EndMax
-            ? new KeepChanges(new RoutingRange(first, end))
+            ? new KeepChanges(new RoutingRange(first, end)) { OmitsParts = omitsParts != 0 }
             : throw new CoreFormatException($"changes are to be kept of a shard [{first}, {end})");
     }
 }

@@ -26,7 +26,8 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, 
         var within = deadline ?? extension.Settings.Region.Deadline;
         try
         {
-            return await extension.AskAsync(request, within, RequestDoor.Http).WaitAsync(within + AskSlack, cancellation).ConfigureAwait(false);
+            return await extension.AskAsync(request, within, RequestDoor.Http, within + AskSlack, cancellation)
+                .ConfigureAwait(false);
         }
         catch (TimeoutException)
         {

@@ -76,6 +76,8 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
     /// <summary>Has been done when it returns, but for a watch that waits.</summary>
     internal Task<KvReply> Answer(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
+        // A waiting watch is found by its identity, and callers may share one object.
+        request = request is Watch watch ? watch with { } : request;
         Task<KvReply> answer;
         lock (_lock)
         {
@@ -94,13 +96,26 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
             answer = _group.Do(request, deadline ?? WatchDeadline);
         }
 
-        return answer.IsCompleted ? answer : WaitAsync(answer, cancellation);
+        return answer.IsCompleted ? answer : WaitAsync(request, answer, cancellation);
     }
 
-    private async Task<KvReply> WaitAsync(Task<KvReply> answer, CancellationToken cancellation)
+    private async Task<KvReply> WaitAsync(KvRequest request, Task<KvReply> answer, CancellationToken cancellation)
     {
         await using var timer = _time.CreateTimer(_ => Look(), null, LookInterval, LookInterval).ConfigureAwait(false);
-        return await answer.WaitAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            return await answer.WaitAsync(cancellation).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (request is Watch watch)
+        {
+            lock (_lock)
+            {
+                _group.Cancel(watch);
+            }
+
+            WatchCanceledException.ThrowIfAdvanced(watch, await answer.ConfigureAwait(false), cancellation);
+            throw;
+        }
     }
 
     private void Look()

@@ -72,6 +72,14 @@ internal sealed class MemoryGroup
         Go();
     }
 
+    /// <summary>Answers a waiting watch at once.</summary>
+    public void Cancel(Watch watch)
+    {
+        Look();
+        _router.Watches.Cancel(watch, Now);
+        Go();
+    }
+
     private void Go()
     {
         while (true)

@@ -84,6 +84,25 @@ public sealed class WatchVerbTests : IAsyncLifetime
         Assert.Equal(4, (await _skv.RunAsync("watch", "-a", "127.0.0.1:1")).Code);
     }
 
+    [Fact]
+    public async Task An_outage_is_reported_and_no_change_is_missed()
+    {
+        using var watch = _skv.Start("watch", "--show-token");
+        await TokenAsync(watch);
+        _store.Instead = request => request is Watch ? new Unavailable("s3 has no leader") : null;
+        Put("a", "1");
+
+        var interrupted = await watch.StandardError.ReadLineAsync().WaitAsync(Soon);
+        Put("a", "2");
+        _store.Instead = _ => null;
+
+        Assert.StartsWith("skv: No node can report changes now.", interrupted, StringComparison.Ordinal);
+        Assert.Equal("skv: The watch works again.", await watch.StandardError.ReadLineAsync().WaitAsync(Soon));
+        Assert.Equal("put\ta\t1", await watch.StandardOutput.ReadLineAsync().WaitAsync(Soon));
+        Assert.Equal("put\ta\t2", await watch.StandardOutput.ReadLineAsync().WaitAsync(Soon));
+        watch.Kill();
+    }
+
     private static async Task<string> TokenAsync(Process watch)
     {
         var line = await watch.StandardError.ReadLineAsync().WaitAsync(Soon);

@@ -18,9 +18,10 @@ internal sealed class WatchBench
 {
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(5);
 
-    private readonly Router<string> _router = new(new RouterOptions(), () => new SessionId(Guid.NewGuid()), new NodeName("n1"));
+    private readonly MetaState _meta;
     private readonly HeldReads<Correlation> _held = new();
     private readonly Dictionary<string, KvReply> _answers = [];
+    private Router<string> _router = NewRouter(firstNumber: 0);
     private long _time;
     private long _sequence;
 
@@ -28,17 +29,24 @@ internal sealed class WatchBench
     {
         Group = GroupUnderTest.Serving(shards: shards);
         var placement = new Placement(GroupUnderTest.Group, 1, [new(new ReplicaId(1), new NodeName("n1"), default)]);
-        _router.Configure(
-            new MetaState(
-                new ClusterId(new Guid(1, 0, 0, new byte[8])), new StoreLimits(), shards, 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty,
-                [GroupUnderTest.Configuration(1, shards)], ImmutableSortedDictionary<GroupId, Placement>.Empty.Add(GroupUnderTest.Group, placement), 1, "test", 2, 3),
-            Now);
+        _meta = new MetaState(
+            new ClusterId(new Guid(1, 0, 0, new byte[8])), new StoreLimits(), shards, 1, ImmutableSortedDictionary<NodeName, NodeRecord>.Empty,
+            [GroupUnderTest.Configuration(1, shards)], ImmutableSortedDictionary<GroupId, Placement>.Empty.Add(GroupUnderTest.Group, placement), 1, "test", 2, 3);
+        _router.Configure(_meta, Now);
     }
 
     public GroupUnderTest Group { get; }
 
     /// <summary>Clients are in the region's own process: both hold the same objects.</summary>
     public bool IsEmbedded { get; init; }
+
+    /// <summary>Requests of the region that no replica answers.</summary>
+    public Predicate<KvRequest> Loses { get; set; } = _ => false;
+
+    public WatchTable<string> Watches => _router.Watches;
+
+    /// <summary>How many requests the region has sent to the group.</summary>
+    public int Sent { get; private set; }
 
     private MonotonicTime Now => new(_time);
 
@@ -48,6 +56,29 @@ internal sealed class WatchBench
         _answers.Remove(client);
         _router.Accept(client, IsEmbedded ? request : RequestCodec.Decode(RequestCodec.Encode(request)), deadline ?? Deadline, Now);
         CarryOut();
+    }
+
+    /// <summary>The token of a watch that begins now.</summary>
+    public SessionToken Begin(KeyRange range) => Assert.IsType<Watched>(Do(new Watch(range))).Next;
+
+    public void Cancel(Watch watch)
+    {
+        Watches.Cancel(watch, Now);
+        CarryOut();
+    }
+
+    public void Close()
+    {
+        _router.Close("the node stops");
+        CarryOut();
+    }
+
+    /// <summary>The region is a new one, as after a restart of its node.</summary>
+    public void Restart()
+    {
+        _router = NewRouter(firstNumber: Sent + 1_000_000);
+        _router.Configure(_meta, Now);
+        Group.Reopen();
     }
 
     /// <returns>What is answered without any time passing.</returns>
@@ -109,9 +140,14 @@ internal sealed class WatchBench
         Tell();
         while (_router.TryNextEffect(out var effect))
         {
+            Sent += effect.Reply is null ? 1 : 0;
             if (effect.Reply is { } reply)
             {
                 _answers[effect.Request.Client] = IsEmbedded ? reply : ReplyCodec.Decode(ReplyCodec.Encode(reply));
+            }
+            else if (Loses(effect.Request.Request))
+            {
+                continue;
             }
             else if (effect.Request.IsWrite)
             {
@@ -125,6 +161,9 @@ internal sealed class WatchBench
             Tell();
         }
     }
+
+    private static Router<string> NewRouter(long firstNumber) =>
+        new(new RouterOptions(), () => new SessionId(Guid.NewGuid()), new NodeName("n1"), firstNumber);
 
     /// <summary>As the group's leader does in each tick.</summary>
     private void RemoveExpired()
@@ -140,7 +179,10 @@ internal sealed class WatchBench
     {
         foreach (var read in _held.Ready(Group.Machine, Now))
         {
-            Read(read.Origin, read.Request);
+            if (!Loses(read.Request))
+            {
+                Read(read.Origin, read.Request);
+            }
         }
     }
 

@@ -230,6 +230,50 @@ public sealed class WatchEndpointTests : IAsyncLifetime
         Assert.Null(await again.NextAsync());
     }
 
+    [Fact]
+    public async Task A_node_that_leaves_gives_its_watchers_their_newest_tokens()
+    {
+        var asked = new TaskCompletionSource();
+        using var events = await Events.OpenAsync(_served.Address, "?key=%7Ba%7D1");
+        await events.NextAsync();
+        _served.Door.Instead = (request, deadline, cancellation) =>
+        {
+            var answer = _region.AskAsync(request, deadline, cancellation);
+            asked.TrySetResult();
+            return answer;
+        };
+        using var poll = _served.Connect();
+        await poll.SendAsync(
+            $"GET /v1/watch?key=%7Ba%7D1&timeout=60s&since={events.LastId} HTTP/1.1\r\n"
+            + "Host: x\r\nAccept: application/json\r\n\r\n");
+        await asked.Task.WaitAsync(TimeSpan.FromSeconds(20));
+        var written = await _region.AskAsync(Put("{a}2", "another key of its shard"));
+        var newest = SessionToken.Empty.With(written.Mark).ToText();
+
+        _served.Leave();
+
+        Assert.Null(await events.NextAsync());
+        var answer = await poll.ReadAsync();
+        Assert.Equal(newest, events.LastId);
+        Assert.Equal((200, $"{{\"next\":\"{newest}\",\"changes\":[]}}"), (answer.Status, answer.Body));
+    }
+
+    [Fact]
+    public async Task A_stream_ends_when_its_node_no_longer_hears_a_shard()
+    {
+        using var events = await Events.OpenAsync(_served.Address);
+        await events.NextAsync();
+        await WriteAsync(Put("a", "1"));
+        await events.NextAsync();
+        _served.Door.Instead = (_, _, _) => Task.FromResult<KvReply>(new Unavailable("s3 has no leader"));
+
+        await WriteAsync(Put("a", "2"));
+
+        // The second change comes only if it was asked for before the outage.
+        var told = await events.NextAsync();
+        Assert.Null(told is null ? null : await events.NextAsync());
+    }
+
     private static Put Put(string key, string value) => new(Key.FromText(key), Encoding.UTF8.GetBytes(value));
 
     private static (string, string) WithoutShard((string Event, string Data)? told) => (told!.Value.Event, WithoutShard(told.Value.Data));

@@ -7,6 +7,27 @@ namespace ShardedKv.Simulation.Checks;
 /// <summary>Between two places of a shard a watcher is told every change of its keys, once and in order, and nothing else.</summary>
 internal sealed class WatchCheck(ReferenceStore reference, Configuration configuration)
 {
+    /// <summary>A probe's interval and the silence that a region allows, with a second to spare.</summary>
+    private static readonly TimeSpan LateMax = TimeSpan.FromSeconds(6);
+
+    /// <summary>An answer without changes says that the watcher has all changes but those of the last seconds.</summary>
+    public void ToldNothing(Watch watch, Watched news, TimeSpan now)
+    {
+        foreach (var shard in configuration.Shards.Select(assignment => assignment.Shard))
+        {
+            var missing = reference.Changes(shard, news.Next.Of(shard).Value, long.MaxValue)
+                .Where(change => watch.Range.Contains(change.Key));
+            foreach (var (revision, key, _) in missing.Take(1))
+            {
+                if (now - reference.MadeAt(shard, revision) is var age && age > LateMax)
+                {
+                    throw new PropertyViolation(
+                        Property.Watch, $"a watch is told nothing, though {key} changed {age.TotalSeconds:F1}s ago");
+                }
+            }
+        }
+    }
+
     public void Told(Watch watch, Watched news)
     {
         foreach (var shard in configuration.Shards.Select(assignment => assignment.Shard))

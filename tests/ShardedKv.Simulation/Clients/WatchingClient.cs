@@ -23,7 +23,9 @@ internal sealed class WatchingClient(World world, int number)
 
     private SessionToken? _from;
     private bool _hasBegun;
-    private bool _hasEnded;
+
+    // A watched group is probed every second and hardly sleeps, so most worlds whose groups sleep have no watchers.
+    private bool _hasEnded = world.Scenario.Raft.QuiesceAfterTicks > 0 && world.Source("watchers").Chance(70);
 
     /// <summary>It has been told all that there is.</summary>
     public bool HasAll => !_hasBegun || _hasEnded || (_from is not null && world.Checks.Watches.Missing(_range, _from) == 0);
@@ -49,6 +51,11 @@ internal sealed class WatchingClient(World world, int number)
         if (reply is Watched news)
         {
             world.Checks.Watches.Told(watch, news);
+            if (watch.From is not null && news.Changes.IsEmpty)
+            {
+                world.Checks.Watches.ToldNothing(watch, news, world.Time.Now);
+            }
+
             _from = news.Next;
         }
         else if (reply is Compacted)

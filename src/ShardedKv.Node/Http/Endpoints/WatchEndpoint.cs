@@ -78,6 +78,11 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
         {
             reply = await store.AskAsync(watch, query.Timeout ?? settings.Deadline, ending.Token).ConfigureAwait(false);
         }
+        catch (WatchCanceledException canceled) when (!exchange.Gone.IsCancellationRequested)
+        {
+            // The node is stopping. The client takes the newest token to the next one.
+            reply = canceled.Last;
+        }
         catch (OperationCanceledException) when (!exchange.Gone.IsCancellationRequested)
         {
             await exchange.ProblemAsync(Stopping).ConfigureAwait(false);
@@ -117,13 +122,14 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
         }
 
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(exchange.Gone, _leaving.Token);
-        var changes = store.WatchAsync(watch, settings.WatchSilenceMax, ending.Token).GetAsyncEnumerator(CancellationToken.None);
+        var changes = store.WatchRepliesAsync(watch, settings.WatchSilenceMax, ending.Token)
+            .GetAsyncEnumerator(CancellationToken.None);
         await using var end = changes.ConfigureAwait(false);
         Task next = changes.MoveNextAsync().AsTask();
         try
         {
             await next.WaitAsync(goesOn ? RefusalTimeMax : TimeSpan.Zero).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (next.Exception?.InnerException is WatchException { Reply: var refusal } && !(isBack && (refusal is Compacted || refusal.MaySendAgain)))
+            if (Refusal() is { } refusal && !(isBack && (refusal is Compacted || refusal.MaySendAgain)))
             {
                 await exchange.ProblemAsync(ReplyProblems.Of(refusal)).ConfigureAwait(false);
                 return;
@@ -139,6 +145,11 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
             await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         }
 
+        // A stream ends at the first failure, so that its client can turn to another node.
+        KvReply? Refusal() => next.IsCompletedSuccessfully && changes.Current is not Watched
+            ? changes.Current
+            : (next.Exception?.InnerException as WatchException)?.Reply;
+
         async Task SendAsync(EventStream stream)
         {
             for (var isHeard = await stream.BeginAsync(watch.From!).ConfigureAwait(false); isHeard;)
@@ -150,10 +161,10 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
                     continue;
                 }
 
-                if (next.Exception?.InnerException is WatchException ended)
+                if (Refusal() is { } ended)
                 {
                     // What else the store refuses is said when the client comes again.
-                    if (ended.Reply is Compacted)
+                    if (ended is Compacted)
                     {
                         await stream.CompactedAsync().ConfigureAwait(false);
                     }
@@ -162,7 +173,7 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
                 }
 
                 await next.ConfigureAwait(false);
-                isHeard = await stream.TellAsync(changes.Current).ConfigureAwait(false);
+                isHeard = await stream.TellAsync((Watched)changes.Current).ConfigureAwait(false);
                 next = changes.MoveNextAsync().AsTask();
             }
         }

@@ -1,0 +1,25 @@
+namespace ShardedKv.Core.Requests;
+
+/// <summary>The caller has cancelled a <see cref="Watch"/> that had got further than its token.</summary>
+/// <remarks>
+/// Changes to other keys move a watch on as well, and a shard keeps only its newest changes. To continue later,
+/// handle <see cref="Last"/> like any other answer.
+/// </remarks>
+public sealed class WatchCanceledException : TaskCanceledException
+{
+    private WatchCanceledException(Watched last, CancellationToken cancellation)
+        : base("The watch was cancelled.", null, cancellation) => Last = last;
+
+    /// <summary>The watch's last answer. It usually has no changes, only a newer <see cref="Watched.Next"/>.</summary>
+    public Watched Last { get; }
+
+    /// <summary>For a store that has ended a cancelled watch: throws when its last reply is worth keeping.</summary>
+    /// <exception cref="WatchCanceledException">The reply has a newer token than the watch.</exception>
+    internal static void ThrowIfAdvanced(Watch watch, KvReply reply, CancellationToken cancellation)
+    {
+        if (reply is Watched last && watch.From is { } from && !last.Next.Marks.SequenceEqual(from.Marks))
+        {
+            throw new WatchCanceledException(last, cancellation);
+        }
+    }
+}
