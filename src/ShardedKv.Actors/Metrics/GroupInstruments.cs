@@ -9,6 +9,7 @@ internal static class GroupInstruments
 {
     public static void Create(Meter meter, Func<IEnumerable<(GroupId Group, GroupCounters Counters)>> groups)
     {
+        var node = NodeMeter.TagOf(meter);
         Measure("shardedkv.group.has.leader", "{group}", "1 while the replica here knows a leader of its group, itself or another; else 0", t => Flag(t.Leader, LeaderSeen.Other));
         Measure("shardedkv.group.leads", "{group}", "1 while the replica here leads its group; else 0", t => Flag(t.Leader, LeaderSeen.Here));
         Count("shardedkv.group.leader.changes", "{change}", "Times that the replica here saw another replica lead its group than before", t => t.LeaderChanges);
@@ -29,16 +30,16 @@ internal static class GroupInstruments
         Measure("shardedkv.store.wal.size", "By", "The write-ahead log of the store's file", t => Of(t)?.WalBytes);
         meter.CreateObservableCounter(
             "shardedkv.store.flushes", () => groups().Select(g => (g.Group, Status: Of(g.Counters))).Where(g => g.Status is not null)
-                .Select(g => new Measurement<long>(g.Status!.Flushes, Tag(g.Group))),
+                .Select(g => new Measurement<long>(g.Status!.Flushes, Tag(g.Group), node)),
             "{flush}", "Memtables written to the store's file since the store was opened");
 
         void Count(string name, string unit, string description, Func<GroupCounters, GroupCounter> tally) => meter.CreateObservableCounter(
-            name, () => groups().Select(g => new Measurement<long>(tally(g.Counters).Value, Tag(g.Group))), unit, description);
+            name, () => groups().Select(g => new Measurement<long>(tally(g.Counters).Value, Tag(g.Group), node)), unit, description);
 
         void Measure(string name, string unit, string description, Func<GroupCounters, double?> value) => meter.CreateObservableGauge(
             name,
             () => groups().Select(g => (g.Group, Value: value(g.Counters))).Where(g => g.Value is not null)
-                .Select(g => new Measurement<double>(g.Value!.Value, Tag(g.Group))),
+                .Select(g => new Measurement<double>(g.Value!.Value, Tag(g.Group), node)),
             unit,
             description);
     }

@@ -17,6 +17,6 @@ internal static class LogInstruments
         meter.CreateObservableCounter("shardedkv.log.sync.time", () => Of(s => s.SyncTime.TotalSeconds), "s", "All syncs of appends together");
 
         IEnumerable<Measurement<T>> Of<T>(Func<LogStatus, T> value)
-            where T : struct => log() is { } status ? [new Measurement<T>(value(status))] : [];
+            where T : struct => log() is { } status ? [new Measurement<T>(value(status), NodeMeter.TagOf(meter))] : [];
     }
 }

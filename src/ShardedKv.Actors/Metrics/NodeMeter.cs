@@ -16,21 +16,23 @@ internal sealed class NodeMeter : IDisposable
     private long _freeBytes = -1;
     private volatile IReadOnlyDictionary<LifeEnd, int> _down = new Dictionary<LifeEnd, int>();
 
-    /// <param name="node">The tag of the meter itself, and so of every measurement.</param>
+    /// <param name="node">The tag of the meter itself and of every measurement.</param>
     /// <param name="memory">Of all stores of the node.</param>
     /// <param name="log">Of the segmented log; null where there is none, or none that is open.</param>
     public NodeMeter(string node, StoreMemory memory, Func<LogStatus?> log)
     {
         Meter = Create(node);
+        var tag = TagOf(Meter);
         Meter.CreateObservableGauge(
-            "shardedkv.writes.refused", () => Volatile.Read(ref _refused), "{node}", "1 while the node's disk has no room for writes; its groups are led elsewhere as long as a majority has some");
+            "shardedkv.writes.refused", () => new Measurement<int>(Volatile.Read(ref _refused), tag), "{node}",
+            "1 while the node's disk has no room for writes; its groups are led elsewhere as long as a majority has some");
         Meter.CreateObservableGauge(
             "shardedkv.replicas.down",
-            () => _down.Select(end => new Measurement<int>(end.Value, new KeyValuePair<string, object?>("reason", end.Key.ToString()))),
+            () => _down.Select(end => new Measurement<int>(end.Value, new("reason", end.Key.ToString()), tag)),
             "{replica}",
             "Replicas of this node that are not running, by what ended them");
         Meter.CreateObservableGauge("shardedkv.disk.free", FreeBytes, "By", "Room on the data directory's disk");
-        Meter.CreateObservableGauge("shardedkv.store.memtables", () => memory.MemtableBytes, "By", "Held by the memtables of all stores");
+        Meter.CreateObservableGauge("shardedkv.store.memtables", () => new Measurement<long>(memory.MemtableBytes, tag), "By", "Held by the memtables of all stores");
         Requests = new RequestInstruments(Meter);
         LogInstruments.Create(Meter, log);
         GroupInstruments.Create(Meter, () => _groups.OrderBy(group => group.Key).Select(group => (group.Key, group.Value)));
@@ -63,5 +65,12 @@ internal sealed class NodeMeter : IDisposable
     /// <summary>Without instruments. The caller ends it.</summary>
     public static Meter Create(string node) => new(Name, version: null, tags: [new("node", node)]);
 
-    private IEnumerable<Measurement<long>> FreeBytes() => Volatile.Read(ref _freeBytes) is >= 0 and var bytes ? [new Measurement<long>(bytes)] : [];
+    /// <summary>
+    /// Each measurement repeats the meter's tag: OTLP sends a meter's tags with the scope, where queries do not find
+    /// them.
+    /// </summary>
+    /// <param name="meter">Made by <see cref="Create"/>.</param>
+    public static KeyValuePair<string, object?> TagOf(Meter meter) => meter.Tags!.Single();
+
+    private IEnumerable<Measurement<long>> FreeBytes() => Volatile.Read(ref _freeBytes) is >= 0 and var bytes ? [new Measurement<long>(bytes, TagOf(Meter))] : [];
 }

@@ -15,13 +15,17 @@ internal sealed class RequestInstruments
 
     private readonly Histogram<double> _duration;
     private readonly RequestLoad _load = new();
+    private readonly KeyValuePair<string, object?>[] _node;
     private int _waiting;
 
     public RequestInstruments(Meter meter)
     {
+        _node = [.. meter.Tags ?? []];
         _duration = meter.CreateHistogram(
             "shardedkv.request.duration", "s", "From a request's arrival at this node to its answer", null, new InstrumentAdvice<double> { HistogramBucketBoundaries = _bounds });
-        meter.CreateObservableGauge("shardedkv.requests.waiting", () => Volatile.Read(ref _waiting), "{request}", "Requests that came to this node and have no answer yet, watches included");
+        meter.CreateObservableGauge(
+            "shardedkv.requests.waiting", () => new Measurement<int>(Volatile.Read(ref _waiting), _node), "{request}",
+            "Requests that came to this node and have no answer yet, watches included");
     }
 
     /// <summary>How many have no answer yet.</summary>
@@ -51,9 +55,12 @@ internal sealed class RequestInstruments
         {
             _duration.Record(
                 time.TotalSeconds,
-                new("kind", RequestWords.KindOf(request)),
-                new("door", client.Door == RequestDoor.Http ? "http" : "actor"),
-                new("outcome", RequestWords.OutcomeOf(reply)));
+                new TagList(_node)
+                {
+                    { "kind", RequestWords.KindOf(request) },
+                    { "door", client.Door == RequestDoor.Http ? "http" : "actor" },
+                    { "outcome", RequestWords.OutcomeOf(reply) },
+                });
         }
     }
 }

@@ -56,7 +56,7 @@ public sealed class DataDirectory : IDisposable
         var fullPath = System.IO.Path.TrimEndingDirectorySeparator(System.IO.Path.GetFullPath(path));
         return DirectoryDisk.Use(fullPath, () =>
         {
-            Durably.CreateDirectory(fullPath);
+            Durably.CreateDirectory(fullPath, isPrivate: true);
             var heldLock = DirectoryLock.Take(fullPath);
             try
             {

@@ -45,7 +45,8 @@ internal static class Durably
     }
 
     /// <summary>Creates what is missing of the path, each name synced in its parent.</summary>
-    public static void CreateDirectory(string path)
+    /// <param name="isPrivate">If the last directory of the path is created here, only its owner can enter it.</param>
+    public static void CreateDirectory(string path, bool isPrivate = false)
     {
         if (Directory.Exists(path))
         {
@@ -58,7 +59,15 @@ internal static class Durably
             CreateDirectory(parent);
         }
 
-        Directory.CreateDirectory(path);
+        if (isPrivate && !OperatingSystem.IsWindows())
+        {
+            Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        }
+        else
+        {
+            Directory.CreateDirectory(path);
+        }
+
         if (parent is not null)
         {
             SyncDirectory(parent);

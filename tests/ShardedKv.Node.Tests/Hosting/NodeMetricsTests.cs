@@ -1,3 +1,5 @@
+using System.Collections.Concurrent;
+using System.Diagnostics.Metrics;
 using System.Net;
 using System.Net.Sockets;
 using ShardedKv.Node.Hosting;
@@ -31,6 +33,50 @@ public sealed class NodeMetricsTests : IDisposable
         Assert.Equal("text/plain; version=0.0.4; charset=utf-8", answer.Content.Headers.GetValues("Content-Type").Single());
         Assert.Contains("# TYPE shardedkv_writes_refused gauge", lines);
         Assert.Contains("shardedkv_writes_refused{node=\"n1\"} 1", lines);
+    }
+
+    /// <summary>OTLP exports the tags of a measurement with its data point, and those of its meter elsewhere.</summary>
+    [Fact]
+    public async Task Every_measurement_has_the_node_as_a_tag_of_its_own()
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        var seen = new ConcurrentBag<(string Instrument, bool HasNode)>();
+        using var listener = new MeterListener();
+        listener.InstrumentPublished = (instrument, _) =>
+        {
+            if (instrument.Meter.Name == "ShardedKv")
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        };
+        listener.SetMeasurementEventCallback<int>((instrument, _, tags, _) => See(instrument, tags));
+        listener.SetMeasurementEventCallback<long>((instrument, _, tags, _) => See(instrument, tags));
+        listener.SetMeasurementEventCallback<double>((instrument, _, tags, _) => See(instrument, tags));
+        listener.Start();
+        var node = await StartAsync("disk.free-bytes-min = 0");
+        using var http = new HttpClient { BaseAddress = node.HttpAddress };
+        await ServingAsync(http, patience.Token);
+
+        using var read = await http.GetAsync("/v1/kv/k", patience.Token);
+        listener.RecordObservableInstruments();
+        await node.StopAsync();
+
+        Assert.Contains(("shardedkv.request.duration", true), seen);
+        Assert.Contains(("shardedkv.group.has.leader", true), seen);
+        Assert.DoesNotContain(seen, measurement => !measurement.HasNode);
+
+        void See(Instrument instrument, ReadOnlySpan<KeyValuePair<string, object?>> tags) =>
+            seen.Add((instrument.Name, tags.ToArray().Any(tag => tag.Key == "node")));
+    }
+
+    [Fact]
+    public async Task Other_users_cannot_enter_a_data_directory_that_the_node_has_created()
+    {
+        var node = await StartAsync("");
+        await node.StopAsync();
+
+        const UnixFileMode Owner = UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute;
+        Assert.True(OperatingSystem.IsWindows() || File.GetUnixFileMode(Path.Combine(_folder, "data")) == Owner);
     }
 
     [Fact]
