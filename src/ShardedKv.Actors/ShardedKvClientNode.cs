@@ -50,7 +50,8 @@ public sealed class ShardedKvClientNode : IExtension
         system.Settings.InjectTopLevelFallback(ShardedKvSettings.Defaults);
         SerializerBindings.Complete(system);
         IEnumerable<string>? named = options.Search is not null ? [] : options.Nodes.Count == 0 ? null : options.Nodes.Where(node => node.Contains('@', StringComparison.Ordinal));
-        var settings = ShardedKvSettings.OfClient(system.Settings.Config, new NodeName($"client-{Guid.NewGuid():N}"), named);
+        var settings = Settings =
+            ShardedKvSettings.OfClient(system.Settings.Config, new NodeName($"client-{Guid.NewGuid():N}"), named);
         var unnamed = options.Nodes.Where(node => !node.Contains('@', StringComparison.Ordinal)).Select(node => AddressOf(system, node)).ToList();
         var clock = new NodeClock(WakingTime.Best);
         var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
@@ -86,6 +87,8 @@ public sealed class ShardedKvClientNode : IExtension
 
     /// <summary>The requests' instruments, as a node has them. The tag <c>node</c> is this client's name, another one at each start.</summary>
     public Meter Meter { get; }
+
+    internal ShardedKvSettings Settings { get; }
 
     /// <summary>Starts the client, or gives the one that runs in this system.</summary>
     /// <param name="options">Of the first call; later ones change nothing.</param>

@@ -65,7 +65,10 @@ const stateOf = node => node.isDrained ? [signOf('ok'), ' drained, can be stoppe
   : [signOf('ok'), ' answers'];
 
 /** Under the path that this page has here. @returns {Node | string} */
-export const consoleOf = node => node.httpAddress ? h('a', { href: `http://${node.httpAddress}${location.pathname}` }, node.httpAddress) : unknown;
+export const consoleOf = node => node.httpAddress ? h('a', { href: `${urlOf(node.httpAddress)}/console/` }, node.httpAddress) : unknown;
+
+// A node's address is host:port, or a URL with the path prefix of its application.
+const urlOf = address => /^https?:\/\//.test(address) ? address.replace(/\/$/, '') : `http://${address}`;
 
 function groupsOf(status) {
   return h('section', { key: 'groups', 'aria-labelledby': 'groups' },

@@ -8,9 +8,10 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using ShardedKv.Actors;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Node.Door;
+using ShardedKv.Node.Hosting;
 using ShardedKv.Node.Http;
-using ShardedKv.Node.Http.Targets;
 
 namespace ShardedKv.Node;
 
@@ -27,14 +28,25 @@ public static class ShardedKvEndpoints
     /// the application's <see cref="ActorSystem"/>, which Akka.Hosting provides.
     /// </summary>
     /// <returns>All of them, for conventions such as <c>RequireAuthorization()</c>. Without any, whoever reaches the application can read and change all keys.</returns>
+    /// <remarks>
+    /// An application that is a client of the store serves keys, health and metrics. It refuses requests about the
+    /// cluster.
+    /// </remarks>
     public static IEndpointConventionBuilder MapShardedKv(this IEndpointRouteBuilder endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        var application = new Lazy<StoreApplication>(() => Create(endpoints.ServiceProvider));
+        return Map(endpoints, new Lazy<StoreApplication>(() => Create(endpoints.ServiceProvider)));
+    }
+
+    /// <param name="application">Made at the first request, when the actor system has started.</param>
+    internal static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, Lazy<StoreApplication> application)
+    {
         var all = endpoints.MapGroup("");
         foreach (var path in _paths)
         {
-            all.Map(path, context => application.Value.ProcessRequestAsync(ExchangeOf(context, path))).Add(endpoint => ((RouteEndpointBuilder)endpoint).Order = Order);
+            var segments = path.AsSpan().Count('/');
+            all.Map(path, context => AnswerAsync(application.Value, context, segments))
+                .Add(endpoint => ((RouteEndpointBuilder)endpoint).Order = Order);
         }
 
         return all;
@@ -42,9 +54,21 @@ public static class ShardedKvEndpoints
 
     private static StoreApplication Create(IServiceProvider services)
     {
-        var extension = ShardedKvExtension.Get(services.GetRequiredService<ActorSystem>());
-        var door = new ExtensionDoor(extension);
-        var application = new StoreApplication(door, SettingsOf(extension, services.GetRequiredService<IConfiguration>()));
+        var system = services.GetRequiredService<ActorSystem>();
+        if (system.HasExtension<ShardedKvClientNode>())
+        {
+            var client = ShardedKvClientNode.Get(system);
+            return Create(services, new ClientDoor(client), client.Settings);
+        }
+
+        var node = ShardedKvExtension.Get(system);
+        return Create(services, new ExtensionDoor(node), node.Settings);
+    }
+
+    private static StoreApplication Create<TDoor>(IServiceProvider services, TDoor door, ShardedKvSettings settings)
+        where TDoor : IStoreDoor, IDisposable
+    {
+        var application = new StoreApplication(door, SettingsOf(settings, services.GetRequiredService<IConfiguration>()));
         var lifetime = services.GetRequiredService<IHostApplicationLifetime>();
         lifetime.ApplicationStopping.Register(application.Leave);
         lifetime.ApplicationStopped.Register(() =>
@@ -55,8 +79,7 @@ public static class ShardedKvEndpoints
         return application;
     }
 
-    /// <param name="path">As it is mapped, without the prefix.</param>
-    private static Exchange ExchangeOf(HttpContext context, string path)
+    private static async Task AnswerAsync(StoreApplication application, HttpContext context, int ownSegments)
     {
         // The server has it already, or makes it now.
         _ = context.Request.BodyReader;
@@ -66,31 +89,15 @@ public static class ShardedKvEndpoints
             bound.MaxRequestBodySize = null;
         }
 
-        var route = ((RouteEndpoint)context.GetEndpoint()!).RoutePattern.RawText!;
-        return new Exchange(context.Features, TargetOf(context, route[..^path.Length].TrimEnd('/')));
-    }
-
-    /// <summary>What the client sent is what counts: the path that ASP.NET Core has decoded no longer tells which slashes and dots belong to a key.</summary>
-    private static string TargetOf(HttpContext context, string prefix)
-    {
-        var raw = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        var text = RequestTarget.OriginForm(raw);
-        foreach (var before in (string[])[context.Request.PathBase + prefix, prefix])
-        {
-            if (before.Length > 0 && text.StartsWith(before, StringComparison.OrdinalIgnoreCase))
-            {
-                return text[before.Length..].ToString();
-            }
-        }
-
-        return raw;
+        var mount = await Mounts.OfAsync(context, ownSegments).ConfigureAwait(false);
+        await application.ProcessRequestAsync(new Exchange(context.Features, mount)).ConfigureAwait(false);
     }
 
     /// <summary>Browsers may use the names that the application is known by.</summary>
-    private static HttpSettings SettingsOf(ShardedKvExtension node, IConfiguration application)
+    private static HttpSettings SettingsOf(ShardedKvSettings store, IConfiguration application)
     {
-        var limits = node.Settings.Limits;
+        var limits = store.Limits;
         var hosts = (application["AllowedHosts"] ?? "").Split(';', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
-        return new HttpSettings(new IPEndPoint(IPAddress.None, 0), node.Settings.Region.Deadline, limits.KeyBytesMax, limits.ValueBytesMax) { BrowserHosts = [.. hosts] };
+        return new HttpSettings(new IPEndPoint(IPAddress.None, 0), store.Region.Deadline, limits.KeyBytesMax, limits.ValueBytesMax) { BrowserHosts = [.. hosts] };
     }
 }

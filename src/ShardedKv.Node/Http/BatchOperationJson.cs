@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ShardedKv.Core.Requests;
+using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Node.Http;
 
@@ -12,7 +13,7 @@ internal static class BatchOperationJson
     public static KvRequest Read(JsonFields fields)
     {
         fields.MustBeObject();
-        var op = fields.Element.TryGetProperty("op", out var name) && name.ValueKind == JsonValueKind.String ? name.GetString() : throw fields.Wrong($"has no op; there are {Operations}");
+        var op = fields.Element.TryGetProperty("op", out var name) && name.ValueKind == JsonValueKind.String ? name.GetString()! : throw fields.Wrong($"has no op; there are {Operations}");
         var own = op switch
         {
             "get" => "",
@@ -21,7 +22,7 @@ internal static class BatchOperationJson
             "append" or "puthash" => "value value64",
             "increment" => "by",
             "expire" => "expiresAfterMs",
-            _ => throw fields.Wrong($"has the op '{op}'; there are {Operations}"),
+            _ => throw fields.Wrong($"has the op '{Excerpt(op)}'; there are {Operations}"),
         };
         fields.MustHaveOnly(op, $"key key64 {own}".Split(' ', StringSplitOptions.RemoveEmptyEntries), "op");
         var key = fields.Key();
@@ -43,13 +44,28 @@ internal static class BatchOperationJson
     /// <exception cref="FormatException">It has several, or one that is none.</exception>
     public static Condition? Condition(JsonFields fields)
     {
-        var conditions = new Condition?[]
+        Condition? revision = fields.Number("ifRevision") is { } number ? new IfRevision(new Revision(number)) : null;
+        Condition? value = fields.Bytes("ifValue") is { } bytes ? new IfValue(bytes) : null;
+        return (revision, value, MustBePresent(fields)) switch
         {
-            fields.Number("ifRevision") is { } revision ? new IfRevision(new Revision(revision)) : null,
-            fields.Bytes("ifValue") is { } value ? new IfValue(value) : null,
-            fields.Flag("ifAbsent") ? new IfAbsent() : null,
-            fields.Flag("ifPresent") ? new IfPresent() : null,
-        }.OfType<Condition>().ToArray();
-        return conditions.Length <= 1 ? conditions.FirstOrDefault() : throw fields.Wrong("has more than one condition");
+            (null, null, null) => null,
+            (null, null, true) => new IfPresent(),
+            (null, null, false) => new IfAbsent(),
+
+            // Only a key that is present has a revision or a value, so saying so adds nothing.
+            (_, null, not false) => revision,
+            (null, _, not false) => value,
+            _ => throw fields.Wrong("has more than one condition"),
+        };
+    }
+
+    /// <summary><c>"ifAbsent":false</c> means the same as <c>"ifPresent":true</c>, and the other way round.</summary>
+    /// <returns>Null: neither is given.</returns>
+    private static bool? MustBePresent(JsonFields fields)
+    {
+        var (present, absent) = (fields.Flag("ifPresent"), fields.Flag("ifAbsent"));
+        return present is not null && present == absent
+            ? throw fields.Wrong("has more than one condition: ifPresent and ifAbsent contradict each other")
+            : present ?? !absent;
     }
 }

@@ -10,8 +10,8 @@ namespace ShardedKv.Node.Http;
 
 /// <summary>One connection's request and response in turn. Kestrel gives the same features for the connection's whole life,
 /// so one object serves all its requests; there is no HttpContext.</summary>
-/// <param name="target">Null: the whole of what the request line has, anew for each request.</param>
-internal sealed class Exchange(IFeatureCollection features, string? target = null)
+/// <param name="mount">Null in a stand-alone node, whose targets are the whole of what the request line has.</param>
+internal sealed class Exchange(IFeatureCollection features, Mount? mount = null)
 {
     private const string SessionTokenHeader = "Session-Token";
     private const string ExpiresInHeader = "Expires-In";
@@ -30,12 +30,13 @@ internal sealed class Exchange(IFeatureCollection features, string? target = nul
     public string Method => IsHead ? HttpMethods.Get : _request.Method;
 
     /// <summary>As on the wire, with zero bytes marked; without the prefix under which an application has the store.</summary>
-    public string RawTarget => target ?? _request.RawTarget;
+    public string RawTarget => mount?.Target ?? _request.RawTarget;
 
-    /// <summary>Absent when the request has no body or a chunked one.</summary>
+    /// <summary>Null in a stand-alone node.</summary>
+    public Mount? Mount => mount;
+
+    /// <summary>Absent when the request announces no length; it may have a body all the same.</summary>
     public long? ContentLength => _request.Headers.ContentLength;
-
-    public bool HasChunkedBody => _request.Headers.TransferEncoding.Count > 0;
 
     public IHeaderDictionary RequestHeaders => _request.Headers;
 
@@ -62,6 +63,9 @@ internal sealed class Exchange(IFeatureCollection features, string? target = nul
     /// <summary>As <see cref="Targets.DigestHeader"/>.</summary>
     public StringValues ReprDigest => _request.Headers["Repr-Digest"];
 
+    /// <summary>As <see cref="Targets.DigestHeader"/>.</summary>
+    public StringValues ContentDigest => _request.Headers["Content-Digest"];
+
     /// <summary>The client reads the parts of large values itself.</summary>
     public bool WantsObjectHead => _request.Headers["Object"] == "head";
 
@@ -83,8 +87,14 @@ internal sealed class Exchange(IFeatureCollection features, string? target = nul
     /// <summary>As it will be sent, or was.</summary>
     public int Status => _response.StatusCode;
 
-    /// <summary>The client's next request needs another connection.</summary>
-    public void IsLast() => _response.Headers.Connection = "close";
+    /// <summary>The client's next request needs another connection. Later versions than HTTP/1.1 forbid this header.</summary>
+    public void IsLast()
+    {
+        if (HttpProtocol.IsHttp11(_request.Protocol) || HttpProtocol.IsHttp10(_request.Protocol))
+        {
+            _response.Headers.Connection = "close";
+        }
+    }
 
     public void NoContent(Revision revision)
     {
@@ -97,7 +107,7 @@ internal sealed class Exchange(IFeatureCollection features, string? target = nul
     public void NotModified(Revision revision)
     {
         _response.StatusCode = StatusCodes.Status304NotModified;
-        _response.Headers.ETag = EntityTag.Of(revision);
+        Describe(revision, expiresIn: null);
         _response.Headers.CacheControl = AskEachTime;
     }
 
@@ -107,7 +117,10 @@ internal sealed class Exchange(IFeatureCollection features, string? target = nul
     {
         Describe(revision, expiresIn);
         _response.StatusCode = StatusCodes.Status200OK;
-        return BodyAsync(value, mediaType, AskEachTime);
+
+        // The head of a large value has the value's ETag, so a cache that kept it could revalidate it as the value.
+        return BodyAsync(
+            value, mediaType, WantsObjectHead && ObjectHead.Of(value) is not null ? KeepNothing : AskEachTime);
     }
 
     /// <summary>A value that is written to the result.</summary>
@@ -181,6 +194,11 @@ internal sealed class Exchange(IFeatureCollection features, string? target = nul
             headers.Location = location;
         }
 
+        if (problem.ValueLength is { } length)
+        {
+            headers.ContentRange = string.Create(CultureInfo.InvariantCulture, $"bytes */{length}");
+        }
+
         if (problem.Close)
         {
             IsLast();
@@ -248,6 +266,7 @@ internal sealed class Exchange(IFeatureCollection features, string? target = nul
     private void Describe(Revision revision, TimeSpan? expiresIn)
     {
         _response.Headers.ETag = EntityTag.Of(revision);
+        _response.Headers.Vary = StringValues.Concat(_response.Headers.Vary, "Object");
         if (expiresIn is { } time)
         {
             _response.Headers[ExpiresInHeader] = string.Create(CultureInfo.InvariantCulture, $"{(long)time.TotalMilliseconds}ms");

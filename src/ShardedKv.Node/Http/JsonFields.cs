@@ -4,6 +4,7 @@ using System.Text;
 using System.Text.Json;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Node.Http;
 
@@ -46,12 +47,12 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
         }
         catch (JsonException failure)
         {
-            throw new FormatException($"The text is not JSON: {failure.Message} It takes {form}.", failure);
+            throw new FormatException($"The text is not JSON: {Excerpt(failure.Message, QuotationCharactersMax)} It takes {form}.", failure);
         }
         catch (InvalidOperationException failure)
         {
             // Half of a pair of surrogates, in an escape sequence.
-            throw new FormatException($"A text in it is not Unicode: {failure.Message}", failure);
+            throw new FormatException($"A text in it is not Unicode: {Excerpt(failure.Message, QuotationCharactersMax)}", failure);
         }
     }
 
@@ -65,11 +66,11 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
         }
         catch (JsonException failure)
         {
-            throw new FormatException($"{what} {place} is not JSON: {failure.Message}", failure);
+            throw new FormatException($"{what} {place} is not JSON: {Excerpt(failure.Message, QuotationCharactersMax)}", failure);
         }
         catch (InvalidOperationException failure)
         {
-            throw new FormatException($"{what} {place} has a text that is not Unicode: {failure.Message}", failure);
+            throw new FormatException($"{what} {place} has a text that is not Unicode: {Excerpt(failure.Message, QuotationCharactersMax)}", failure);
         }
     }
 
@@ -77,7 +78,7 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
     {
         if (element.ValueKind != JsonValueKind.Object)
         {
-            throw Wrong($"is no object but {element.GetRawText()}");
+            throw Wrong($"is no object but {Excerpt(element.GetRawText())}");
         }
     }
 
@@ -89,7 +90,7 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
         {
             if (!fields.Contains(field.Name) && !other.Contains(field.Name))
             {
-                throw Wrong($"has '{field.Name}'; {owner} takes {string.Join(", ", fields)}");
+                throw Wrong($"has '{Excerpt(field.Name)}'; {owner} takes {string.Join(", ", fields)}");
             }
         }
     }
@@ -120,19 +121,20 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
 
     public long? Number(string name) => !element.TryGetProperty(name, out var number) ? null
         : number.ValueKind == JsonValueKind.Number && number.TryGetInt64(out var value) ? value
-        : throw Wrong($"has a {name} that is no whole number of 64 bits but {number.GetRawText()}");
+        : throw Wrong($"has a {name} that is no whole number of 64 bits but {Excerpt(number.GetRawText())}");
 
     /// <summary>What is out of bounds stays so, for the store to refuse.</summary>
     public TimeSpan? ExpiresAfter() => Number("expiresAfterMs") is { } milliseconds
         ? TimeSpan.FromMilliseconds(Math.Clamp(milliseconds, 0, (long)ExpiryBounds.Max.TotalMilliseconds + 1))
         : null;
 
-    public bool Flag(string name) => element.TryGetProperty(name, out var flag) && (flag.ValueKind is JsonValueKind.True or JsonValueKind.False
-        ? flag.GetBoolean()
-        : throw Wrong($"has a {name} that is neither true nor false but {flag.GetRawText()}"));
+    /// <returns>Null: there is none.</returns>
+    public bool? Flag(string name) => !element.TryGetProperty(name, out var flag) ? null
+        : flag.ValueKind is JsonValueKind.True or JsonValueKind.False ? flag.GetBoolean()
+        : throw Wrong($"has a {name} that is neither true nor false but {Excerpt(flag.GetRawText())}");
 
     public FormatException Wrong(string fault) => new($"{what} {place} {fault}.");
 
     private string Text(string name, JsonElement text) =>
-        text.ValueKind == JsonValueKind.String ? text.GetString()! : throw Wrong($"has a {name} that is no text but {text.GetRawText()}; put it in quotes");
+        text.ValueKind == JsonValueKind.String ? text.GetString()! : throw Wrong($"has a {name} that is no text but {Excerpt(text.GetRawText())}; put it in quotes");
 }

@@ -2,6 +2,7 @@ using System.Buffers;
 using System.Text.Json;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;
+using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Node.Http;
 
@@ -27,7 +28,7 @@ internal static class LockJson
             "renew" => "holder expiresAfterMs",
             "release" => "holder",
             "get" => "",
-            _ => throw fields.Wrong($"has the op '{op}'; there are {Ops}"),
+            _ => throw fields.Wrong($"has the op '{Excerpt(op)}'; there are {Ops}"),
         };
         fields.MustHaveOnly(op, $"lock lock64 {own}".Split(' ', StringSplitOptions.RemoveEmptyEntries), "op");
         var name = fields.KeyOf(fields.Bytes("lock") ?? throw fields.Wrong("has no lock, which is its name"));
@@ -40,7 +41,7 @@ internal static class LockJson
         var lasts = fields.ExpiresAfter() ?? KvStoreLocks.Usual;
         return op switch
         {
-            "acquire" => new AcquireLock(name, holder, lasts) { Waits = !fields.Element.TryGetProperty("wait", out _) || fields.Flag("wait") },
+            "acquire" => new AcquireLock(name, holder, lasts) { Waits = fields.Flag("wait") ?? true },
             "renew" => new RenewLock(name, holder, lasts),
             _ => (KvRequest)new ReleaseLock(name, holder),
         };

@@ -5,6 +5,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
+using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Node.Http;
 
@@ -67,7 +68,12 @@ public static class OperationBodyJson
         }
         catch (JsonException failure)
         {
-            throw new FormatException($"The body is not JSON: {failure.Message}", failure);
+            throw new FormatException($"The body is not JSON: {Excerpt(failure.Message, QuotationCharactersMax)}", failure);
+        }
+        catch (InvalidOperationException failure)
+        {
+            throw new FormatException(
+                "The body has a string with half of a surrogate pair, which is not Unicode.", failure);
         }
     }
 
@@ -141,7 +147,7 @@ public static class OperationBodyJson
     [
         .. Items(nodes, name, forms).Select(node => node.ValueKind == JsonValueKind.String && node.GetString() is { Length: > 0 } text
             ? new NodeName(text)
-            : throw new FormatException($"A node is a name, not {node.GetRawText()}: {forms}.")),
+            : throw new FormatException($"A node is a name, not {Excerpt(node.GetRawText())}: {forms}.")),
     ];
 
     private static Leave ReadLeave(JsonElement root)
@@ -175,20 +181,20 @@ public static class OperationBodyJson
         {
             if (!known.Contains(field.Name))
             {
-                throw new FormatException($"'{field.Name}' is not known: {forms}.");
+                throw new FormatException($"'{Excerpt(field.Name)}' is not known: {forms}.");
             }
         }
     }
 
     private static JsonElement.ArrayEnumerator Items(JsonElement list, string name, string forms) => list.ValueKind == JsonValueKind.Array
         ? list.EnumerateArray()
-        : throw new FormatException($"{name} takes a list, not {list.GetRawText()}: {forms}.");
+        : throw new FormatException($"{name} takes a list, not {Excerpt(list.GetRawText())}: {forms}.");
 
     /// <param name="element">Undefined when the field is not there.</param>
     private static int Number(JsonElement element, string name, int min, string forms) => element.ValueKind switch
     {
         JsonValueKind.Undefined => throw new FormatException($"{name} is missing: {forms}."),
         JsonValueKind.Number when element.TryGetInt32(out var number) && number >= min => number,
-        _ => throw new FormatException($"{name} takes a whole number from {min}, not {element.GetRawText()}: {forms}."),
+        _ => throw new FormatException($"{name} takes a whole number from {min}, not {Excerpt(element.GetRawText())}: {forms}."),
     };
 }

@@ -1,74 +1,64 @@
 using System.Buffers;
-using System.IO.Pipelines;
 
 namespace ShardedKv.Node.Http;
 
 /// <summary>Reads a body into one array of exactly its size; the array is the caller's to keep.</summary>
+/// <remarks>
+/// Only the server knows where a body ends. Over HTTP/2 no header has to announce one, and behind middleware that
+/// decompresses requests, <c>Content-Length</c> is the length of other bytes.
+/// </remarks>
 internal static class RequestBody
 {
-    private const int ChunkedBytesFirst = 4096;
-
     /// <returns>Null when the body is longer than <paramref name="bytesMax"/>; the rest is left unread.</returns>
     public static async ValueTask<byte[]?> ReadAsync(Exchange exchange, int bytesMax) =>
         await BeginAsync(exchange, bytesMax).ConfigureAwait(false) is { IsWhole: true, Bytes: var body } ? body : null;
 
-    /// <returns>The whole body, or how a body begins that is longer than <paramref name="bytesMax"/>; the rest is left unread.</returns>
-    public static ValueTask<(byte[] Bytes, bool IsWhole)> BeginAsync(Exchange exchange, int bytesMax)
+    /// <returns>
+    /// The whole body, or the beginning of a body that is longer than <paramref name="bytesMax"/>; the rest is left
+    /// unread.
+    /// </returns>
+    /// <exception cref="InvalidOperationException">The application's middleware has consumed the body.</exception>
+    public static async ValueTask<(byte[] Bytes, bool IsWhole)> BeginAsync(Exchange exchange, int bytesMax)
     {
         var announced = exchange.ContentLength;
         if (announced > bytesMax)
         {
-            return new ValueTask<(byte[], bool)>(([], false));
+            return ([], false);
         }
 
-        if (announced is { } length)
-        {
-            return length == 0 ? new ValueTask<(byte[], bool)>(([], true)) : ReadAnnouncedAsync(exchange.RequestBody, (int)length);
-        }
-
-        return exchange.HasChunkedBody ? ReadChunkedAsync(exchange.RequestBody, bytesMax) : new ValueTask<(byte[], bool)>(([], true));
-    }
-
-    private static async ValueTask<(byte[] Bytes, bool IsWhole)> ReadAnnouncedAsync(PipeReader reader, int length)
-    {
-        var body = GC.AllocateUninitializedArray<byte>(length);
-        var read = 0;
+        var reader = exchange.RequestBody;
+        var (body, filled) = (Array.Empty<byte>(), 0);
         while (true)
         {
-            // Kestrel throws when the client closes before the announced end.
+            // The server throws when the client leaves before the body's end.
             var result = await reader.ReadAsync().ConfigureAwait(false);
-            result.Buffer.CopyTo(body.AsSpan(read));
-            read += (int)result.Buffer.Length;
-            reader.AdvanceTo(result.Buffer.End);
-            if (result.IsCompleted || read == length)
-            {
-                return (body, true);
-            }
-        }
-    }
-
-    private static async ValueTask<(byte[] Bytes, bool IsWhole)> ReadChunkedAsync(PipeReader reader, int bytesMax)
-    {
-        var body = new ArrayBufferWriter<byte>(ChunkedBytesFirst);
-        while (true)
-        {
-            var result = await reader.ReadAsync().ConfigureAwait(false);
-            if (body.WrittenCount + result.Buffer.Length > bytesMax)
+            if (filled + result.Buffer.Length > bytesMax)
             {
                 reader.AdvanceTo(result.Buffer.Start);
-                return (body.WrittenSpan.ToArray(), false);
+                return (body[..filled], false);
             }
 
-            foreach (var segment in result.Buffer)
+            var needed = filled + (int)result.Buffer.Length;
+            if (needed > body.Length)
             {
-                body.Write(segment.Span);
+                Array.Resize(ref body, result.IsCompleted ? needed : RoomFor(needed, announced, bytesMax));
             }
 
+            result.Buffer.CopyTo(body.AsSpan(filled));
+            filled = needed;
             reader.AdvanceTo(result.Buffer.End);
             if (result.IsCompleted)
             {
-                return (body.WrittenSpan.ToArray(), true);
+                return filled == 0 && announced > 0
+                    ? throw new InvalidOperationException("Middleware has read the request's body and not rewound it.")
+                    : (filled == body.Length ? body : body[..filled], true);
             }
         }
     }
+
+    /// <summary>
+    /// Memory grows with what has arrived, so that a client cannot reserve it by announcing a length.
+    /// </summary>
+    private static int RoomFor(int needed, long? announced, int bytesMax) =>
+        (int)Math.Min(4L * needed, announced >= needed ? announced.Value : bytesMax);
 }

@@ -60,6 +60,11 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings) :
             return context.ProblemAsync(RequestProblems.MethodNotAllowed(context.Method, method == "GET" ? "GET, HEAD" : method)).AsTask();
         }
 
+        if (door is ClientDoor && IsAboutCluster(target.Resource))
+        {
+            return context.ProblemAsync(RequestProblems.NotANode).AsTask();
+        }
+
         if (ContentHeaders.Check(context) is { } content)
         {
             return context.ProblemAsync(content).AsTask();
@@ -101,6 +106,9 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings) :
 
     /// <summary>Once no request is under way any more.</summary>
     public void Dispose() => _watch.Dispose();
+
+    private static bool IsAboutCluster(Resource resource) => resource is Resource.Status or Resource.Configuration
+        or Resource.Export or Resource.Restore or Resource.Change or Resource.Operations or Resource.Query;
 
     /// <returns>The one that the resource takes; null: it takes several, and says so itself.</returns>
     private static string? MethodOf(Resource resource) => resource switch

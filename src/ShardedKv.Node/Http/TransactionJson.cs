@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;
+using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Node.Http;
 
@@ -30,7 +31,7 @@ internal static class TransactionJson
 
         if (root.EnumerateObject().FirstOrDefault(member => member.Name is not ("if" or "then" or "else")) is { Value.ValueKind: not JsonValueKind.Undefined } other)
         {
-            throw new FormatException($"The transaction has '{other.Name}'; it takes if, then and else.");
+            throw new FormatException($"The transaction has '{Excerpt(other.Name)}'; it takes if, then and else.");
         }
 
         return new Transaction(

@@ -4,27 +4,39 @@ using ShardedKv.Node.Http;
 
 namespace ShardedKv.Node.Tests.Fakes;
 
-/// <summary>The real listener on a free loopback port over a <see cref="MemoryDoor"/>.</summary>
-internal sealed class ServedDoor : IAsyncDisposable
+/// <summary>The real interface on a free loopback port over a <see cref="MemoryDoor"/>.</summary>
+internal sealed class ServedDoor(MemoryDoor door, Uri address, Action leave, IAsyncDisposable server) : IAsyncDisposable
 {
-    private readonly StoreListener _listener;
+    public MemoryDoor Door => door;
 
-    private ServedDoor(StoreListener listener, MemoryDoor door) => (_listener, Door) = (listener, door);
+    public Uri Address => address;
 
-    public MemoryDoor Door { get; }
+    /// <summary>The path before <c>/v1/</c> as the interface sees it. Tests leave it out of their requests.</summary>
+    public string Prefix => server is MappedApplication ? MappedApplication.Prefix : "";
 
-    public Uri Address => _listener.Address;
+    /// <summary>As a stand-alone node.</summary>
+    public static Task<ServedDoor> StartAsync(TimeSpan? watchSilence = null, params string[] browserHosts) =>
+        StartAsync(Serving.StandAlone, watchSilence, browserHosts);
 
     /// <param name="watchSilence">Null: as nodes have it.</param>
-    public static async Task<ServedDoor> StartAsync(TimeSpan? watchSilence = null, params string[] browserHosts)
+    public static async Task<ServedDoor> StartAsync(Serving serving, TimeSpan? watchSilence = null, params string[] browserHosts)
     {
         var door = new MemoryDoor();
         var settings = new HttpSettings(new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromSeconds(10)) { BrowserHosts = [.. browserHosts], OwnNames = ["n1.example"] };
         settings = watchSilence is { } silence ? settings with { WatchSilenceMax = silence } : settings;
-        return new ServedDoor(await StoreListener.StartAsync(settings, door, NullLoggerFactory.Instance), door);
+        if (serving == Serving.StandAlone)
+        {
+            var listener = await StoreListener.StartAsync(settings, door, NullLoggerFactory.Instance);
+            return new ServedDoor(door, listener.Address, listener.Leave, listener);
+        }
+
+        var store = new StoreApplication(door, settings);
+        var application = new MappedApplication(store, isHttp2: serving == Serving.MappedHttp2);
+        await application.StartAsync();
+        return new ServedDoor(door, application.Address, store.Leave, application);
     }
 
-    public void Leave() => _listener.Leave();
+    public void Leave() => leave();
 
     public RawClient Connect() => new(Address);
 
@@ -34,5 +46,5 @@ internal sealed class ServedDoor : IAsyncDisposable
         return await client.AskAsync(request);
     }
 
-    public ValueTask DisposeAsync() => _listener.DisposeAsync();
+    public ValueTask DisposeAsync() => server.DisposeAsync();
 }

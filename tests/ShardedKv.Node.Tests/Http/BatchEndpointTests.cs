@@ -5,12 +5,12 @@ using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public sealed class BatchEndpointTests
+public abstract class BatchEndpointTests(Serving serving)
 {
     [Fact]
     public async Task Each_operation_gets_what_it_would_be_answered_by_itself()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var answer = await AskAsync(
             served,
@@ -36,7 +36,7 @@ public sealed class BatchEndpointTests
     [Fact]
     public async Task Conditions_the_id_and_the_time_come_with_it()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         await AskAsync(
             served,
@@ -74,7 +74,7 @@ public sealed class BatchEndpointTests
     [InlineData("""[{"op":"put","key":"k","value":"v","ifAbsent":"yes"}]""", "Operation 1 has a ifAbsent that is neither true nor false")]
     public async Task What_is_no_batch_is_named_with_its_place(string body, string detail)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var answer = await AskAsync(served, body);
 
@@ -90,7 +90,7 @@ public sealed class BatchEndpointTests
     [InlineData("POST", "/v1/batch?timeout=soon", 400)]
     public async Task It_takes_post_and_a_timeout(string method, string target, int status)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         Assert.Equal(status, (await served.AskAsync($"{method} {target} HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n[]")).Status);
     }

@@ -9,6 +9,8 @@ public class BrowserGuardTests
     [Theory]
     [InlineData("curl asks by any name", "Host: kv.internal\r\nUser-Agent: curl/8\r\n")]
     [InlineData("Node.js does, too", "Host: kv.internal\r\nUser-Agent: node\r\nAccept-Language: *\r\nSec-Fetch-Mode: cors\r\n")]
+    [InlineData(
+        "PowerShell does, too", "Host: skv:8080\r\nUser-Agent: Mozilla/5.0 (Linux; en-US) PowerShell/7.5.0\r\n")]
     [InlineData("the console's own script", "Host: localhost:8080\r\nSec-Fetch-Site: same-origin\r\nSec-Fetch-Mode: cors\r\nOrigin: http://localhost:8080\r\n" + Browser)]
     [InlineData("the same behind a proxy with TLS", "Host: shop.example\r\nSec-Fetch-Site: same-origin\r\nSec-Fetch-Mode: cors\r\n" + Browser)]
     [InlineData("the same on a machine elsewhere", "Host: 10.0.0.1:8080\r\nOrigin: http://10.0.0.1:8080\r\n" + Browser)]
@@ -41,6 +43,8 @@ public class BrowserGuardTests
     [InlineData("other-site", "another server under the node's own name", "Host: n1.example:8080\r\nOrigin: http://n1.example:3000\r\n")]
     [InlineData("unknown-host", "a site that was given this node's address", "Host: site.example:8080\r\n" + Browser)]
     [InlineData("unknown-host", "the same, pretending to be a program", "Host: site.example:8080\r\nUser-Agent: curl/8\r\nAccept-Language: \r\n")]
+    [InlineData("unknown-host", "the same, pretending to be PowerShell",
+        "Host: site.example\r\nUser-Agent: PowerShell/7\r\nAccept-Language: en\r\n")]
     [InlineData("unknown-host", "the same, writing", "Host: site.example:8080\r\nOrigin: http://site.example:8080\r\n")]
     public async Task Pages_of_other_sites_neither_read_nor_write(string problem, string who, string headers)
     {

@@ -9,7 +9,7 @@ using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public class ChangeEndpointTests
+public abstract class ChangeEndpointTests(Serving serving)
 {
     private const string Named = """{"groups":[["n4","n1","n2"],["n3"]]}""";
 
@@ -56,7 +56,7 @@ public class ChangeEndpointTests
     [MemberData(nameof(GoodBodies))]
     public async Task What_is_asked_for_reaches_the_controller_and_its_number_comes_back(string path, string body, string canonical)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Change = _ => new OperationAnswer.Done(new ConfigNumber(12));
 
         var answer = await PostAsync(served, path, body);
@@ -72,7 +72,7 @@ public class ChangeEndpointTests
     [MemberData(nameof(BadBodies))]
     public async Task What_is_not_understood_is_said_and_never_reaches_the_controller(string path, string body, string words)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var answer = await PostAsync(served, path, body);
 
@@ -84,20 +84,20 @@ public class ChangeEndpointTests
     [Fact]
     public async Task What_is_not_done_in_time_is_accepted_and_says_where_it_is_shown()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var answer = await PostAsync(served, "join?timeout=250ms", Named);
 
         var change = Assert.Single(served.Door.Changes);
         Assert.Equal(TimeSpan.FromMilliseconds(250), change.Wait);
-        Assert.Equal((202, $"/v1/controller/operations/{change.Id}"), (answer.Status, answer.Header("Location")));
+        Assert.Equal((202, $"operations/{change.Id}"), (answer.Status, answer.Header("Location")));
         Assert.Equal($"{{\"operation\":\"{change.Id}\",\"state\":\"pending\"}}", answer.Body);
     }
 
     [Fact]
     public async Task A_refusal_and_what_is_not_known_are_problems_with_their_reasons()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Change = _ => new OperationAnswer.Refused("there is no group g7");
         var refused = await PostAsync(served, "leave", """{"groups":[7]}""");
         served.Door.Change = _ => new OperationAnswer.Unknown("no leader of g0 has taken it in time");
@@ -115,8 +115,8 @@ public class ChangeEndpointTests
     [Fact]
     public async Task The_same_idempotency_key_is_the_same_operation_and_none_is_another_each_time()
     {
-        await using var served = await ServedDoor.StartAsync();
-        await using var other = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
+        await using var other = await ServedDoor.StartAsync(serving);
 
         await PostAsync(served, "join", Named, "Idempotency-Key: a-1\r\n");
         await PostAsync(other, "join", Named, "Idempotency-Key: a-1\r\n");
@@ -139,7 +139,7 @@ public class ChangeEndpointTests
     [InlineData("long")]
     public async Task A_key_that_is_not_understood_is_refused(string header)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var answer = await PostAsync(served, "join", Named, header == "long" ? $"Idempotency-Key: {new string('k', 256)}\r\n" : header);
 
@@ -151,7 +151,7 @@ public class ChangeEndpointTests
     [Fact]
     public async Task A_key_that_was_used_with_another_body_is_refused()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Change = _ => new OperationAnswer.OtherOperation();
 
         var other = await PostAsync(served, "move", """{"shard":1,"group":1}""", "Idempotency-Key: k\r\n");
@@ -171,7 +171,7 @@ public class ChangeEndpointTests
     [InlineData("split", 404)]
     public async Task Targets_that_are_not_understood_are_refused(string target, int status)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         Assert.Equal(status, (await PostAsync(served, target, Named)).Status);
         Assert.Empty(served.Door.Changes);
@@ -180,7 +180,7 @@ public class ChangeEndpointTests
     [Fact]
     public async Task Another_method_and_a_body_that_is_too_long_are_refused()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var get = await served.AskAsync("GET /v1/controller/leave HTTP/1.1\r\nHost: x\r\n\r\n");
         var tooLong = await PostAsync(served, "join", Named.PadRight(ChangeEndpoint.BodyBytesMax + 1));

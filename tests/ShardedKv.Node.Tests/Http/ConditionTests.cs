@@ -6,12 +6,12 @@ using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public class ConditionTests
+public abstract class ConditionTests(Serving serving)
 {
     [Fact]
     public async Task If_match_sets_at_the_revision_that_an_etag_told_and_at_no_other()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
         var put = await client.AskAsync(Put("k", "a"));
 
@@ -28,7 +28,7 @@ public class ConditionTests
     [Fact]
     public async Task If_none_match_of_everything_sets_only_what_is_absent()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
 
         var set = await client.AskAsync(Put("k", "a", "If-None-Match: *"));
@@ -41,7 +41,7 @@ public class ConditionTests
     [Fact]
     public async Task If_value_sets_only_where_the_bytes_are_equal_the_empty_ones_too()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
         await client.AskAsync(Put("k", "\0\u00ff"));
 
@@ -56,7 +56,7 @@ public class ConditionTests
     [Fact]
     public async Task A_failed_condition_tells_what_is_there_and_leaves_a_long_value_out()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
         await client.AskAsync(Put("k", "a\u00ff"));
 
@@ -88,7 +88,7 @@ public class ConditionTests
     [InlineData("POST", "k?op=append", "If-Match: *", "condition-not-taken")]
     public async Task A_condition_that_is_not_taken_is_refused(string method, string target, string header, string name)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var answer = await served.AskAsync($"{method} /v1/kv/{target} HTTP/1.1\r\nHost: x\r\n{header}\r\nContent-Length: 0\r\n\r\n");
 
@@ -106,7 +106,7 @@ public class ConditionTests
     [InlineData("\"1-gzip\", W/\"1\"")]
     public async Task A_tag_that_no_revision_has_fails_the_condition(string tags)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
         await client.AskAsync(Put("k", "a"));
 
@@ -119,7 +119,7 @@ public class ConditionTests
     [Fact]
     public async Task One_revision_may_stand_in_a_list_with_tags_that_match_nothing()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
         await client.AskAsync(Put("k", "a"));
 
@@ -131,7 +131,7 @@ public class ConditionTests
     [Fact]
     public async Task If_match_of_everything_sets_only_what_is_there()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
 
         var absent = await client.AskAsync(Put("k", "a", "If-Match: *"));
@@ -144,7 +144,7 @@ public class ConditionTests
     [Fact]
     public async Task A_delete_takes_a_revision_or_a_value_and_an_absent_key_is_not_found()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
         async Task<int> Delete(string query, string header = "X: y") =>
             (await client.AskAsync($"DELETE /v1/kv/k{query} HTTP/1.1\r\nHost: x\r\n{header}\r\n\r\n")).Status;
@@ -164,7 +164,7 @@ public class ConditionTests
     [Fact]
     public async Task Puthash_answers_the_previous_value_with_the_new_revision()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
 
         var first = await client.AskAsync("POST /v1/kv/k?op=puthash HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\na");

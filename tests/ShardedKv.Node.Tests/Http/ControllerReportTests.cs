@@ -10,7 +10,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Node.Tests.Http;
 
 /// <summary>What the controller was asked for, and what it published.</summary>
-public class ControllerReportTests
+public abstract class ControllerReportTests(Serving serving)
 {
     private static readonly RequestId First = new(new Guid("00000000-0000-0000-0000-0000000000a1"));
     private static readonly RequestId Second = new(new Guid("00000000-0000-0000-0000-0000000000a2"));
@@ -19,7 +19,7 @@ public class ControllerReportTests
     [Fact]
     public async Task Operations_are_shown_with_what_was_asked_and_what_became_of_it()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Confirmed = ClusterRecords.WithTwoConfigurations(
             new Operation(First, new Leave([new GroupId(7)]), [], new OperationRefused("there is no group g7")),
             new Operation(Second, new Move(new ShardId(1), new GroupId(2)), [], new OperationDone(new ConfigNumber(2))),
@@ -45,7 +45,7 @@ public class ControllerReportTests
     [Fact]
     public async Task A_configuration_is_shown_by_its_number_and_the_latest_without_one()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Confirmed = ClusterRecords.WithTwoConfigurations();
 
         var empty = QueryJson.Read(Encoding.UTF8.GetBytes((await GetAsync(served, "query?number=0")).Body));
@@ -75,7 +75,7 @@ public class ControllerReportTests
     [InlineData("operations?number=1", 400)]
     public async Task Numbers_that_are_not_there_or_not_understood_are_refused(string target, int status)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Confirmed = ClusterRecords.WithTwoConfigurations();
 
         Assert.Equal(status, (await GetAsync(served, target)).Status);
@@ -84,7 +84,7 @@ public class ControllerReportTests
     [Fact]
     public async Task A_node_that_knows_no_cluster_yet_says_so()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         Assert.Equal(503, (await GetAsync(served, "query")).Status);
         Assert.Equal(503, (await GetAsync(served, "operations")).Status);
@@ -94,7 +94,7 @@ public class ControllerReportTests
     [Fact]
     public async Task The_latest_is_what_g0_confirms_and_not_what_the_node_remembers()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Confirmed = ClusterRecords.WithTwoConfigurations(new Operation(First, new Leave([new GroupId(7)]), [], OperationPending.Instance));
         served.Door.Known = Old(served.Door.Confirmed);
 
@@ -112,7 +112,7 @@ public class ControllerReportTests
     [Fact]
     public async Task Without_a_leader_of_g0_the_latest_is_not_told_unless_the_weaker_read_is_named()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Known = Old(ClusterRecords.WithTwoConfigurations());
 
         foreach (var target in new[] { "query", "query?number=2", "query?read=linearizable", "operations", $"operations/{First}" })
@@ -132,7 +132,7 @@ public class ControllerReportTests
     [Fact]
     public async Task A_configuration_that_the_node_has_is_told_by_its_number_without_g0()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Known = Old(ClusterRecords.WithTwoConfigurations());
 
         var first = await GetAsync(served, "query?number=1");

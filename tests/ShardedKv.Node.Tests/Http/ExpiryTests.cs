@@ -4,7 +4,7 @@ using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public class ExpiryTests
+public abstract class ExpiryTests(Serving serving)
 {
     private static readonly Key K = Key.FromText("k");
 
@@ -19,7 +19,7 @@ public class ExpiryTests
     [InlineData("POST /v1/kv/k?op=expire&expires-after=never", null)]
     public async Task A_write_says_how_long_its_key_stays(string line, double? seconds)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
         await client.AskAsync(Head("PUT /v1/kv/k"));
 
@@ -33,7 +33,7 @@ public class ExpiryTests
     [Fact]
     public async Task A_value_says_how_long_it_stays_and_nothing_when_that_is_for_ever()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
         served.Door.Next = new Found("v"u8.ToArray(), new Revision(3)) { ExpiresIn = TimeSpan.FromMilliseconds(599_980) };
         var expiring = await client.AskAsync(Head("GET /v1/kv/k"));
@@ -56,7 +56,7 @@ public class ExpiryTests
     [InlineData("POST /v1/kv/k?op=expire", "misplaced-expires-after")]
     public async Task Anything_else_is_refused_and_changes_nothing(string line, string problem)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
 
         var refused = await client.AskAsync(Head(line));

@@ -4,7 +4,7 @@ using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public class HeadTests
+public abstract class HeadTests(Serving serving)
 {
     [Theory]
     [InlineData("/healthz/live")]
@@ -17,10 +17,10 @@ public class HeadTests
     [InlineData("/v1/kv/k")]
     [InlineData("/v1/kv/absent")]
     [InlineData("/v1/shards/0/export")]
-    [InlineData("/nowhere")]
+    [InlineData("/v1/nowhere")]
     public async Task Head_is_answered_as_get_is_without_the_body(string path)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Known = served.Door.Confirmed = ClusterRecords.WithTwoConfigurations();
         using var client = served.Connect();
         await client.AskAsync("PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nvalue");
@@ -39,7 +39,7 @@ public class HeadTests
     [Fact]
     public async Task Head_tells_that_a_node_is_not_ready()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Health = new NodeHealth.NotServing("No configuration is known yet.");
 
         var head = await served.AskAsync("HEAD /healthz/ready HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -51,7 +51,7 @@ public class HeadTests
     [Fact]
     public async Task Head_of_an_export_opens_nothing()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Export = _ => new ExportAnswer.Ready(() => throw new InvalidOperationException("it was opened"));
 
         var head = await served.AskAsync("HEAD /v1/shards/0/export HTTP/1.1\r\nHost: x\r\n\r\n");

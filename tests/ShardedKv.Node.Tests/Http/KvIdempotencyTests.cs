@@ -5,14 +5,14 @@ using ShardedKv.Node.Tests.Fakes;
 namespace ShardedKv.Node.Tests.Http;
 
 /// <summary>The Idempotency-Key of a key's writes; what becomes of it below the door is the shard's to say.</summary>
-public class KvIdempotencyTests
+public abstract class KvIdempotencyTests(Serving serving)
 {
     private const string Header = "Host: x\r\nIdempotency-Key: a-1\r\n";
 
     [Fact]
     public async Task Every_write_has_the_id_of_its_key_and_none_without()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
 
         await client.AskAsync($"PUT /v1/kv/k HTTP/1.1\r\n{Header}Content-Length: 1\r\n\r\nv");
@@ -43,7 +43,7 @@ public class KvIdempotencyTests
     [InlineData("long")]
     public async Task A_key_that_is_not_understood_is_refused(string key)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var answer = await served.AskAsync(
             $"PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nIdempotency-Key: {(key == "long" ? new string('k', 256) : key)}\r\nContent-Length: 1\r\n\r\nv");
@@ -64,7 +64,7 @@ public class KvIdempotencyTests
     [InlineData("", 400)]
     public async Task A_clients_number_goes_with_its_key_or_is_refused(string number, int status)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = new Done(new Revision(1));
 
         var answer = await served.AskAsync($"PUT /v1/kv/k HTTP/1.1\r\n{Header}Write-Number: {number}\r\nContent-Length: 1\r\n\r\nv");
@@ -82,7 +82,7 @@ public class KvIdempotencyTests
     [InlineData("\"a\"b", "\"a\"b")]
     public async Task In_quotes_a_key_names_the_same_write_as_without(string header, string key)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         await served.AskAsync($"PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nIdempotency-Key: {header}\r\nContent-Length: 1\r\n\r\nv");
 
@@ -92,7 +92,7 @@ public class KvIdempotencyTests
     [Fact]
     public async Task A_key_that_was_used_for_another_write_is_422()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = new Rejected(RejectReason.RequestIdReused, "reused");
 
         var answer = await served.AskAsync($"PUT /v1/kv/k HTTP/1.1\r\n{Header}Content-Length: 1\r\n\r\nv");
@@ -106,7 +106,7 @@ public class KvIdempotencyTests
     [InlineData("Host: x\r\n", "\"the deadline passed\"")]
     public async Task Where_the_outcome_is_unknown_it_is_said_that_the_key_may_be_sent_again(string header, string detail)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = new OutcomeUnknown("the deadline passed");
 
         var answer = await served.AskAsync($"PUT /v1/kv/k HTTP/1.1\r\n{header}Content-Length: 1\r\n\r\nv");

@@ -6,7 +6,7 @@ using ShardedKv.TestKit;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public sealed class LockEndpointTests
+public abstract class LockEndpointTests(Serving serving)
 {
     [Fact]
     public async Task A_lock_is_got_waited_for_renewed_and_released()
@@ -76,9 +76,9 @@ public sealed class LockEndpointTests
         Assert.Empty(served.Door.Requests);
     }
 
-    private static async Task<ServedDoor> StartAsync()
+    private async Task<ServedDoor> StartAsync()
     {
-        var served = await ServedDoor.StartAsync();
+        var served = await ServedDoor.StartAsync(serving);
         var store = new KvTestRegion();
         served.Door.Instead = (request, deadline, cancellation) => store.AskAsync(request, deadline, cancellation);
         await store.AskAsync(new Put(Key.FromText("k"), default));

@@ -5,12 +5,12 @@ using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public sealed class ManyEndpointTests
+public abstract class ManyEndpointTests(Serving serving)
 {
     [Fact]
     public async Task Each_key_gets_what_it_would_be_answered_by_itself()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var put = await AskAsync(served, "/v1/put-many", """[{"key":"ключ","value":"a \"b\""},{"key64":"_wA","value64":"_w"},{"key":"from a listing","revision":7,"value":""}]""");
         var got = await AskAsync(served, "/v1/get-many", """["ключ",{"key64":"_wA"},"absent",{"key":"from a listing"},"ключ"]""");
@@ -27,7 +27,7 @@ public sealed class ManyEndpointTests
     [Fact]
     public async Task Tier_id_time_and_expiry_come_with_it()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         await AskAsync(served, "/v1/get-many?read=bounded&max-staleness=5s&timeout=2s", """["k"]""");
         Assert.Equal(TimeSpan.FromSeconds(2), served.Door.LastDeadline);
@@ -41,7 +41,7 @@ public sealed class ManyEndpointTests
     [Fact]
     public async Task Keys_that_have_failed_have_their_problem_at_their_places()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = new ManyAnswered([new Found("v"u8.ToArray(), new Revision(1)) { ExpiresIn = TimeSpan.FromSeconds(3) }, new OutcomeUnknown("who knows"), new Unavailable("nobody")]);
 
         var answer = await AskAsync(served, "/v1/put-many", """[{"key":"k","value":""}]""", "Idempotency-Key: a-1\r\n");
@@ -64,26 +64,13 @@ public sealed class ManyEndpointTests
     [InlineData("put-many?read=lease", "[]", 400, "/v1/put-many takes timeout alone.")]
     public async Task What_is_not_understood_is_named_with_its_place(string target, string body, int status, string detail)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var answer = await AskAsync(served, "/v1/" + target, body);
 
         Assert.Equal(status, answer.Status);
         Assert.Contains($"\"detail\":\"{detail}", answer.Body, StringComparison.Ordinal);
         Assert.Empty(served.Door.Requests);
-    }
-
-    [Fact]
-    public async Task They_take_post_and_bodies_within_their_bounds()
-    {
-        await using var served = await ServedDoor.StartAsync();
-
-        Assert.Equal(405, (await served.AskAsync("GET /v1/get-many HTTP/1.1\r\nHost: x\r\n\r\n")).Status);
-        var long1 = await served.AskAsync($"POST /v1/get-many HTTP/1.1\r\nHost: x\r\nContent-Length: {(2 * GetMany.KeyBytesMax) + 1}\r\n\r\n[");
-        var long2 = await served.AskAsync($"POST /v1/put-many HTTP/1.1\r\nHost: x\r\nContent-Length: {(2 * PutMany.BytesMax) + 1}\r\n\r\n[");
-
-        Assert.Equal((413, 413), (long1.Status, long2.Status));
-        Assert.Contains("at most 16777216 bytes; send less at once", long2.Body, StringComparison.Ordinal);
     }
 
     private static Task<RawResponse> AskAsync(ServedDoor served, string target, string body, string headers = "") => served.AskAsync(

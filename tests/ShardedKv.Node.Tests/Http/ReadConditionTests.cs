@@ -3,7 +3,7 @@ using ShardedKv.Node.Tests.Fakes;
 namespace ShardedKv.Node.Tests.Http;
 
 /// <summary>If-Match and If-None-Match on reads, as RFC 9110 §13 has them.</summary>
-public class ReadConditionTests
+public abstract class ReadConditionTests(Serving serving)
 {
     [Theory]
     [InlineData("If-None-Match: \"2\"", 304)]
@@ -27,7 +27,7 @@ public class ReadConditionTests
     [InlineData("Range: bytes=1-\r\nIf-Range: \"2\"", 200)]
     public async Task A_read_is_answered_as_its_condition_says(string header, int status)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
         await client.AskAsync("PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\na");
         await client.AskAsync("PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nContent-Length: 5\r\n\r\nvalue");
@@ -48,7 +48,7 @@ public class ReadConditionTests
     [InlineData("If-Match: \"1\"")]
     public async Task An_absent_key_is_not_found_whatever_the_condition(string header)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var got = await served.AskAsync($"GET /v1/kv/k HTTP/1.1\r\nHost: x\r\n{header}\r\n\r\n");
 

@@ -4,7 +4,7 @@ using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public class ReadTierTests
+public abstract class ReadTierTests(Serving serving)
 {
     private static readonly SessionToken Seen = SessionToken.Empty.With(Mark(3, 7));
 
@@ -17,7 +17,7 @@ public class ReadTierTests
     [Theory, MemberData(nameof(Tiers))]
     public async Task The_query_names_the_tier(string query, string tier)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         await served.AskAsync($"GET /v1/kv/k{query} HTTP/1.1\r\nHost: x\r\nSession-Token: {Seen.ToText()}\r\n\r\n");
 
@@ -27,7 +27,7 @@ public class ReadTierTests
     [Fact]
     public async Task A_sessions_first_read_has_seen_nothing()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         await served.AskAsync("GET /v1/kv/k?read=session HTTP/1.1\r\nHost: x\r\n\r\n");
 
@@ -38,7 +38,7 @@ public class ReadTierTests
     [InlineData("PUT", 204), InlineData("GET", 404), InlineData("DELETE", 412)]
     public async Task Every_answer_from_a_state_adds_its_mark_to_the_requests_token(string method, int status)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         KvReply reply = method switch
         {
             "PUT" => new Core.Requests.Done(new Revision(9)),
@@ -57,7 +57,7 @@ public class ReadTierTests
     [Fact]
     public async Task An_answer_from_no_state_tells_what_was_seen_before_and_without_that_nothing()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = new TooStale(null);
 
         var known = await served.AskAsync($"GET /v1/kv/k?read=session HTTP/1.1\r\nHost: x\r\nSession-Token: {Seen.ToText()}\r\n\r\n");
@@ -72,7 +72,7 @@ public class ReadTierTests
     [Fact]
     public async Task A_token_of_every_shard_that_a_cluster_can_have_is_taken()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         var full = Enumerable.Range(0, SessionToken.MarksMax).Aggregate(SessionToken.Empty, (token, shard) => token.With(Mark(shard, long.MaxValue)));
 
         await served.AskAsync($"GET /v1/kv/k?read=session HTTP/1.1\r\nHost: x\r\nSession-Token: {full.ToText()}\r\n\r\n");
@@ -99,7 +99,7 @@ public class ReadTierTests
     [InlineData("GET", "?read=session", "Session-Token: CAE\r\nSession-Token: CAE", "malformed-session-token")]
     public async Task A_bad_choice_is_refused(string method, string query, string header, string name)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var answer = await served.AskAsync(
             $"{method} /v1/kv/k{query} HTTP/1.1\r\nHost: x\r\n{(header.Length == 0 ? "X: y" : header)}\r\nContent-Length: 0\r\n\r\n");

@@ -4,7 +4,7 @@ using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public class ReplyMappingTests
+public abstract class ReplyMappingTests(Serving serving)
 {
     public static TheoryData<string, int, string, string?> Replies => new()
     {
@@ -32,7 +32,7 @@ public class ReplyMappingTests
     [Theory, MemberData(nameof(Replies))]
     public async Task Each_refusal_has_its_status_and_says_when_to_come_again(string reply, int status, string name, string? retryAfter)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = Reply(reply);
 
         var answer = await served.AskAsync("PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\nv");
@@ -44,7 +44,7 @@ public class ReplyMappingTests
     [Fact]
     public async Task A_refused_request_leaves_the_connection_usable()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var client = served.Connect();
         served.Door.Next = new Busy(TimeSpan.Zero);
         var refused = await client.AskAsync("PUT /v1/kv/k HTTP/1.1\r\nHost: x\r\nContent-Length: 1\r\n\r\nv");

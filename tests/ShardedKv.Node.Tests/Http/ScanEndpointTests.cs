@@ -6,7 +6,7 @@ using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public class ScanEndpointTests
+public abstract class ScanEndpointTests(Serving serving)
 {
     private static readonly Scan All = new(KeyRange.All);
 
@@ -24,7 +24,7 @@ public class ScanEndpointTests
     [Theory, MemberData(nameof(Queries))]
     public async Task The_query_says_what_to_scan(string query, Scan expected)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = new Scanned([], 0, null);
 
         await served.AskAsync($"GET /v1/kv{query} HTTP/1.1\r\nHost: x\r\n\r\n");
@@ -36,7 +36,7 @@ public class ScanEndpointTests
     [Fact]
     public async Task Text_stays_text_and_other_bytes_have_another_name()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = new Scanned(
             [
                 new ScannedRow(Key.FromText("_w"), new Revision(4), "ключ \"<b>\"\n"u8.ToArray()),
@@ -55,7 +55,7 @@ public class ScanEndpointTests
     [Theory, InlineData("keys", """{"count":1,"rows":[{"key":"k","revision":4}]}"""), InlineData("count", """{"count":1}""")]
     public async Task What_was_not_asked_for_is_not_there(string content, string body)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = new Scanned(content == "keys" ? [new ScannedRow(Key.FromText("k"), new Revision(4), default)] : [], 1, null);
 
         Assert.Equal(body, (await served.AskAsync($"GET /v1/kv?content={content} HTTP/1.1\r\nHost: x\r\n\r\n")).Body);
@@ -64,7 +64,7 @@ public class ScanEndpointTests
     [Fact]
     public async Task A_session_goes_on_with_what_was_seen_of_all_shards()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         var cluster = new ClusterId(Guid.NewGuid());
         SessionToken Seen(params (int Shard, long Revision)[] marks) =>
             marks.Aggregate(SessionToken.Empty, (token, mark) => token.With(new ShardMark(new ShardId(mark.Shard), new Revision(mark.Revision), cluster)));
@@ -84,7 +84,7 @@ public class ScanEndpointTests
     [InlineData("timeout=61s", 400, "malformed-timeout"), InlineData("read=new", 400, "unknown-read"), InlineData("max-staleness=5s", 400, "misplaced-max-staleness")]
     public async Task What_is_wrong_with_a_scan_is_named(string query, int status, string name)
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
 
         var answer = await served.AskAsync($"GET /v1/kv?{query} HTTP/1.1\r\nHost: x\r\n\r\n");
 
@@ -96,7 +96,7 @@ public class ScanEndpointTests
     [Fact]
     public async Task A_key_that_is_too_long_and_a_store_that_cannot_answer_are_told_as_elsewhere()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = new Unavailable("s3 has no leader");
 
         var tooLong = await served.AskAsync($"GET /v1/kv?from={new string('k', 4097)} HTTP/1.1\r\nHost: x\r\n\r\n");

@@ -16,14 +16,14 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public class ShardEndpointTests
+public abstract class ShardEndpointTests(Serving serving)
 {
     private static readonly RoutingRange Whole = new(0, RoutingRange.EndMax);
 
     [Fact]
     public async Task An_export_is_the_whole_shard_and_lets_go_of_its_snapshot()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var shard = new StoredShard();
         shard.Put("a", "A");
         shard.Put("b", new string('b', 300_000));
@@ -41,7 +41,7 @@ public class ShardEndpointTests
     [Fact]
     public async Task What_cannot_be_exported_here_is_answered_with_where_or_when()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         async Task<RawResponse> Ask(ExportAnswer answer)
         {
             served.Door.Export = shard => shard.Value == 7 ? answer : throw new InvalidOperationException();
@@ -49,7 +49,10 @@ public class ShardEndpointTests
         }
 
         var elsewhere = await Ask(new ExportAnswer.Elsewhere("10.0.0.2:8080"));
-        Assert.Equal((307, "http://10.0.0.2:8080/v1/shards/7/export"), (elsewhere.Status, elsewhere.Header("Location")));
+        Assert.Equal((307, $"http://10.0.0.2:8080{served.Prefix}/v1/shards/7/export"),
+            (elsewhere.Status, elsewhere.Header("Location")));
+        var announced = await Ask(new ExportAnswer.Elsewhere("https://n2.example/kv/"));
+        Assert.Equal("https://n2.example/kv/v1/shards/7/export", announced.Header("Location"));
         Assert.Equal((503, "1"), (await Ask(new ExportAnswer.Elsewhere(null)) is var unknown ? (unknown.Status, unknown.Header("Retry-After")) : default));
         Assert.Equal((503, "1"), (await Ask(new ExportAnswer.Later("why")) is var later ? (later.Status, later.Header("Retry-After")) : default));
         Assert.Equal(404, (await Ask(new ExportAnswer.NoSuchShard())).Status);
@@ -64,7 +67,7 @@ public class ShardEndpointTests
     [Fact]
     public async Task An_export_that_loses_its_store_half_way_is_broken_off()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var shard = new StoredShard();
         shard.Put("a", "A");
         served.Door.Export = _ =>
@@ -84,7 +87,7 @@ public class ShardEndpointTests
     [Fact]
     public async Task More_exports_at_once_than_the_bound_are_busy_until_one_has_ended()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         using var shard = new StoredShard();
         var waiting = new SemaphoreSlim(0);
         var release = new SemaphoreSlim(0);
@@ -115,7 +118,7 @@ public class ShardEndpointTests
     [Fact]
     public async Task A_part_of_a_restore_reaches_the_store_as_it_was_sent()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = new Restored(300);
         var part = Part(new ShardId(3));
 
@@ -128,7 +131,7 @@ public class ShardEndpointTests
     [Fact]
     public async Task A_body_that_is_no_part_of_that_shards_restore_never_reaches_the_store()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         var bytes = RestoreCodec.Encode(Part(new ShardId(3)));
 
         Assert.Equal(400, (await PostAsync(served, "/v1/shards/4/restore", bytes)).Status);
@@ -141,7 +144,7 @@ public class ShardEndpointTests
     [Fact]
     public async Task The_configuration_is_json_that_reads_back_the_same()
     {
-        await using var served = await ServedDoor.StartAsync();
+        await using var served = await ServedDoor.StartAsync(serving);
         var before = await served.AskAsync("GET /v1/configuration HTTP/1.1\r\nHost: x\r\n\r\n");
         served.Door.Known = new ClusterRecord(
             new ClusterId(Guid.NewGuid()), 9, new StoreLimits(100, 200),

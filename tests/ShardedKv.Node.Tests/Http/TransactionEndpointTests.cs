@@ -6,7 +6,7 @@ using ShardedKv.TestKit;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public sealed class TransactionEndpointTests
+public abstract class TransactionEndpointTests(Serving serving)
 {
     [Fact]
     public async Task The_answer_says_which_list_was_done_for_which_key_and_has_each_reply_at_its_place()
@@ -118,9 +118,9 @@ public sealed class TransactionEndpointTests
         Assert.Equal(status, (await served.AskAsync($"{method} {target} HTTP/1.1\r\nHost: x\r\nContent-Length: 2\r\n\r\n{{}}")).Status);
     }
 
-    private static async Task<ServedDoor> StartAsync()
+    private async Task<ServedDoor> StartAsync()
     {
-        var served = await ServedDoor.StartAsync();
+        var served = await ServedDoor.StartAsync(serving);
         var store = new KvTestRegion();
         served.Door.Instead = (request, deadline, cancellation) => store.AskAsync(request, deadline, cancellation);
         return served;

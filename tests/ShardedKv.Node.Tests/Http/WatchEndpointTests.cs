@@ -9,14 +9,14 @@ using ShardedKv.TestKit;
 
 namespace ShardedKv.Node.Tests.Http;
 
-public sealed class WatchEndpointTests : IAsyncLifetime
+public abstract class WatchEndpointTests(Serving serving) : IAsyncLifetime
 {
     private readonly KvTestRegion _region = new();
     private ServedDoor _served = null!;
 
     public async Task InitializeAsync()
     {
-        _served = await ServedDoor.StartAsync();
+        _served = await ServedDoor.StartAsync(serving);
         _served.Door.Instead = AskAsync;
     }
 
@@ -45,7 +45,7 @@ public sealed class WatchEndpointTests : IAsyncLifetime
     [Fact]
     public async Task Proxies_are_told_to_let_events_through_and_hear_something_while_nothing_changes()
     {
-        await using var served = await ServedDoor.StartAsync(TimeSpan.FromMilliseconds(20));
+        await using var served = await ServedDoor.StartAsync(serving, TimeSpan.FromMilliseconds(20));
         served.Door.Instead = AskAsync;
         using var events = await Events.OpenAsync(served.Address, "?key=cart/1");
         using var raw = served.Connect();
@@ -53,8 +53,8 @@ public sealed class WatchEndpointTests : IAsyncLifetime
 
         var headers = events.Response.Headers;
         Assert.Equal(
-            ("text/event-stream", "no-store", "no", true),
-            (events.Response.Content.Headers.ContentType?.ToString(), headers.CacheControl?.ToString(), headers.GetValues("X-Accel-Buffering").Single(), headers.ConnectionClose));
+            ("text/event-stream", "no-store", "no", serving != Serving.MappedHttp2),
+            (events.Response.Content.Headers.ContentType?.ToString(), headers.CacheControl?.ToString(), headers.GetValues("X-Accel-Buffering").Single(), headers.ConnectionClose is true));
         await raw.ReadUntilAsync(":\n\n");
         await raw.ReadUntilAsync(":\n\n");
     }
@@ -63,7 +63,7 @@ public sealed class WatchEndpointTests : IAsyncLifetime
     [Fact]
     public async Task A_client_without_news_learns_where_it_would_go_on()
     {
-        await using var served = await ServedDoor.StartAsync(TimeSpan.FromMilliseconds(20));
+        await using var served = await ServedDoor.StartAsync(serving, TimeSpan.FromMilliseconds(20));
         served.Door.Instead = AskAsync;
         using var events = await Events.OpenAsync(served.Address, "?key=%7Ba%7D1");
         await events.NextAsync();
@@ -75,7 +75,7 @@ public sealed class WatchEndpointTests : IAsyncLifetime
 
         Assert.True(SessionToken.TryParse(begun, out var token));
         var change = Assert.Single(Assert.IsType<Watched>(await _region.AskAsync(new Watch(KeyRange.All) { From = token })).Changes);
-        await raw.ReadUntilAsync($"\r\nid: {token.With(change.At).ToText()}\n\n");
+        await raw.ReadUntilAsync($"\nid: {token.With(change.At).ToText()}\n\n");
     }
 
     [Fact]

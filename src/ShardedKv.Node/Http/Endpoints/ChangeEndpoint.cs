@@ -28,6 +28,12 @@ internal sealed class ChangeEndpoint(IClusterOperator cluster)
             return;
         }
 
+        if (DigestHeader.Check(exchange, text) is { } wrong)
+        {
+            await exchange.ProblemAsync(wrong).ConfigureAwait(false);
+            return;
+        }
+
         OperationBody body;
         try
         {
@@ -50,7 +56,8 @@ internal sealed class ChangeEndpoint(IClusterOperator cluster)
                 await exchange.ContentAsync(OperationJson.Done(id, done.Number), "application/json").ConfigureAwait(false);
                 break;
             case OperationAnswer.Pending:
-                await exchange.AcceptedAsync(OperationJson.Pending(id), "application/json", $"/v1/controller/operations/{id}").ConfigureAwait(false);
+                // Relative, so that it stays under the prefix of an application or a proxy.
+                await exchange.AcceptedAsync(OperationJson.Pending(id), "application/json", $"operations/{id}").ConfigureAwait(false);
                 break;
             case OperationAnswer.Refused refused:
                 await exchange.ProblemAsync(ControllerProblems.Refused(refused.Reason)).ConfigureAwait(false);

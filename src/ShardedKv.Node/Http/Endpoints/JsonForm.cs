@@ -31,6 +31,12 @@ internal sealed record JsonForm(
             return;
         }
 
+        if (DigestHeader.Check(exchange, text) is { } wrong)
+        {
+            await exchange.ProblemAsync(wrong).ConfigureAwait(false);
+            return;
+        }
+
         var headers = new WriteHeaders(tier, id, number);
         KvRequest request;
         try

@@ -78,6 +78,9 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
             case ReadVerdict.Send when ObjectHead.Of(found.Value) is { } head && !exchange.WantsObjectHead:
                 await _objects.SendAsync(exchange, head, found).ConfigureAwait(false);
                 break;
+
+            // A cache that has the whole value under this ETag must not pass it on as the head.
+            case ReadVerdict.NotModified when exchange.WantsObjectHead && ObjectHead.Of(found.Value) is not null:
             case ReadVerdict.Send:
                 await exchange.ValueAsync(found.Value, ValueMediaType, found.Revision, found.ExpiresIn).ConfigureAwait(false);
                 break;
@@ -124,7 +127,7 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
             return;
         }
 
-        if (exchange.Method == "PUT" && ObjectTransfer.CheckDigest(exchange, value) is { } wrong)
+        if (isWhole && KvWrites.HasBody(exchange.Method, target.Op) && DigestHeader.Check(exchange, value) is { } wrong)
         {
             await exchange.ProblemAsync(wrong).ConfigureAwait(false);
             return;

@@ -1,5 +1,4 @@
 using System.Globalization;
-using System.Security.Cryptography;
 using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
@@ -22,7 +21,7 @@ internal sealed class ObjectTransfer(IKvStore store)
         var range = isWhole ? null : ByteRange.Read(exchange.Range.ToString(), head.Length, out isBeyond);
         if (isBeyond)
         {
-            await exchange.ProblemAsync(new Problem(416, "range-not-satisfiable", "No such range", $"The value has {head.Length} bytes.")).ConfigureAwait(false);
+            await exchange.ProblemAsync(RequestProblems.NoSuchRange(head.Length)).ConfigureAwait(false);
             return;
         }
 
@@ -67,7 +66,11 @@ internal sealed class ObjectTransfer(IKvStore store)
 
         try
         {
-            var reply = await store.PutObjectAsync(key, new BegunStream(begun, exchange.RequestBody.AsStream()), with with { Sha256 = DigestHeader.Read(exchange.ReprDigest), Holding = holding }, exchange.Gone).ConfigureAwait(false);
+            Stream body = new BegunStream(begun, exchange.RequestBody.AsStream());
+            await using var content = DigestHeader.Read(exchange.ContentDigest) is { } sha256
+                ? new CheckedStream(body, sha256)
+                : body;
+            var reply = await store.PutObjectAsync(key, content, with with { Sha256 = DigestHeader.Read(exchange.ReprDigest), Holding = holding }, exchange.Gone).ConfigureAwait(false);
             if (reply is Done done)
             {
                 exchange.NoContent(done.Revision);
@@ -97,18 +100,12 @@ internal sealed class ObjectTransfer(IKvStore store)
         }
     }
 
-    /// <summary>A body that is short enough for a value is held against its <c>Repr-Digest</c> as a large one is.</summary>
-    /// <returns>Null: it has none, or the right one.</returns>
-    public static Problem? CheckDigest(Exchange exchange, ReadOnlySpan<byte> body) =>
-        exchange.ReprDigest.Count == 0 || DigestHeader.Read(exchange.ReprDigest) is not { } expected || SHA256.HashData(body).AsSpan().SequenceEqual(expected.Span) ? null
-        : Refused($"What has arrived has the SHA-256 {Convert.ToHexStringLower(SHA256.HashData(body))} instead of {Convert.ToHexStringLower(expected.Span)}. The key is as before; send it again.");
-
-    private static Problem Refused(string detail) => new(409, "upload-refused", "The upload is refused", detail);
-
     private static Problem ProblemOf(ObjectException failure) => failure.Reply switch
     {
         Rejected { Reason: RejectReason.FeatureLevel } early => ReplyProblems.Of(early),
-        { MaySendAgain: true } => new Problem(503, "upload-broken", "The upload broke off", failure.Message) { RetryAfter = TimeSpan.FromSeconds(1) },
-        _ => Refused(failure.Message),
+        OutcomeUnknown or { MaySendAgain: true } => new Problem(
+            503, "upload-broken", "The upload broke off", failure.Message)
+        { RetryAfter = TimeSpan.FromSeconds(1) },
+        _ => RequestProblems.UploadRefused(failure.Message),
     };
 }

@@ -32,7 +32,8 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
     { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static readonly Problem NobodyKnown = new(
-        503, "no-leader", "No leader", "The shard's group is on other nodes, and none with an HTTP address is known.")
+        503, "no-leader", "No leader", "The shard's group is on other nodes, and none with an HTTP address is known. "
+        + "Ask another node, or set sharded-kv.node.http-address on every node.")
     { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static readonly Problem OtherShard = new(
@@ -51,8 +52,11 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
     private static Problem Elsewhere(ShardId shard, string address) => new(
         307, "elsewhere", "Another node leads the shard's group", $"Ask {address}.")
     {
-        Location = string.Create(CultureInfo.InvariantCulture, $"http://{address}/v1/shards/{shard.Value}/export"),
+        Location = string.Create(CultureInfo.InvariantCulture, $"{UrlOf(address)}/v1/shards/{shard.Value}/export"),
     };
+
+    private static string UrlOf(string address) =>
+        address.Contains("://", StringComparison.Ordinal) ? address.TrimEnd('/') : $"http://{address}";
 
     private async Task ExportAsync(Exchange exchange, ShardId shard)
     {
@@ -80,7 +84,7 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
             await exchange.ProblemAsync(answer switch
             {
                 ExportAnswer.NoSuchShard => NoSuchShard(shard),
-                ExportAnswer.Elsewhere { HttpAddress: { } address } => Elsewhere(shard, address),
+                ExportAnswer.Elsewhere { HttpAddress: { } address } => Elsewhere(shard, exchange.Mount?.AddressOf(address) ?? address),
                 ExportAnswer.Elsewhere => NobodyKnown,
                 ExportAnswer.Later later => ReplyProblems.NotServing(later.Reason),
                 _ => throw new InvalidOperationException("an answer that this endpoint does not know"),
@@ -146,6 +150,12 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         if (await RequestBody.ReadAsync(exchange, RestoreCodec.BytesCeiling).ConfigureAwait(false) is not { } body)
         {
             await exchange.ProblemAsync(BodyTooLong).ConfigureAwait(false);
+            return;
+        }
+
+        if (DigestHeader.Check(exchange, body) is { } wrong)
+        {
+            await exchange.ProblemAsync(wrong).ConfigureAwait(false);
             return;
         }
 

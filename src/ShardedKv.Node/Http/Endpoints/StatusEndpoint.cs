@@ -53,8 +53,17 @@ internal sealed class StatusEndpoint(IStoreDoor door)
             return;
         }
 
+        if (exchange.Mount is { } mount)
+        {
+            status = status with { Nodes = [.. status.Nodes.Select(node => Under(mount, node))] };
+        }
+
         await exchange.ContentAsync(StatusJson.Write(status), "application/json").ConfigureAwait(false);
     }
+
+    /// <summary>Clients learn the other nodes from the status, and need their scheme and prefix, too.</summary>
+    private static NodeRow Under(Mount mount, NodeRow node) =>
+        node.HttpAddress is { } address ? node with { HttpAddress = mount.AddressOf(address) } : node;
 
     private async Task ReadinessAsync(Exchange exchange)
     {

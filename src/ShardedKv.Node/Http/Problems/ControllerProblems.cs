@@ -1,6 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
+using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Node.Http.Problems;
 
@@ -30,7 +31,7 @@ internal static class ControllerProblems
 
     public static Problem UnknownParameter(string path, string name, string taken) => new(
         400, "unknown-parameter", "Unknown query parameter",
-        $"'{name}' is not known; /v1/controller/{path} takes {taken}.");
+        $"'{Excerpt(name)}' is not known; /v1/controller/{path} takes {taken}.");
 
     public static Problem NotPublished(ConfigNumber number, ConfigNumber last) => new(
         404, "no-such-configuration", "No such configuration", $"Number {number.Value} was not published; the latest is {last.Value}.");
@@ -41,7 +42,7 @@ internal static class ControllerProblems
         $"{Sentence(reason)} Ask again, or ask with read=eventual for what this node knows, which may be old.")
     { RetryAfter = ElectionTime };
 
-    public static Problem Refused(string reason) => new(409, "refused", "Refused", Sentence(reason));
+    public static Problem Refused(string reason) => new(409, "refused", "Refused", Sentence(Excerpt(reason, MessageCharactersMax)));
 
     public static Problem NotKnownTaken(RequestId id, string reason) => new(
         503, "not-known-taken", "It is not known whether it was taken",

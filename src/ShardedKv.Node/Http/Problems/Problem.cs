@@ -37,6 +37,9 @@ internal sealed record Problem(int Status, string Name, string Title, string Det
     /// <summary>Set with 307 only: where the resource is.</summary>
     public string? Location { get; init; }
 
+    /// <summary>Set with 416 only: the length of the whole value.</summary>
+    public long? ValueLength { get; init; }
+
     /// <summary>Set when the rest of the request's body is not worth reading.</summary>
     public bool Close { get; init; }
 
@@ -47,6 +50,9 @@ internal sealed record Problem(int Status, string Name, string Title, string Det
 
     /// <returns>The same about this key.</returns>
     public Problem Concerning(Key key) => this with { Key = key, _body = null };
+
+    /// <returns>The same with another detail.</returns>
+    public Problem Saying(string detail) => detail == Detail ? this : this with { Detail = detail, _body = null };
 
     private ReadOnlyMemory<byte> Write()
     {

@@ -20,14 +20,29 @@ internal static class ReplyProblems
         412, "condition-failed", "The condition failed", "The key is absent; nothing was changed.");
 
     /// <param name="isIdentified">The request had an Idempotency-Key.</param>
-    public static Problem Of(KvReply reply, bool isIdentified = false) => reply switch
+    public static Problem Of(KvReply reply, bool isIdentified = false)
+    {
+        // The store's reasons repeat keys and values as they came.
+        var problem = ProblemOf(reply, isIdentified);
+        var detail = QuotedText.Excerpt(problem.Detail, QuotedText.MessageCharactersMax);
+        return problem.Saying(isIdentified ? OfThisAttempt(detail) : detail);
+    }
+
+    /// <summary>
+    /// A write with an Idempotency-Key may be a retry of one that was done. The reason may come from a node of an
+    /// earlier version, whose wording does not allow for that.
+    /// </summary>
+    private static string OfThisAttempt(string reason) =>
+        reason.Replace("nothing was done", "this attempt did nothing", StringComparison.Ordinal);
+
+    private static Problem ProblemOf(KvReply reply, bool isIdentified) => reply switch
     {
         NotFound => KeyAbsent,
         Core.Requests.Compacted => Compacted,
-        Busy busy => new Problem(503, "busy", "Busy", "A bound was reached; nothing was done.") { RetryAfter = busy.RetryAfter },
-        NotLeader => Later("no-leader", "No leader", "The key's group has no leader that could be reached; nothing was done."),
+        Busy busy => new Problem(503, "busy", "Busy", "A bound was reached; this attempt did nothing.") { RetryAfter = busy.RetryAfter },
+        NotLeader => Later("no-leader", "No leader", "The key's group has no leader that could be reached; this attempt did nothing."),
         WrongShard wrong => Later(
-            "wrong-shard", "The shard is moving", $"The key's shard is not served at {wrong.Number}; nothing was done."),
+            "wrong-shard", "The shard is moving", $"The key's shard is not served at {wrong.Number}; this attempt did nothing."),
         TooStale => Later("too-stale", "Too stale", "No replica as new as the read asks for could be reached."),
         Unavailable unavailable => Later("unavailable", "Unavailable", unavailable.Reason),
         ReadOnly readOnly => new Problem(507, "read-only", "Writes are refused", readOnly.Reason) { RetryAfter = OperatorTime },
@@ -59,7 +74,7 @@ internal static class ReplyProblems
 
         // Only a client that numbers its writes is told so, and it has said that it has the answer, or the shard had no room for it.
         Rejected { Reason: RejectReason.SessionWindow } when isIdentified => new Problem(
-            410, "answer-forgotten", "The answer is forgotten", "The write was sent before, and its answer is not kept any more; nothing was done now."),
+            410, "answer-forgotten", "The answer is forgotten", "The write was sent before, and its answer is not kept any more; this attempt did nothing."),
 
         // The session is the region's own. An earlier try under it may have been applied before it was refused.
         Rejected rejected => Open(rejected.Detail, isIdentified),

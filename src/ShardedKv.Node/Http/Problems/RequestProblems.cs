@@ -1,5 +1,6 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Targets;
+using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Node.Http.Problems;
 
@@ -121,43 +122,74 @@ internal static class RequestProblems
     public static Problem TwoConditions { get; } = new(
         400, "two-conditions", "More than one condition", "Give one of If-Match, If-None-Match and if-value, once.");
 
+    public static Problem MalformedDigest { get; } = new(
+        400, "malformed-digest", "The digest is not understood",
+        "Repr-Digest and Content-Digest take one SHA-256 in base64 between colons, not in hexadecimal: "
+        + "sha-256=:47DEQpj8HBSa+/TImW+5JCeuQeRkm5NMpJWZG3hSuFU=:")
+    { Close = true };
+
+    public static Problem NotANode { get; } = new(
+        421, "not-a-node", "This application is a client of the store",
+        "It serves keys, but only a node can show, change, back up or restore the cluster. Ask a node.");
+
+    public static Problem UploadRefused(string detail) => new(409, "upload-refused", "The upload is refused", detail);
+
+    public static Problem WrongDigest(ReadOnlySpan<byte> arrived, ReadOnlySpan<byte> expected) => UploadRefused(
+        $"What has arrived has the SHA-256 {Convert.ToHexStringLower(arrived)} instead of "
+        + $"{Convert.ToHexStringLower(expected)}. This attempt changed no key; send the whole body again.");
+
+    public static Problem NoSuchRange(long length) => new(
+        416, "range-not-satisfiable", "No such range", $"The value has {length} bytes.")
+    { ValueLength = length };
+
     /// <param name="origin">The page's; empty where the browser does not say.</param>
-    public static Problem OtherSite(string origin) => new(
+    /// <param name="isMapped">
+    /// An application serves the interface, and has other settings than a stand-alone node.
+    /// </param>
+    public static Problem OtherSite(string origin, bool isMapped) => new(
         403, "other-site", "A page of another site asks",
-        $"A browser sends this request for a page of {(origin.Length > 0 ? origin : "another site")}, and such pages can neither read nor change keys. If the page is yours, have its own server ask the store, "
-        + "or serve both under one name and add that to sharded-kv.http.browser-hosts.")
+        $"A browser sends this request for a page of {(origin.Length > 0 ? Excerpt(origin) : "another site")}, "
+        + "and such pages can neither read nor change keys. If the page is yours, have its server ask the store, or "
+        + (isMapped
+            ? "allow its origin with MapShardedKv().RequireCors(...)."
+            : "serve both under one name and add that to sharded-kv.http.browser-hosts."))
     { Close = true };
 
     /// <param name="host">As the request has it.</param>
-    public static Problem UnknownHost(string host) => new(
+    /// <param name="isMapped">
+    /// An application serves the interface, and has other settings than a stand-alone node.
+    /// </param>
+    public static Problem UnknownHost(string host, bool isMapped) => new(
         403, "unknown-host", "This node does not know its name",
-        $"A browser asks for '{host}', which could be the name of a site that has been given this node's address. If it is this node's name, add it to sharded-kv.http.browser-hosts, "
-        + "or use the node's IP address.")
+        $"A browser asks for '{Excerpt(host)}', which could be the name of a site that has been given this node's "
+        + "address. If it is this node's name, add it to "
+        + (isMapped ? "the application's AllowedHosts" : "sharded-kv.http.browser-hosts")
+        + ", or use the node's IP address.")
     { Close = true };
 
     /// <param name="tags">As the request has them.</param>
     public static Problem NeverMatches(string tags) => new(
         412, "condition-failed", "The condition failed",
-        $"If-Match: {tags} is no revision of any key; nothing was changed. Send the ETag as the store gave it: a proxy that changes the body makes it a weak one (W/).");
+        $"If-Match: {Excerpt(tags)} is no revision of any key; nothing was changed. Send the ETag as the store gave it: a proxy that changes the body makes it a weak one (W/).");
 
     /// <param name="codings">As the request has them.</param>
     public static Problem EncodedContent(string codings) => new(
         415, "encoded-content", "An encoded body is not taken",
-        $"Content-Encoding: {codings} would be forgotten, and readers get the encoded bytes. Nothing was changed; send the value itself, or without the header if "
+        $"Content-Encoding: {Excerpt(codings)} would be forgotten, and readers get the encoded bytes. Nothing was changed; send the value itself, or without the header if "
         + "these bytes are the value.")
     { AcceptEncoding = "identity", Close = true };
 
     /// <param name="type">As the request has it.</param>
     public static Problem ContentInParts(string type) => new(
         415, "content-in-parts", "A body in parts is not taken",
-        $"Content-Type: {type} has the value between boundaries, which would be stored with it. Nothing was changed; send the value as the body itself "
+        $"Content-Type: {Excerpt(type)} has the value between boundaries, which would be stored with it. Nothing was changed; send the value as the body itself "
         + "(curl: --data-binary @file or -T file, not -F).")
     { Close = true };
 
     /// <param name="codings">As the request has them.</param>
     public static Problem UnknownTransferEncoding(string codings) => new(
         501, "unknown-transfer-encoding", "Unknown transfer encoding",
-        $"Transfer-Encoding takes chunked alone, not {codings}; nothing was changed.")
+        $"Transfer-Encoding takes chunked alone, not {Excerpt(codings)}; nothing was changed.")
     { Close = true };
 
     public static Problem BodyTooLong(long bytesMax) => new(
@@ -168,27 +200,27 @@ internal static class RequestProblems
         413, "key-too-large", "The key is too large", $"A key has at most {bytesMax} bytes.");
 
     public static Problem UnknownParameter(string name) => new(
-        400, "unknown-parameter", "Unknown query parameter", $"'{name}' is not known; a key takes key64, op, if-value, timeout, read and max-staleness.");
+        400, "unknown-parameter", "Unknown query parameter", $"'{Excerpt(name)}' is not known; a key takes key64, op, if-value, expires-after, offset, timeout, read and max-staleness.");
 
     public static Problem UnknownScanParameter(string name) => new(
         400, "unknown-parameter", "Unknown query parameter",
-        $"'{name}' is not known; without a key, /v1/kv takes prefix, from, to, after (or these with 64, in base64url), limit, order, content, timeout, read and max-staleness.");
+        $"'{Excerpt(name)}' is not known; without a key, /v1/kv takes prefix, from, to, after (or these with 64, in base64url), limit, order, content, timeout, read and max-staleness.");
 
     public static Problem UnknownWatchParameter(string name) => new(
         400, "unknown-parameter", "Unknown query parameter",
-        $"'{name}' is not known; /v1/watch takes key, prefix, from, to (or these with 64, in base64url), since, content and timeout.");
+        $"'{Excerpt(name)}' is not known; /v1/watch takes key, prefix, from, to (or these with 64, in base64url), since, content and timeout.");
 
     /// <param name="name">With its 64.</param>
     public static Problem MalformedBase64(string name) => new(
         400, "malformed-key64", $"{name} is not base64url", $"{name} takes a key's bytes in base64url (RFC 4648 §5: A-Z a-z 0-9 - _), with or without padding.");
 
     public static Problem RepeatedParameter(string name) => new(
-        400, "repeated-parameter", "Repeated query parameter", $"'{name}' is given twice.");
+        400, "repeated-parameter", "Repeated query parameter", $"'{Excerpt(name)}' is given twice.");
 
     public static Problem UnknownOp(string method, string op) => new(
-        400, "unknown-op", "Unknown operation", $"{method} does not take op={op}; the operations known are POST with op=append, op=increment and op=puthash.");
+        400, "unknown-op", "Unknown operation", $"{Excerpt(method)} does not take op={Excerpt(op)}; the operations known are POST with op=append, op=increment and op=puthash.");
 
     public static Problem MethodNotAllowed(string method, string allow) => new(
-        405, "method-not-allowed", "Method not allowed", $"{method} is not allowed here; allowed: {allow}.")
+        405, "method-not-allowed", "Method not allowed", $"{Excerpt(method)} is not allowed here; allowed: {allow}.")
     { Allow = allow };
 }

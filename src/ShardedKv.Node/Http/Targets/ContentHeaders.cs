@@ -32,6 +32,11 @@ internal static class ContentHeaders
             return RequestProblems.UnknownTransferEncoding(transfer.ToString());
         }
 
+        if (!DigestHeader.IsReadable(exchange.ReprDigest) || !DigestHeader.IsReadable(exchange.ContentDigest))
+        {
+            return RequestProblems.MalformedDigest;
+        }
+
         return headers.ContentType is { Count: > 0 } type && IsInParts(type.ToString()) ? RequestProblems.ContentInParts(type.ToString()) : null;
     }
 

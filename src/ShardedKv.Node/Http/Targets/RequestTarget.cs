@@ -95,7 +95,9 @@ internal readonly record struct RequestTarget(
         }
 
         target = new RequestTarget(resource, [], null, null, null) { Shard = shard };
-        return query.IsEmpty ? null : new Problem(
+
+        // Scrapers and probes add parameters of their own, and nothing here depends on one.
+        return query.IsEmpty || resource is Resource.Metrics or Resource.Live or Resource.Ready ? null : new Problem(
             400, "unknown-parameter", "Unknown query parameter", $"{path} takes no query.");
     }
 

@@ -19,7 +19,7 @@ namespace ShardedKv.Node.Tests.Http.OpenApi;
 public sealed class OpenApiAnswerTests : IAsyncLifetime
 {
     /// <summary>Of HTTP itself; the document has those that say something of the store.</summary>
-    private static readonly string[] Usual = ["Cache-Control", "Connection", "Content-Length", "Content-Type", "Date", "Transfer-Encoding"];
+    private static readonly string[] Usual = ["Cache-Control", "Connection", "Content-Length", "Content-Type", "Date", "Transfer-Encoding", "Vary"];
 
     private readonly KvTestRegion _region = new();
     private readonly StoredShard _shard = new();
@@ -140,7 +140,7 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         await AskAsync(400, "POST", "/v1/lock", "{}");
         await AskAsync(404, "GET", "/v1/controller/operations/00000000000000000000000000000000");
         await AskAsync(404, "GET", "/v1/controller/query?number=77");
-        await AskAsync(400, "GET", "/metrics?all=1");
+        await AskAsync(400, "GET", "/openapi.json?all=1");
         await AskAsync(404, "GET", "/console/none");
     }
 

@@ -34,8 +34,10 @@ public sealed class OpenApiRouteTests : IAsyncLifetime
         await _served.DisposeAsync();
     }
 
-    /// <summary>The console's files are answered whatever stands behind a question mark.</summary>
-    public static TheoryData<string> Operations() => new(OpenApiDocument.Operations.Where(operation => operation.Said["tags"]![0]!.ToString() != "console").Select(operation => operation.Id));
+    /// <summary>The console's files, health and metrics are answered whatever stands behind a question mark.</summary>
+    public static TheoryData<string> Operations() => new(OpenApiDocument.Operations.Where(operation => operation.Said["tags"]![0]!.ToString() != "console"
+        && operation.Path is not ("/metrics" or "/healthz/live" or "/healthz/ready")).Select(
+            operation => operation.Id));
 
     [Fact]
     public void Every_path_that_is_taken_is_described()

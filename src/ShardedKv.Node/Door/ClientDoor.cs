@@ -1,0 +1,53 @@
+using Akka.Actor;
+using ShardedKv.Actors;
+using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Exports;
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Metrics;
+
+namespace ShardedKv.Node.Door;
+
+/// <summary>
+/// The store of an application that is a client: keys, health and metrics. A client knows too little of the cluster to
+/// report on it or to change it, so the HTTP interface refuses such requests before they get here.
+/// </summary>
+internal sealed class ClientDoor(ShardedKvClientNode client) : IStoreDoor, IDisposable
+{
+    private readonly MeterCollector _metrics = new(client.Meter);
+
+    private static NotSupportedException NoNode => new("Only a node of the store can answer this, not a client.");
+
+    public Task<KvReply> AskAsync(
+        KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
+        client.Store.AskAsync(request, deadline, cancellation);
+
+    public async Task<NodeHealth> HealthAsync()
+    {
+        try
+        {
+            return await client.HealthAsync().ConfigureAwait(false);
+        }
+        catch (AskTimeoutException)
+        {
+            return new NodeHealth.NotServing("The client's actor does not answer.");
+        }
+    }
+
+    public byte[] Metrics() => PrometheusText.Write(_metrics.Collect());
+
+    public Task<ClusterStatus> StatusAsync(TimeSpan wait) => throw NoNode;
+
+    public Task<OperationAnswer> ChangeAsync(RequestId id, OperationBody operation, TimeSpan wait) => throw NoNode;
+
+    public Task<RecordAnswer> RecordAsync(TimeSpan wait) => throw NoNode;
+
+    public Task<ClusterRecord?> KnownRecordAsync() => throw NoNode;
+
+    public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline) => throw NoNode;
+
+    public void Dispose() => _metrics.Dispose();
+}
