@@ -23,7 +23,7 @@ internal static class KvExchange
 
         if (request is Watch watch)
         {
-            return WatchExchange.Of(watch) with { TakesTimeout = true };
+            return WatchExchange.Of(watch) with { TakesTimeout = true, IsPolled = watch.From is not null };
         }
 
         if (request is Batch batch)
@@ -79,9 +79,9 @@ internal static class KvExchange
 
     public static KvAnswer Read(KvRequest request, NodeAnswer answer) => answer switch
     {
-        NodeAnswer.Unreachable unreachable => new KvAnswer(new Unavailable("no node can be reached: " + unreachable.Reason)),
-        NodeAnswer.Lost lost when request.IsWrite => new KvAnswer(new OutcomeUnknown(lost.Reason)),
-        NodeAnswer.Lost lost => new KvAnswer(new Unavailable("no node answers: " + lost.Reason)),
+        NodeAnswer.Unreachable unreachable => new KvAnswer(new Unavailable("no node can be reached: " + unreachable.Reason)) { Problem = answer.Foreign },
+        NodeAnswer.Lost lost when request.IsWrite => new KvAnswer(new OutcomeUnknown(lost.Reason)) { Problem = answer.Foreign },
+        NodeAnswer.Lost lost => new KvAnswer(new Unavailable("no node answers: " + lost.Reason)) { Problem = answer.Foreign },
         NodeAnswer.Answered { IsSuccess: true } done => new KvAnswer(Success(request, done)) { SessionToken = done.Token },
         NodeAnswer.Answered { Problem: var problem } refused => new KvAnswer(Refusal(request, problem)) { Problem = problem, SessionToken = refused.Token },
         _ => throw new InvalidOperationException("an answer that is not known here"),
@@ -126,7 +126,9 @@ internal static class KvExchange
 
         if (request is AcquireLock or RenewLock or ReleaseLock or GetLock)
         {
-            return LockExchange.Read(request, answer.Body) is { } known ? known : new OutcomeUnknown(ForeignAnswer);
+            return LockExchange.Read(request, answer.Body) is { } known ? known
+                : request.IsWrite ? new OutcomeUnknown(ForeignAnswer)
+                : new Unavailable(ForeignAnswer);
         }
 
         if (request is GetMany or PutMany)
@@ -159,8 +161,11 @@ internal static class KvExchange
 
     private static KvReply WhyOf(KvRequest request, ProblemDocument problem) => (problem.Status, problem.Name) switch
     {
+        (var status, "") when ForeignAnswers.IsRefusal(status) =>
+            new Rejected(RejectReason.Malformed, problem.ToString()),
+        (_, "") => request.IsWrite ? new OutcomeUnknown(ForeignAnswer) : new Unavailable(ForeignAnswer),
         (404, "no-such-resource") or (400, "unknown-op") => new Rejected(RejectReason.FeatureLevel, "the node runs an earlier version, which does not know the request yet"),
-        (404, _) => new NotFound(),
+        (404, "not-found") => new NotFound(),
         (410, "compacted") => new Compacted(),
         (410, _) => new OutcomeUnknown(problem.Detail),
         (412, _) => new ConditionFailed(problem.Revision is { } revision ? new PresentValue(new Revision(revision), problem.Value) : null),

@@ -2,7 +2,7 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace ShardedKv.Client;
 
-/// <summary>Where a node serves HTTP: <c>host:port</c>, as nodes are listed everywhere, or <c>http://host:port</c>.</summary>
+/// <summary>Where a node serves HTTP: <c>host:port</c>, as nodes are listed everywhere, or an http or https URL. Both may end in a path prefix.</summary>
 public static class NodeAddress
 {
     private const string Scheme = "http://";
@@ -12,11 +12,19 @@ public static class NodeAddress
     {
         var isUri = text.Contains("://", StringComparison.Ordinal);
         return Uri.TryCreate(isUri ? text : Scheme + text, UriKind.Absolute, out address)
-            && address.Scheme == Uri.UriSchemeHttp
+            && (address.Scheme == Uri.UriSchemeHttp || address.Scheme == Uri.UriSchemeHttps)
             && address.Host.Length > 0
             && address.UserInfo.Length == 0
-            && (isUri || HasPort(text));
+            && (isUri || HasPort(text.Split('/')[0]));
     }
+
+    /// <summary>The one spelling of a node's address: its path ends in a slash, and nothing follows.</summary>
+    internal static Uri RootOf(Uri node) => Resolve(node, "/");
+
+    /// <summary>Appends to the node's path, which resolving the target as a URI reference would replace.</summary>
+    /// <param name="target">Begins with a slash.</param>
+    internal static Uri Resolve(Uri node, string target) =>
+        new(node.GetLeftPart(UriPartial.Path).TrimEnd('/') + target);
 
     // What http:// stands for would else be port 80, where no node is.
     private static bool HasPort(string text) => text.LastIndexOf(':') is var colon and > 0

@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Text;
 using System.Text.Json;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Client;
 
@@ -13,6 +14,9 @@ namespace ShardedKv.Client;
 public sealed record ProblemDocument(int Status, string Name, string Title, string Detail)
 {
     private const string TypePrefix = "urn:sharded-kv:problem:";
+
+    /// <summary>Leaves a detail as it is that a node has shortened already.</summary>
+    private const int DetailCharactersMax = 2 * QuotedText.MessageCharactersMax;
 
     /// <summary>The key's revision where a condition failed; null when the key is absent.</summary>
     public long? Revision { get; init; }
@@ -36,11 +40,16 @@ public sealed record ProblemDocument(int Status, string Name, string Title, stri
             using var document = JsonDocument.Parse(body);
             var root = document.RootElement;
             var type = root.GetProperty("type").GetString() ?? "";
+            if (!type.StartsWith(TypePrefix, StringComparison.Ordinal))
+            {
+                return OfForeign(status, body.Span);
+            }
+
             return new ProblemDocument(
                 status,
-                type.StartsWith(TypePrefix, StringComparison.Ordinal) ? type[TypePrefix.Length..] : type,
-                root.GetProperty("title").GetString() ?? "",
-                root.GetProperty("detail").GetString() ?? "")
+                type[TypePrefix.Length..],
+                QuotedText.Excerpt(root.GetProperty("title").GetString() ?? ""),
+                QuotedText.Excerpt(root.GetProperty("detail").GetString() ?? "", DetailCharactersMax))
             {
                 Revision = root.TryGetProperty("revision", out var revision) ? revision.GetInt64() : null,
                 Key = TransactionExchange.ReadKey(root, "key"),
@@ -49,7 +58,21 @@ public sealed record ProblemDocument(int Status, string Name, string Title, stri
         }
         catch (Exception failure) when (failure is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
         {
-            return new ProblemDocument(status, "", $"status {status}", Encoding.UTF8.GetString(body.Span).Trim());
+            return OfForeign(status, body.Span);
         }
+    }
+
+    private static ProblemDocument OfForeign(int status, ReadOnlySpan<byte> body)
+    {
+        var meaning = status switch
+        {
+            401 or 403 or 407 => "The server wants credentials, or does not accept those that were sent.",
+            413 or 414 or 431 => "The request is too large for the server or a proxy.",
+            400 or 408 or 429 or >= 500 => "The server or a proxy could not handle the request.",
+            _ => "The answer is not the store's. Check the address and its path prefix.",
+        };
+        var said = QuotedText.Excerpt(Encoding.UTF8.GetString(body).Trim(), QuotedText.QuotationCharactersMax);
+        return new ProblemDocument(
+            status, "", $"status {status}", said.Length == 0 ? meaning : $"{meaning} It says: {said}");
     }
 }

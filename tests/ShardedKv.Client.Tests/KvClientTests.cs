@@ -176,7 +176,7 @@ public class KvClientTests
         node.Ask = _ => new Unavailable("no leader");
 
         var answer = await AskAsync(Write, Patience, null, node.Address, Closed());
-        var nobody = await AskAsync(Write, Patience, null, Closed());
+        var nobody = await AskAsync(Write, Soon, null, Closed());
 
         Assert.Equal((new Unavailable("no leader"), "Unavailable: no leader"), (answer.Reply, answer.Problem?.ToString()));
         Assert.Single(node.Requests);

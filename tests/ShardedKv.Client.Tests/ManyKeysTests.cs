@@ -77,8 +77,9 @@ public sealed class ManyKeysTests
     public async Task What_nobody_can_answer_now_is_said_at_its_place()
     {
         await using var node = await ControllerInProcess.StartAsync();
-        node.Ask = _ => new ManyAnswered([First, new Unavailable("no leader")]);
-        using var client = new KvClient(new KvClientOptions([node.Address]));
+        await using var other = await ControllerInProcess.StartAsync();
+        node.Ask = other.Ask = _ => new ManyAnswered([First, new Unavailable("no leader")]);
+        using var client = new KvClient(new KvClientOptions([node.Address, other.Address]));
 
         var answer = await client.AskAsync(Puts);
 

@@ -9,6 +9,8 @@ public class NodeAddressTests
     [InlineData("[::1]:8080", "http://[::1]:8080/")]
     [InlineData("http://127.0.0.1:8080", "http://127.0.0.1:8080/")]
     [InlineData("http://node", "http://node/")]
+    [InlineData("https://node:8443/store", "https://node:8443/store")]
+    [InlineData("node:8080/store/", "http://node:8080/store/")]
     public void A_node_is_named_as_it_is_listed_or_by_its_URL(string text, string address)
     {
         Assert.True(NodeAddress.TryParse(text, out var read));
@@ -17,6 +19,7 @@ public class NodeAddressTests
 
     [Theory]
     [InlineData(""), InlineData("localhost"), InlineData("8080"), InlineData(":8080"), InlineData("localhost:"), InlineData("localhost:http")]
-    [InlineData("[::1]"), InlineData("https://node:8080"), InlineData("ftp://node"), InlineData("node:99999"), InlineData("user@node:80"), InlineData("http://")]
+    [InlineData("[::1]"), InlineData("node/store:80"), InlineData("ftp://node"), InlineData("node:99999"),
+        InlineData("user@node:80"), InlineData("http://")]
     public void What_names_no_node_is_refused(string text) => Assert.False(NodeAddress.TryParse(text, out _));
 }

@@ -92,7 +92,7 @@ public sealed class ScanTests
         await using var node = await ControllerInProcess.StartAsync();
         var row = new ScannedRow(Key.FromText("a"), new Revision(1), default);
         node.Ask = before => before == 0 ? new Scanned([row], 1, row.Key) : NoLeader;
-        using var client = new KvClient(new KvClientOptions([node.Address]));
+        using var client = new KvClient(new KvClientOptions([node.Address]) { Timeout = TimeSpan.FromSeconds(3) });
         var shown = new List<ScannedRow>();
 
         var ended = await Assert.ThrowsAsync<ScanException>(() => ShownAsync(client, new Scan(KeyRange.All), shown));

@@ -21,9 +21,9 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     public async Task<ConfigurationDocument> ConfigurationAsync(CancellationToken cancellation)
     {
         var request = new NodeRequest(HttpMethod.Get, "/v1/configuration");
-        if (await _cluster.SendAsync(request, patience, cancellation).ConfigureAwait(false) is NodeAnswer.Unreachable nobody)
+        if (await _cluster.SendAsync(request, patience, cancellation).ConfigureAwait(false) is not NodeAnswer.Answered and var failure)
         {
-            throw new TransferException(ExitCode.Unavailable, "no node can be reached: " + nobody.Reason);
+            throw new TransferException(ExitCode.Unavailable, "no node can be reached: " + failure.Words);
         }
 
         await _cluster.Nodes.LearnAsync(patience, cancellation).ConfigureAwait(false);
@@ -33,7 +33,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             async attempt => await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false) switch
             {
                 NodeAnswer.Answered { IsSuccess: true } answer => new Verdict<ConfigurationDocument>.Settled(ConfigurationJson.Read(answer.Body.Span)),
-                var refusal => Refused<ConfigurationDocument>(refusal),
+                var refusal => Refused<ConfigurationDocument>(refusal, request.Target),
             },
             cancellation).ConfigureAwait(false);
     }
@@ -50,7 +50,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
                 attempt.Node,
                 target,
                 async (stream, token) => new Verdict<T>.Settled(await read(new ExportReader(stream, attempt.Node + target[1..]), token).ConfigureAwait(false)),
-                Refused<T>,
+                refusal => Refused<T>(refusal, target),
                 cancellation),
             cancellation);
     }
@@ -69,7 +69,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
                 var answer = await _cluster.Http.SendAsync(attempt.Node, request, NodeHttp.AnswerTimeMax, cancellation).ConfigureAwait(false);
                 if (answer is not NodeAnswer.Answered { IsSuccess: true } taken)
                 {
-                    return Refused<long>(answer);
+                    return Refused<long>(answer, target);
                 }
 
                 using var document = JsonDocument.Parse(taken.Body);
@@ -112,7 +112,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     /// <summary>Begins with the leader of the shard's group, if it is known.</summary>
     private async Task<T> AskAsync<T>(string what, int? shard, Func<Attempt, Task<Verdict<T>>> ask, CancellationToken cancellation)
     {
-        var leader = shard is { } number ? _cluster.Nodes.Map.LeaderOf(number) : null;
+        var leader = shard is { } number ? _cluster.Nodes.LeaderOf(number) : null;
         var verdict = await _cluster.AskAsync(patience, attempt => TryAsync(ask, attempt), cancellation, leader).ConfigureAwait(false);
         return verdict is Verdict<T>.Settled settled
             ? settled.Value
@@ -134,9 +134,12 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     }
 
     /// <exception cref="TransferException">Asking again changes nothing.</exception>
-    private static Verdict<T> Refused<T>(NodeAnswer answer) => answer switch
+    private Verdict<T> Refused<T>(NodeAnswer answer, string target) => answer switch
     {
-        NodeAnswer.Answered { Status: 307, Location: { } there } => new Verdict<T>.There(new Uri(there, "/"), answer.Words),
+        NodeAnswer.Answered redirect when redirect.NodeOfRedirect(target) is { } there => _cluster.Nodes.MayAsk(there)
+            ? new Verdict<T>.There(there, answer.Words)
+            : new Verdict<T>.Elsewhere(
+                $"the shard is at {there}, which is not https. To allow that, add it to --address."),
 
         // What may have been done, and what was not done for now. A part of a restore can be sent again in either case.
         NodeAnswer.Answered { Status: 503 or 504 } or NodeAnswer.Lost or NodeAnswer.Unreachable => new Verdict<T>.Elsewhere(answer.Words),

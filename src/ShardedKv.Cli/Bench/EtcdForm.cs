@@ -15,15 +15,17 @@ internal sealed class EtcdForm : IRequestForm
     private readonly int _putKey;
     private readonly int _getKey;
 
-    public EtcdForm(Uri address, byte[] value)
+    /// <param name="headers">Lines for every request, without the last one's end.</param>
+    public EtcdForm(Uri address, byte[] value, string headers = "")
     {
+        var lines = $"Content-Type: application/json\r\n{headers}".TrimEnd();
         var place = new string('A', KeyChars);
         var body = $"{KeyField}{place}\",\"value\":\"{Convert.ToBase64String(value)}\"}}";
-        _put = HttpRequestText.Of("POST", address, "/v3/kv/put", Encoding.ASCII.GetBytes(body), "Content-Type: application/json");
+        _put = HttpRequestText.Of("POST", address, "/v3/kv/put", Encoding.ASCII.GetBytes(body), lines);
         _putKey = _put.Length - body.Length + KeyField.Length;
 
         body = $"{KeyField}{place}\"}}";
-        _get = HttpRequestText.Of("POST", address, "/v3/kv/range", Encoding.ASCII.GetBytes(body), "Content-Type: application/json");
+        _get = HttpRequestText.Of("POST", address, "/v3/kv/range", Encoding.ASCII.GetBytes(body), lines);
         _getKey = _get.Length - body.Length + KeyField.Length;
     }
 

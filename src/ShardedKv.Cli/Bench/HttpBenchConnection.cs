@@ -1,10 +1,13 @@
 using System.Net.Sockets;
+using System.Security.Authentication;
+using System.Security.Cryptography.X509Certificates;
 using ShardedKv.Cli.Bench.Raw;
 
 namespace ShardedKv.Cli.Bench;
 
 /// <summary>Over HTTP/1.1, on a connection of its own that is opened again when it broke.</summary>
-internal sealed class HttpBenchConnection(Uri address, IRequestForm form) : IBenchConnection
+/// <param name="trust">How the certificate of an https address is checked. Null: as the system does.</param>
+internal sealed class HttpBenchConnection(Uri address, IRequestForm form, X509ChainPolicy? trust = null) : IBenchConnection
 {
     private static readonly TimeSpan ConnectPause = TimeSpan.FromMilliseconds(50);
 
@@ -26,17 +29,21 @@ internal sealed class HttpBenchConnection(Uri address, IRequestForm form) : IBen
             if (_connection is not { IsOpen: true })
             {
                 _connection?.Dispose();
-                _connection = await HttpConnection.ConnectAsync(address, cancellation).ConfigureAwait(false);
+                _connection = await HttpConnection.ConnectAsync(address, trust, cancellation).ConfigureAwait(false);
             }
 
             var response = await _connection.SendAsync(request, cancellation).ConfigureAwait(false);
-            return !response.IsSuccess ? response.Status.ToString() : get && !form.HasValue(response) ? "no value" : null;
+            return !response.IsSuccess ? response.Status.ToString()
+                : get ? (form.HasValue(response) ? null : "no value")
+                : form.IsWritten(response) ? null
+                : "not the store's answer";
         }
-        catch (Exception failure) when (failure is SocketException or HttpFormatException or OperationCanceledException)
+        catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException
+            or HttpFormatException or OperationCanceledException)
         {
             _connection?.Dispose();
             await Task.Delay(ConnectPause, CancellationToken.None).ConfigureAwait(false);
-            return "connection";
+            return failure is AuthenticationException ? "TLS" : "connection";
         }
     }
 }

@@ -13,4 +13,7 @@ internal interface IRequestForm
 
     /// <summary>Whether the answer to a Get carries a value. A success status alone does not say so for every store.</summary>
     bool HasValue(in HttpResponse response);
+
+    /// <summary>Whether the answer to a Put is the store's word that it was done.</summary>
+    bool IsWritten(in HttpResponse response) => response.IsSuccess;
 }

@@ -10,11 +10,14 @@ internal sealed class SkvForm : IRequestForm
 
     private readonly byte[] _put;
     private readonly byte[] _get;
+    private readonly int _pathLength;
 
-    public SkvForm(Uri address, byte[] value)
+    /// <param name="headers">Lines for every request, without the last one's end.</param>
+    public SkvForm(Uri address, byte[] value, string headers = "")
     {
-        _put = HttpRequestText.Of("PUT", address, Path + KeyPlace, value);
-        _get = HttpRequestText.Of("GET", address, Path + KeyPlace, []);
+        _pathLength = HttpRequestText.PrefixOf(address).Length + Path.Length;
+        _put = HttpRequestText.Of("PUT", address, Path + KeyPlace, value, headers);
+        _get = HttpRequestText.Of("GET", address, Path + KeyPlace, [], headers);
     }
 
     /// <inheritdoc />
@@ -26,9 +29,12 @@ internal sealed class SkvForm : IRequestForm
     /// <inheritdoc />
     public bool HasValue(in HttpResponse response) => response.Status == 200;
 
-    private static byte[] With(byte[] request, string method, int key)
+    /// <summary>An application's fallback page answers 200.</summary>
+    public bool IsWritten(in HttpResponse response) => response.Status == 204;
+
+    private byte[] With(byte[] request, string method, int key)
     {
-        BenchKey.Write(key, request.AsSpan(method.Length + Path.Length));
+        BenchKey.Write(key, request.AsSpan(method.Length + _pathLength));
         return request;
     }
 }

@@ -44,6 +44,15 @@ internal sealed class ChangeClient(ClusterHttp cluster)
                         // The same again waits on for it.
                         known = Known.Taken;
                         return new Verdict<OperationDocument>.Again("it is taken and not done yet");
+                    case NodeAnswer.Unreachable { IsLasting: true } when known == Known.NotSent && attempt.IsLast:
+                        throw new ChangeFailedException(ExitCode.Unavailable, answer.Words);
+                    case NodeAnswer.Lost { IsLasting: true } when known != Known.Taken && attempt.IsLast:
+                        throw new ChangeFailedException(
+                            ExitCode.OutcomeUnknown,
+                            $"{answer.Words} The same command with --key {key} says whether it was done.");
+                    case NodeAnswer.Answered { Problem.Name: "" } when known != Known.NotSent:
+                        // Somebody else's refusal of this attempt says nothing about an earlier one.
+                        return new Verdict<OperationDocument>.Elsewhere(answer.Words);
                     case NodeAnswer.Unreachable:
                         return new Verdict<OperationDocument>.Elsewhere("no node can be reached: " + answer.Words);
                     case NodeAnswer.Lost or NodeAnswer.Answered { Status: >= 500 }:

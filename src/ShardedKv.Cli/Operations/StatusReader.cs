@@ -13,20 +13,29 @@ internal sealed class StatusReader(ClusterHttp cluster)
 
     private static readonly NodeRequest Request = new(HttpMethod.Get, "/v1/status");
 
+    /// <summary>Why the last read that failed gave no status.</summary>
+    public string Failure { get; private set; } = "";
+
     /// <returns>Null when no node gives it in time.</returns>
     public Task<ClusterStatus?> ReadAsync(CancellationToken cancellation) => ReadAsync(TimeMax, cancellation);
 
     /// <returns>Null when no node gives it in time.</returns>
     public async Task<ClusterStatus?> ReadAsync(TimeSpan patience, CancellationToken cancellation)
     {
+        var answer = await cluster.SendAsync(Request, patience, cancellation).ConfigureAwait(false);
+        if (answer is not NodeAnswer.Answered { IsSuccess: true, Body: var body })
+        {
+            Failure = answer.Words;
+            return null;
+        }
+
         try
         {
-            return await cluster.SendAsync(Request, patience, cancellation).ConfigureAwait(false) is NodeAnswer.Answered { IsSuccess: true } answer
-                ? StatusJson.Read(answer.Body.Span)
-                : null;
+            return StatusJson.Read(body.Span);
         }
         catch (JsonException)
         {
+            Failure = "The answer is not a status of the store.";
             return null;
         }
     }

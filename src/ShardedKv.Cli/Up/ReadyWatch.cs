@@ -12,7 +12,7 @@ internal sealed class ReadyWatch(IReadOnlyList<NodePlan> plans, TextWriter conso
     public async Task WaitAsync(CancellationToken cancellation)
     {
         using var timer = new PeriodicTimer(Interval);
-        using var http = new NodeHttp(proxy: null);
+        using var http = new NodeHttp();
         var said = "";
         while (await LookAsync(http, cancellation).ConfigureAwait(false) is { } missing)
         {

@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Text.Json;
 using ShardedKv.Cli.Bench;
+using ShardedKv.Client;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -32,12 +33,17 @@ internal static class BenchVerb
                 arguments.GetValue(keys)!.Value,
                 TimeSpan.FromSeconds(arguments.GetValue(seconds)!.Value),
                 TimeSpan.FromSeconds(arguments.GetValue(warmup)!.Value)),
-            arguments.GetValue(target) == "etcd"
-                ? (uri, bytes) => new HttpBenchConnection(uri, new EtcdForm(uri, bytes))
-                : (uri, bytes) => new HttpBenchConnection(uri, new SkvForm(uri, bytes)),
+            Connector(connection.Read(arguments), isEtcd: arguments.GetValue(target) == "etcd"),
             arguments.GetValue(json),
             cancellation));
         return command;
+    }
+
+    private static Func<Uri, byte[], IBenchConnection> Connector(KvClientOptions options, bool isEtcd)
+    {
+        var headers = string.Join("\r\n", options.Headers.Select(header => $"{header.Key}: {header.Value}"));
+        return (uri, value) => new HttpBenchConnection(
+            uri, isEtcd ? new EtcdForm(uri, value, headers) : new SkvForm(uri, value, headers), options.Trust);
     }
 
     private static async Task<int> RunAsync(

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using ShardedKv.Client;
 
 namespace ShardedKv.Cli.Verbs;
@@ -14,7 +15,7 @@ internal sealed class ConnectionOptions(bool withProxy = true)
 
     private readonly Option<string[]> _address = new("--address", "-a")
     {
-        Description = $"Nodes to ask, as 'skv nodes' lists them: host:port, several with commas or repeated. When one cannot answer, the next is asked. Without it: {Variable}.",
+        Description = $"Nodes to ask, as 'skv nodes' lists them: host:port, or an http or https URL with the store's path prefix. Several are given with commas or repeated. When one cannot answer, the next is asked. Without it: {Variable}.",
         DefaultValueFactory = _ => [FromEnvironment() ?? AddressDefault],
         HelpName = "host:port",
     };
@@ -25,19 +26,28 @@ internal sealed class ConnectionOptions(bool withProxy = true)
         HelpName = "http://host:port",
     };
 
+    private readonly CredentialOptions _credentials = new();
+
     public void AddTo(Command command)
     {
         command.Options.Add(_address);
+        _credentials.AddTo(command);
         if (withProxy)
         {
             command.Options.Add(_proxy);
         }
     }
 
-    /// <exception cref="UsageException">An address is none.</exception>
+    /// <exception cref="UsageException">An address, a header or a certificate is none.</exception>
     public KvClientOptions Read(ParseResult arguments) => new(Addresses(arguments))
     {
-        Proxy = arguments.GetValue(_proxy) is not { } text ? null
+        Headers = _credentials.Headers(arguments),
+        Trust = _credentials.Trust(arguments),
+
+        // A mistyped address should not cost the default timeout; one that was typed is a wish to wait.
+        WaitsForFirstConnection = arguments.CommandResult.Children
+            .Any(given => given is OptionResult { Option.Name: "--timeout", Implicit: false }),
+        Proxy = !withProxy || arguments.GetValue(_proxy) is not { } text ? null
             : NodeAddress.TryParse(text, out var proxy) ? proxy
             : throw new UsageException($"--proxy takes http://host:port, not '{text}'."),
     };

@@ -28,15 +28,17 @@ internal static class HealthVerb
     private static async Task<int> RunAsync(KvClientOptions options, TimeSpan patience, CancellationToken cancellation)
     {
         using var cluster = new ClusterHttp(options);
-        if (await new StatusReader(cluster).ReadAsync(patience, cancellation).ConfigureAwait(false) is not { } status)
+        var reader = new StatusReader(cluster);
+        if (await reader.ReadAsync(patience, cancellation).ConfigureAwait(false) is not { } status)
         {
             await Output.LineAsync("unavailable: no node answers").ConfigureAwait(false);
+            await ErrorOutput.LineAsync(reader.Failure).ConfigureAwait(false);
             return (int)ExitCode.Unavailable;
         }
 
         // A drained node is of the cluster no more: that it is not ready is as it should be.
         var nodes = status.Nodes.Where(node => !node.IsDrained).ToArray();
-        var faults = await Task.WhenAll(nodes.Select(node => FaultAsync(cluster.Http, node, patience, cancellation))).ConfigureAwait(false);
+        var faults = await Task.WhenAll(nodes.Select(node => FaultAsync(cluster, node, patience, cancellation))).ConfigureAwait(false);
         var (code, text) = Verdict(status, [.. faults.OfType<string>()], nodes.Length);
         await Output.TextAsync(text).ConfigureAwait(false);
         return (int)code;
@@ -61,17 +63,17 @@ internal static class HealthVerb
         return (code, string.Join(Environment.NewLine, lines) + Environment.NewLine);
     }
 
-    /// <returns>Null: it is ready, or serves no HTTP, which it says itself.</returns>
-    private static async Task<string?> FaultAsync(NodeHttp http, NodeRow node, TimeSpan patience, CancellationToken cancellation)
+    /// <returns>Null: it is ready, or cannot be asked and the others know of no fault.</returns>
+    private static async Task<string?> FaultAsync(ClusterHttp cluster, NodeRow node, TimeSpan patience, CancellationToken cancellation)
     {
-        if (node.HttpAddress is not { } text || !NodeAddress.TryParse(text, out var address))
+        if (node.HttpAddress is not { } text || !NodeAddress.TryParse(text, out var address) || !cluster.Nodes.MayAsk(address))
         {
             return !node.Reachable ? $"{node.Name}: not reached by the others"
                 : node.Fault is { } fault ? $"{node.Name}: {fault}"
                 : null;
         }
 
-        var answer = await http.SendAsync(address, Ready, patience, cancellation).ConfigureAwait(false);
+        var answer = await cluster.Http.SendAsync(address, Ready, patience, cancellation).ConfigureAwait(false);
         return answer is NodeAnswer.Answered { IsSuccess: true } ? null : $"{node.Name}: {answer.Words}";
     }
 }

@@ -110,6 +110,8 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
 
     public static string Words(KvAnswer answer, TimeSpan patience) => answer.Reply switch
     {
+        OutcomeUnknown when answer is { IdempotencyKey: { } key, Problem: { Name: "" } foreign } =>
+            $"The write may or may not be done: {foreign} {AskAgain(key)}",
         OutcomeUnknown when answer.IdempotencyKey is { } key =>
             FormattableString.Invariant($"The write may or may not be done: no node could say within {patience.TotalSeconds} s. {AskAgain(key)} 'skv health' shows what is wrong."),
         OutcomeUnknown unknown => $"The write may or may not be done: {unknown.Reason}",

@@ -6,9 +6,13 @@ internal sealed class ClusterHttp : IDisposable
     private static readonly TimeSpan PauseFirst = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
+    private volatile bool _waitsForConnection;
+
+    /// <exception cref="ArgumentException">A header or the handler cannot be used.</exception>
     public ClusterHttp(KvClientOptions options)
     {
-        Http = new NodeHttp(options.Proxy);
+        _waitsForConnection = options.WaitsForFirstConnection;
+        Http = new NodeHttp(options);
         Nodes = new KnownNodes(Http, options.Nodes);
     }
 
@@ -53,7 +57,7 @@ internal sealed class ClusterHttp : IDisposable
                     {
                         await Task.Delay(pause < left ? pause : left, time, cancellation).ConfigureAwait(false);
                         pause = pause * 2 < PauseMax ? pause * 2 : PauseMax;
-                        await Nodes.LearnAsync(left - pause, cancellation).ConfigureAwait(false);
+                        await Nodes.RefreshAsync(left - pause, cancellation).ConfigureAwait(false);
                     }
 
                     node = Nodes.After(node);
@@ -62,58 +66,34 @@ internal sealed class ClusterHttp : IDisposable
         }
     }
 
-    /// <summary>Sends a request once to each node that was given, until one does not say that nothing was done; and from then on, to any node, until the outcome is known.</summary>
+    /// <summary>Sends a request for as long as <see cref="Retries"/> says, within the patience.</summary>
     /// <returns>The answer that counts; when none came, the reasons of all. <see cref="NodeAnswer.Lost"/>: a write may have been done.</returns>
     /// <exception cref="OperationCanceledException">The caller gave up.</exception>
     public async Task<NodeAnswer> SendAsync(NodeRequest request, TimeSpan patience, CancellationToken cancellation)
     {
-        var isOpen = false;
-        NodeAnswer? refusal = null;
-        NodeAnswer? partial = null;
-        var reasons = new List<string>();
+        var retries = new Retries(request, Nodes.Only, _waitsForConnection);
         var verdict = await AskAsync<NodeAnswer>(
             patience,
             async attempt =>
             {
-                var answer = await Http.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false);
-                var isOver = !isOpen && attempt.IsLast;
-                switch (answer)
+                if (!retries.IsWorthSending(attempt))
                 {
-                    case NodeAnswer.Lost when !request.IsRead:
-                    case NodeAnswer.Answered { Status: >= 500 and not (501 or 503 or 507) } when !request.IsRead:
-                        (isOpen, partial) = (true, null);
-                        return request.IsRepeatable ? new Verdict<NodeAnswer>.Elsewhere(answer.Words) : new Verdict<NodeAnswer>.Settled(answer);
-                    case NodeAnswer.Answered { Status: 503 }:
-                        refusal = answer;
-                        break;
-
-                    // Nothing was done this time. What of the time before?
-                    case NodeAnswer.Answered { Status: 507 } when isOpen:
-                        break;
-                    case NodeAnswer.Answered { Body: var parts } when request is { HasParts: true, IsRepeatable: true } && HasFailed(parts, "50"u8):
-                        // That nothing was done this time says nothing of a time before.
-                        partial = isOpen ? null : answer;
-                        isOpen |= HasFailed(parts, "504"u8);
-                        return isOver && !isOpen ? new Verdict<NodeAnswer>.Settled(answer) : new Verdict<NodeAnswer>.Elsewhere("some of the keys could not be answered");
-                    case NodeAnswer.Answered:
-                        return new Verdict<NodeAnswer>.Settled(answer);
-                    default:
-                        reasons.Add(answer.Words);
-                        answer = answer is NodeAnswer.Lost ? new NodeAnswer.Lost(string.Join("; ", reasons)) : new NodeAnswer.Unreachable(string.Join("; ", reasons));
-                        break;
+                    return new Verdict<NodeAnswer>.Elsewhere("the time is over");
                 }
 
-                // A node that answered, if only that it cannot, says more than one that does not.
-                return isOver ? new Verdict<NodeAnswer>.Settled(partial ?? refusal ?? answer) : new Verdict<NodeAnswer>.Elsewhere(answer.Words);
+                var answer = await Http.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false);
+                if (answer is NodeAnswer.Answered && !_waitsForConnection)
+                {
+                    _waitsForConnection = true;
+                }
+
+                return retries.After(attempt, answer) is { } final
+                    ? new Verdict<NodeAnswer>.Settled(final)
+                    : new Verdict<NodeAnswer>.Elsewhere("it is sent again");
             },
             cancellation).ConfigureAwait(false);
-        return verdict is Verdict<NodeAnswer>.Settled settled ? settled.Value
-            : partial ?? (isOpen ? new NodeAnswer.Lost(verdict.Said)
-            : refusal ?? new NodeAnswer.Unreachable(verdict.Said));
+        return verdict is Verdict<NodeAnswer>.Settled settled ? settled.Value : retries.Outcome;
     }
-
-    /// <summary>Some part's problem document has a status that begins so. No text in JSON has quotes that nothing stands before: only a member's name is found.</summary>
-    private static bool HasFailed(ReadOnlyMemory<byte> parts, ReadOnlySpan<byte> status) => parts.Span.IndexOf([.. "\"status\":"u8, .. status]) >= 0;
 
     /// <inheritdoc />
     public void Dispose() => Http.Dispose();

@@ -26,10 +26,10 @@ internal sealed record ClusterMap(ImmutableArray<NodePlace> Nodes, ImmutableArra
             ? map
             : throw new JsonException("The report lacks a part.");
 
-    private static Uri? AddressOf(NodePlace? node) => node?.HttpAddress is { } text && NodeAddress.TryParse(text, out var address) ? address : null;
+    private static Uri? AddressOf(NodePlace? node) => node?.HttpAddress is { } text && NodeAddress.TryParse(text, out var address) ? NodeAddress.RootOf(address) : null;
 }
 
-/// <param name="HttpAddress">host:port; null when it serves no HTTP.</param>
+/// <param name="HttpAddress">host:port or a URL; null when it serves no HTTP.</param>
 internal sealed record NodePlace(string Name, string? HttpAddress, bool IsDrained);
 
 /// <param name="LeaderNode">Null while none is known.</param>

@@ -10,18 +10,33 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given)
 
     private static readonly NodeRequest Status = new(HttpMethod.Get, "/v1/status");
 
-    private volatile Uri[] _all = [.. given];
-    private volatile Uri _first = given[0];
-    private volatile ClusterMap _map = ClusterMap.Empty;
+    /// <summary>Many requests that fail at once must not each ask a struggling cluster for its status.</summary>
+    private static readonly TimeSpan RefreshIntervalMin = TimeSpan.FromMilliseconds(500);
 
-    public int GivenCount => given.Count;
+    private readonly Uri[] _given = [.. given.Select(NodeAddress.RootOf).Distinct()];
+    private volatile Uri[] _all = [.. given.Select(NodeAddress.RootOf).Distinct()];
+    private volatile Uri _first = NodeAddress.RootOf(given[0]);
+    private volatile ClusterMap _map = ClusterMap.Empty;
+    private long _refreshedAt;
+
+    public int GivenCount => _given.Length;
+
+    /// <summary>The given address, if there is exactly one.</summary>
+    public Uri? Only => _given is [var only] ? only : null;
 
     public int Count => _all.Length;
 
     /// <summary>The one to begin with: the last that helped.</summary>
     public Uri First => _first;
 
-    public ClusterMap Map => _map;
+    /// <summary>
+    /// Who has given https addresses only is never led to plain HTTP, where headers and values could be read.
+    /// </summary>
+    public bool MayAsk(Uri announced) =>
+        announced.Scheme == Uri.UriSchemeHttps || _given.Any(node => node.Scheme == Uri.UriSchemeHttp);
+
+    /// <returns>The node that leads the shard's group; null when it is not known or may not be asked.</returns>
+    public Uri? LeaderOf(int shard) => _map.LeaderOf(shard) is { } leader && MayAsk(leader) ? leader : null;
 
     public void Prefer(Uri node) => _first = node;
 
@@ -29,6 +44,16 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given)
     {
         var all = _all;
         return all[(Array.IndexOf(all, node) + 1) % all.Length];
+    }
+
+    /// <summary>As <see cref="LearnAsync"/>, unless another request has just done so.</summary>
+    public Task RefreshAsync(TimeSpan left, CancellationToken cancellation)
+    {
+        var (last, now) = (Volatile.Read(ref _refreshedAt), TimeProvider.System.GetTimestamp());
+        var isDue = last == 0 || TimeProvider.System.GetElapsedTime(last, now) >= RefreshIntervalMin;
+        return isDue && Interlocked.CompareExchange(ref _refreshedAt, now, last) == last
+            ? LearnAsync(left, cancellation)
+            : Task.CompletedTask;
     }
 
     /// <summary>Asks one after the other, until one knows the others. Without any answer, what was known stays.</summary>
@@ -60,7 +85,7 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given)
             return false;
         }
 
-        _all = [.. given.Concat(_map.Addresses).Distinct()];
+        _all = [.. _given.Concat(_map.Addresses.Where(MayAsk)).Distinct()];
         return true;
     }
 }

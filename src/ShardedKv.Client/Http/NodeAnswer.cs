@@ -7,6 +7,14 @@ internal abstract record NodeAnswer
     {
     }
 
+    /// <summary>
+    /// A failure that asking the same address again will not change, such as a wrong path or certificate.
+    /// </summary>
+    public bool IsLasting { get; init; }
+
+    /// <summary>What somebody other than the store has answered instead; null when nobody has.</summary>
+    public ProblemDocument? Foreign { get; init; }
+
     /// <param name="ETag">With its quotes; null when there is none.</param>
     /// <param name="Token">The session's; null when there is none.</param>
     /// <param name="Location">Where the node says that it is; null when it says nothing.</param>
@@ -20,10 +28,23 @@ internal abstract record NodeAnswer
         /// <summary>Of a value: how long it stays. Null: for ever.</summary>
         public TimeSpan? ExpiresIn { get; init; }
 
+        /// <summary>Of the body; null when none is named.</summary>
+        public string? MediaType { get; init; }
+
         public ProblemDocument Problem => ProblemDocument.Read(Status, Body) with { RetryAfter = RetryAfter };
+
+        /// <returns>
+        /// The node that the store sends a request for this target on to; null if this is no such answer.
+        /// </returns>
+        public Uri? NodeOfRedirect(string target) =>
+            Status == 307 && Problem.Name == "elsewhere" && Location is { IsAbsoluteUri: true, AbsoluteUri: var url }
+            && url.EndsWith(target, StringComparison.Ordinal)
+            && NodeAddress.TryParse(url[..^target.Length], out var node)
+                ? NodeAddress.RootOf(node)
+                : null;
     }
 
-    /// <summary>Nothing was sent.</summary>
+    /// <summary>The request did not reach the store.</summary>
     internal sealed record Unreachable(string Reason) : NodeAnswer;
 
     /// <summary>The request was sent, and its answer did not come: a write may have been done.</summary>

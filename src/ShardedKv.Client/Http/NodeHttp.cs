@@ -1,7 +1,8 @@
 using System.Diagnostics;
 using System.Globalization;
-using System.Net;
 using System.Net.Sockets;
+using System.Security.Authentication;
+using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Client.Http;
 
@@ -14,8 +15,6 @@ internal sealed class NodeHttp : IDisposable
     /// <summary>How long a long answer may pause: a node that is gone sends no more bytes, and does not say so.</summary>
     public static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
 
-    private static readonly TimeSpan ConnectTimeMax = TimeSpan.FromSeconds(3);
-
     /// <summary>After so long without an answer, and so long again, a node is asked whether it lives.</summary>
     private static readonly TimeSpan AliveInterval = TimeSpan.FromSeconds(2);
 
@@ -27,17 +26,13 @@ internal sealed class NodeHttp : IDisposable
 
     private readonly HttpClient _http;
 
-    public NodeHttp(Uri? proxy)
+    /// <param name="options">Null: directly, and without extra headers.</param>
+    /// <exception cref="ArgumentException">A header or the handler cannot be used.</exception>
+    public NodeHttp(KvClientOptions? options = null)
     {
-        var handler = new SocketsHttpHandler
-        {
-            AllowAutoRedirect = false,
-            ConnectTimeout = ConnectTimeMax,
-            Proxy = proxy is null ? null : new WebProxy(proxy),
-            UseProxy = proxy is not null,
-            UseCookies = false,
-        };
-        _http = new HttpClient(handler) { Timeout = Timeout.InfiniteTimeSpan, MaxResponseContentBufferSize = AnswerBytesMax };
+        _http = NodeHandlers.ClientOf(options);
+        _http.Timeout = Timeout.InfiniteTimeSpan;
+        _http.MaxResponseContentBufferSize = AnswerBytesMax;
     }
 
     /// <param name="left">The answer has to come within it, and within <see cref="AnswerTimeMax"/>.</param>
@@ -48,7 +43,7 @@ internal sealed class NodeHttp : IDisposable
         using var time = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         time.CancelAfter(answerTime > TimeSpan.Zero ? answerTime : TimeSpan.Zero);
         using var content = new WatchedContent(request.Body);
-        using var message = new HttpRequestMessage(request.Method, new Uri(node, request.TargetWithin(left))) { Content = request.Method == HttpMethod.Get ? null : content };
+        using var message = new HttpRequestMessage(request.Method, NodeAddress.Resolve(node, request.TargetWithin(left))) { Content = request.Method == HttpMethod.Get ? null : content };
         foreach (var (name, value) in request.Headers)
         {
             message.Headers.TryAddWithoutValidation(name, value);
@@ -59,13 +54,18 @@ internal sealed class NodeHttp : IDisposable
         {
             var sending = _http.SendAsync(message, time.Token);
             using var response = await (request.IsRead || request.IsRepeatable ? WhileAliveAsync(node, sending, time) : sending).ConfigureAwait(false);
-            return await ReadAsync(response, time.Token).ConfigureAwait(false);
+            return ForeignAnswers.Judge(
+                node, request.Target, await ReadAsync(response, time.Token).ConfigureAwait(false));
+        }
+        catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.SecureConnectionError)
+        {
+            return Untrusted(node, failure);
         }
         catch (Exception failure) when (IsOfNode(failure, cancellation))
         {
             var isConnecting = failure is SocketException or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError }
                 || failure.InnerException is TimeoutException;
-            var reason = Words(node, failure, isConnecting ? ConnectTimeMax : Stopwatch.GetElapsedTime(began));
+            var reason = Words(node, failure, isConnecting ? NodeHandlers.ConnectTimeMax : Stopwatch.GetElapsedTime(began));
             return (request.IsRead ? isConnecting : !content.WasSent) ? new NodeAnswer.Unreachable(reason) : new NodeAnswer.Lost(reason);
         }
     }
@@ -81,10 +81,16 @@ internal sealed class NodeHttp : IDisposable
         silence.CancelAfter(SilenceMax);
         try
         {
-            using var response = await _http.GetAsync(new Uri(node, target), HttpCompletionOption.ResponseHeadersRead, silence.Token).ConfigureAwait(false);
+            using var response = await _http.GetAsync(NodeAddress.Resolve(node, target), HttpCompletionOption.ResponseHeadersRead, silence.Token).ConfigureAwait(false);
             if (!response.IsSuccessStatusCode)
             {
-                return refused(await ReadAsync(response, silence.Token).ConfigureAwait(false));
+                return refused(
+                    ForeignAnswers.Judge(node, target, await ReadAsync(response, silence.Token).ConfigureAwait(false)));
+            }
+
+            if (response.Content.Headers.ContentType?.MediaType is not (null or "application/octet-stream"))
+            {
+                return refused(ForeignAnswers.Success(node, (int)response.StatusCode));
             }
 
             var stream = await response.Content.ReadAsStreamAsync(silence.Token).ConfigureAwait(false);
@@ -105,20 +111,19 @@ internal sealed class NodeHttp : IDisposable
     /// <summary>A process that stands still, or is cut off, keeps its connections and says nothing: others can answer meanwhile.</summary>
     private async Task<HttpResponseMessage> WhileAliveAsync(Uri node, Task<HttpResponseMessage> sending, CancellationTokenSource time)
     {
-        while (true)
+        while (!sending.IsCompleted)
         {
-            try
+            await ((Task)sending).WaitAsync(AliveInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+            // The answer may come at any moment, also while the node is asked whether it lives.
+            if (!sending.IsCompleted && !await IsAliveAsync(node, time.Token).ConfigureAwait(false)
+                && !sending.IsCompleted)
             {
-                return await sending.WaitAsync(AliveInterval).ConfigureAwait(false);
-            }
-            catch (TimeoutException) when (!sending.IsCompleted)
-            {
-                if (!await IsAliveAsync(node, time.Token).ConfigureAwait(false))
-                {
-                    await time.CancelAsync().ConfigureAwait(false);
-                }
+                await time.CancelAsync().ConfigureAwait(false);
             }
         }
+
+        return await sending.ConfigureAwait(false);
     }
 
     private async Task<bool> IsAliveAsync(Uri node, CancellationToken cancellation)
@@ -127,7 +132,7 @@ internal sealed class NodeHttp : IDisposable
         time.CancelAfter(AliveTimeMax);
         try
         {
-            using var answer = await _http.GetAsync(new Uri(node, "/healthz/live"), time.Token).ConfigureAwait(false);
+            using var answer = await _http.GetAsync(NodeAddress.Resolve(node, "/healthz/live"), time.Token).ConfigureAwait(false);
             return true;
         }
         catch (Exception failure) when (failure is OperationCanceledException or HttpRequestException)
@@ -143,12 +148,22 @@ internal sealed class NodeHttp : IDisposable
         response.Headers.TryGetValues("Session-Token", out var tokens) ? tokens.First() : null,
         response.Headers.Location)
     {
+        MediaType = response.Content.Headers.ContentType?.MediaType,
         RetryAfter = response.Headers.RetryAfter?.Delta,
         ExpiresIn = response.Headers.TryGetValues("Expires-In", out var expires)
             && long.TryParse(expires.First().AsSpan().TrimEnd("ms"), NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
                 ? TimeSpan.FromMilliseconds(milliseconds)
                 : null,
     };
+
+    /// <summary>
+    /// A handshake that broke off may succeed next time; a certificate that was refused will be refused again.
+    /// </summary>
+    private static NodeAnswer.Unreachable Untrusted(Uri node, HttpRequestException failure) =>
+        new($"{node}: TLS failed: {Excerpt(failure.GetBaseException().Message, QuotationCharactersMax)}")
+        {
+            IsLasting = failure.InnerException is AuthenticationException,
+        };
 
     /// <summary>A node that dies between taking the connection and the first look at it fails with the socket's own exception.</summary>
     private static bool IsOfNode(Exception failure, CancellationToken cancellation) => failure is HttpRequestException or IOException or SocketException

@@ -24,6 +24,9 @@ internal sealed record NodeRequest(HttpMethod Method, string Target, ReadOnlyMem
     /// <summary>Its answer is a list, with a problem document for each part that has failed.</summary>
     public bool HasParts { get; init; }
 
+    /// <summary>The caller sends it again by itself, and has to hear of an outage without delay.</summary>
+    public bool IsPolled { get; init; }
+
     public NodeRequest With(string header, string? value) => value is null ? this : this with { Headers = Headers.Add((header, value)) };
 
     /// <param name="left">The node's own deadline holds where there is more time than that.</param>

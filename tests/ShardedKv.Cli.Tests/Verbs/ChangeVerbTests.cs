@@ -84,7 +84,7 @@ public class ChangeVerbTests
         node.Status = _ => Statuses.Settled;
         Assert.Equal(0, await RunAsync(node, "leave g7 --wait"));
         Assert.Equal(0, await RunAsync(node, "shards"));
-        Assert.Equal(4, await RunAsync(node, "query"));
+        Assert.Equal(4, await RunAsync(node, "query --timeout 300ms"));
     }
 
     [Fact]

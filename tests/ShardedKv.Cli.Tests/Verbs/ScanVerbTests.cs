@@ -94,7 +94,7 @@ public sealed class ScanVerbTests : IAsyncLifetime
             : after is null ? new Scanned([new ScannedRow(Key.FromText("a"), new Revision(1), default)], 1, Key.FromText("a"))
             : new Unavailable("no leader");
 
-        Assert.Equal((4, "a\n", "skv: Unavailable: no leader\n"), await _skv.RunAsync("keys"));
+        Assert.Equal((4, "a\n", "skv: Unavailable: no leader\n"), await _skv.RunAsync("keys", "--timeout", "3s"));
     }
 
     [Theory]

@@ -1,4 +1,6 @@
+using System.Net.Security;
 using System.Net.Sockets;
+using System.Security.Cryptography.X509Certificates;
 
 namespace ShardedKv.Cli.Bench.Raw;
 
@@ -11,6 +13,7 @@ internal sealed class HttpConnection : IDisposable
     private const int ResponseBytesMax = 16 * 1024 * 1024;
 
     private readonly Socket _socket;
+    private SslStream? _tls;
     private byte[] _buffer = new byte[8 * 1024];
 
     private HttpConnection(Socket socket) => _socket = socket;
@@ -18,29 +21,53 @@ internal sealed class HttpConnection : IDisposable
     /// <summary>False once the server has closed, or said that it will.</summary>
     public bool IsOpen { get; private set; } = true;
 
-    public static async Task<HttpConnection> ConnectAsync(Uri address, CancellationToken cancellation)
+    public static Task<HttpConnection> ConnectAsync(Uri address, CancellationToken cancellation) =>
+        ConnectAsync(address, trust: null, cancellation);
+
+    /// <param name="trust">How the certificate of an https address is checked. Null: as the system does.</param>
+    public static async Task<HttpConnection> ConnectAsync(Uri address, X509ChainPolicy? trust, CancellationToken cancellation)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
+        var connection = new HttpConnection(socket);
         try
         {
             await socket.ConnectAsync(address.DnsSafeHost, address.Port, cancellation).ConfigureAwait(false);
-            return new HttpConnection(socket);
+            if (address.Scheme == Uri.UriSchemeHttps)
+            {
+                connection._tls = new SslStream(new NetworkStream(socket));
+                var options = new SslClientAuthenticationOptions
+                {
+                    TargetHost = address.IdnHost,
+                    CertificateChainPolicy = trust?.Clone(),
+                };
+                await connection._tls.AuthenticateAsClientAsync(options, cancellation).ConfigureAwait(false);
+            }
+
+            return connection;
         }
         catch
         {
-            socket.Dispose();
+            connection.Dispose();
             throw;
         }
     }
 
     /// <summary>Sends a whole request and reads its response.</summary>
     /// <exception cref="SocketException">The connection broke.</exception>
+    /// <exception cref="IOException">The connection broke, and has TLS.</exception>
     /// <exception cref="HttpFormatException">The answer is not HTTP, too large, or cut off.</exception>
     public async ValueTask<HttpResponse> SendAsync(ReadOnlyMemory<byte> request, CancellationToken cancellation)
     {
-        for (var sent = 0; sent < request.Length;)
+        if (_tls is not null)
         {
-            sent += await _socket.SendAsync(request[sent..], SocketFlags.None, cancellation).ConfigureAwait(false);
+            await _tls.WriteAsync(request, cancellation).ConfigureAwait(false);
+        }
+        else
+        {
+            for (var sent = 0; sent < request.Length;)
+            {
+                sent += await _socket.SendAsync(request[sent..], SocketFlags.None, cancellation).ConfigureAwait(false);
+            }
         }
 
         return await ReadAsync(cancellation).ConfigureAwait(false);
@@ -50,8 +77,14 @@ internal sealed class HttpConnection : IDisposable
     public void Dispose()
     {
         IsOpen = false;
+        _tls?.Dispose();
         _socket.Dispose();
     }
+
+    private ValueTask<int> ReceiveAsync(Memory<byte> buffer, CancellationToken cancellation) =>
+        _tls is not null
+            ? _tls.ReadAsync(buffer, cancellation)
+            : _socket.ReceiveAsync(buffer, SocketFlags.None, cancellation);
 
     private async ValueTask<HttpResponse> ReadAsync(CancellationToken cancellation)
     {
@@ -117,7 +150,7 @@ internal sealed class HttpConnection : IDisposable
         while (true)
         {
             Grow(filled);
-            var read = await _socket.ReceiveAsync(_buffer.AsMemory(filled), SocketFlags.None, cancellation).ConfigureAwait(false);
+            var read = await ReceiveAsync(_buffer.AsMemory(filled), cancellation).ConfigureAwait(false);
             if (read == 0)
             {
                 return filled;
@@ -131,7 +164,7 @@ internal sealed class HttpConnection : IDisposable
     private async ValueTask<int> FillAsync(int filled, CancellationToken cancellation)
     {
         Grow(filled);
-        var read = await _socket.ReceiveAsync(_buffer.AsMemory(filled), SocketFlags.None, cancellation).ConfigureAwait(false);
+        var read = await ReceiveAsync(_buffer.AsMemory(filled), cancellation).ConfigureAwait(false);
         if (read > 0)
         {
             return filled + read;

@@ -11,7 +11,12 @@ internal static class HttpRequestText
     public static byte[] Of(string method, Uri address, string target, ReadOnlySpan<byte> body, string? header = null)
     {
         var head = new StringBuilder()
-            .Append(method).Append(' ').Append(target).Append(" HTTP/1.1\r\nHost: ").Append(address.Authority).Append("\r\n");
+            .Append(method).Append(' ').Append(PrefixOf(address)).Append(target).Append(" HTTP/1.1\r\n");
+        if (!$"\n{header}".Contains("\nHost:", StringComparison.OrdinalIgnoreCase))
+        {
+            head.Append("Host: ").Append(address.Authority).Append("\r\n");
+        }
+
         if (method is "PUT" or "POST")
         {
             head.Append("Content-Length: ").Append(body.Length).Append("\r\n");
@@ -25,6 +30,9 @@ internal static class HttpRequestText
         var headBytes = Encoding.ASCII.GetBytes(head.Append("\r\n").ToString());
         return [.. headBytes, .. body];
     }
+
+    /// <summary>What stands before each target: the address's path without a slash at its end.</summary>
+    public static string PrefixOf(Uri address) => address.AbsolutePath.TrimEnd('/');
 
     /// <summary>The target of any key: base64url needs no escaping and passes every proxy unchanged.</summary>
     public static string Target(ReadOnlySpan<byte> key) => "/v1/kv?key64=" + Base64Url.EncodeToString(key);

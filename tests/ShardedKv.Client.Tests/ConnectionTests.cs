@@ -1,0 +1,150 @@
+using System.Net;
+using System.Net.Sockets;
+using Microsoft.AspNetCore.Http;
+using ShardedKv.Actors.Status;
+using ShardedKv.Client.Http;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Testing.Servers;
+
+namespace ShardedKv.Client.Tests;
+
+/// <summary>Where the client sends requests, with what, and for how long.</summary>
+public class ConnectionTests
+{
+    private static readonly Get Read = new(Key.FromText("k"));
+    private static readonly Dictionary<string, string> Secret = new() { ["X-Key"] = "secret" };
+
+    [Theory, InlineData("/store"), InlineData("/store/")]
+    public async Task Requests_keep_the_prefix_and_have_the_headers(string prefix)
+    {
+        await using var server = await AnyServer.StartAsync(AnyServer.ValueAsync);
+        using var client = new KvClient(new KvClientOptions([new Uri(server.Address, prefix)]) { Headers = Secret });
+
+        Assert.IsType<Found>((await client.AskAsync(Read)).Reply);
+        Assert.Equal([("/store/v1/kv", "secret")], server.Requests);
+    }
+
+    [Fact]
+    public async Task A_single_address_leads_to_the_nodes_that_it_announces_with_their_prefix()
+    {
+        await using var announced = await AnyServer.StartAsync(AnyServer.ValueAsync);
+        await using var given = await ControllerInProcess.StartAsync();
+        given.Status = _ =>
+            ClusterStatus.Unknown with { Nodes = [new NodeRow("n2", $"{announced.Address}kv", null, true, false)] };
+        using var client = new KvClient(new KvClientOptions([given.Address]) { Headers = Secret });
+
+        Assert.IsType<Found>((await client.AskAsync(Read)).Reply);
+        Assert.Equal([("/kv/v1/kv", "secret")], announced.Requests);
+    }
+
+    [Fact]
+    public void Https_addresses_never_lead_to_plain_http()
+    {
+        using var secure = new ClusterHttp(new KvClientOptions([new Uri("https://127.0.0.1:1")]));
+
+        Assert.False(secure.Nodes.MayAsk(new Uri("http://127.0.0.1:2")));
+        Assert.True(secure.Nodes.MayAsk(new Uri("https://127.0.0.1:2")));
+    }
+
+    [Fact]
+    public async Task A_handler_of_the_callers_is_used_follows_no_redirect_and_stays_the_callers()
+    {
+        await using var stranger = await AnyServer.StartAsync(AnyServer.ValueAsync);
+        await using var server = await AnyServer.StartAsync(context =>
+        {
+            context.Response.Redirect($"{stranger.Address}v1/kv", permanent: false, preserveMethod: true);
+            return Task.CompletedTask;
+        });
+        using var handler = new KeyHandler { InnerHandler = new HttpClientHandler { UseProxy = false } };
+
+        for (var clients = 0; clients < 2; clients++)
+        {
+            using var client = new KvClient(new KvClientOptions([server.Address]) { Handler = handler });
+            Assert.IsType<Unavailable>((await client.AskAsync(Read)).Reply);
+        }
+
+        Assert.Equal([("/v1/kv", "renewed"), ("/v1/kv", "renewed")], server.Requests);
+        Assert.Empty(stranger.Requests);
+    }
+
+    [Theory]
+    [InlineData("X Key", "secret"), InlineData("X-Key", "secret\r\nOther: 1"), InlineData("idempotency-key", "secret")]
+    [InlineData("Content-Length", "secret")]
+    public void A_header_that_cannot_be_sent_is_refused_without_its_value(string name, string value)
+    {
+        var headers = new Dictionary<string, string> { [name] = value };
+        var options = new KvClientOptions([new Uri("http://127.0.0.1:1")]) { Headers = headers };
+
+        var refused = Assert.Throws<ArgumentException>(() => new KvClient(options));
+
+        Assert.DoesNotContain("secret", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_single_address_is_asked_again_after_a_503()
+    {
+        await using var node = await ControllerInProcess.StartAsync();
+        node.Ask = before => before < 2 ? new Unavailable("no leader") : new Done(new Revision(1));
+        using var client = new KvClient(new KvClientOptions([node.Address]));
+
+        Assert.IsType<Done>((await client.AskAsync(new Delete(Read.Key))).Reply);
+        Assert.Equal(3, node.Requests.Length);
+    }
+
+    [Fact]
+    public async Task A_single_address_is_asked_again_after_a_refused_connection()
+    {
+        Uri address;
+        using (var listener = new TcpListener(IPAddress.Loopback, 0))
+        {
+            listener.Start();
+            address = new Uri($"http://{listener.LocalEndpoint}");
+        }
+
+        using var client = new KvClient(new KvClientOptions([address]));
+        var asking = client.AskAsync(Read);
+        await Task.WhenAny(asking, Task.Delay(TimeSpan.FromMilliseconds(300)));
+        await using var server = await AnyServer.StartAsync(AnyServer.ValueAsync, address.Port);
+
+        Assert.IsType<Found>((await asking).Reply);
+    }
+
+    /// <summary>
+    /// After two seconds the client stops waiting, to ask whether the node lives. Many answers aim at that moment.
+    /// </summary>
+    [Fact]
+    public async Task An_answer_after_exactly_two_seconds_is_taken()
+    {
+        using var handler = new TwoSecondsHandler();
+        using var client = new KvClient(new KvClientOptions([new Uri("http://127.0.0.1:1")]) { Handler = handler });
+
+        var answers = await Task.WhenAll(Enumerable.Range(0, 2_000).Select(_ => client.AskAsync(Read)));
+
+        Assert.All(answers, answer => Assert.IsType<Found>(answer.Reply));
+    }
+
+    private sealed class KeyHandler : DelegatingHandler
+    {
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            request.Headers.Add("X-Key", "renewed");
+            return base.SendAsync(request, cancellationToken);
+        }
+    }
+
+    private sealed class TwoSecondsHandler : HttpMessageHandler
+    {
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            if (request.RequestUri!.AbsolutePath == "/v1/kv")
+            {
+                await Task.Delay(TimeSpan.FromSeconds(2), cancellationToken).ConfigureAwait(false);
+            }
+
+            return new HttpResponseMessage(HttpStatusCode.OK) { Headers = { { "ETag", "\"7\"" } } };
+        }
+    }
+}
