@@ -200,7 +200,7 @@ public class KvClientTests
 
         var answer = await AskAsync(Write, Soon, "once", node.Address);
 
-        Assert.IsType<OutcomeUnknown>(answer.Reply);
+        Assert.True(Assert.IsType<OutcomeUnknown>(answer.Reply).MaySendAgain);
         Assert.Equal("once", answer.IdempotencyKey);
     }
 
@@ -216,7 +216,7 @@ public class KvClientTests
         var written = await AskAsync(Write, Soon, null, AddressOf(silent));
 
         Assert.IsType<Unavailable>(read.Reply);
-        Assert.IsType<OutcomeUnknown>(written.Reply);
+        Assert.False(Assert.IsType<OutcomeUnknown>(written.Reply).MaySendAgain);
         Assert.True(TimeProvider.System.GetElapsedTime(began) < TimeSpan.FromSeconds(5), "two requests of 0.3 s took more than 5 s");
         using var first = await silent.AcceptTcpClientAsync();
         var text = new byte[4096];

@@ -45,6 +45,23 @@ public sealed class KvTestRegionTests
         Assert.NotEqual(first, await store.AskAsync(append));
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_loop_that_retries_while_it_may_send_again_counts_once(bool hasId)
+    {
+        var increment = new Increment(Cart) { Id = hasId ? RequestId.FromText("once") : null };
+        _store.LoseNextAnswer();
+
+        KvReply reply;
+        do
+        {
+            reply = await _store.AskAsync(increment);
+        }
+        while (reply.MaySendAgain);
+
+        Assert.IsType(hasId ? typeof(Counted) : typeof(OutcomeUnknown), reply);
+        Assert.Equal("1", await ReadAsync());
+    }
+
     [Fact]
     public async Task Many_keys_are_answered_one_by_one()
     {
