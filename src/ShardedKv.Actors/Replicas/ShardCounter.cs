@@ -24,7 +24,7 @@ internal sealed class ShardCounter(GroupStore store)
     public ImmutableSortedDictionary<ShardId, RangeSize> Sizes { get; private set; } =
         ImmutableSortedDictionary<ShardId, RangeSize>.Empty;
 
-    /// <summary>Goes once over the shards that the group serves. Each element is one step; no step holds the store.</summary>
+    /// <summary>Goes once over the served shards. Each element is a step; the store is not held between two.</summary>
     /// <exception cref="StoreException">The store cannot be read.</exception>
     public IEnumerable<ShardId> Pass()
     {

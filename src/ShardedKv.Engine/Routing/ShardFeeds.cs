@@ -47,7 +47,7 @@ internal sealed class ShardFeeds<TClient>(
 
     public IReadOnlyCollection<ShardFeed> All => _feeds.Values;
 
-    /// <summary>How long a shard may leave a probe unanswered: enough for an election or a move, with retries.</summary>
+    /// <summary>How long a shard may leave a probe unanswered: enough for an election or a move.</summary>
     public TimeSpan SilenceMax { get; } = 4 * TimeSpan.FromSeconds(Math.Max(1, options.AttemptTimeout.TotalSeconds));
 
     private TimeSpan ProbeInterval => TimeSpan.FromSeconds(Math.Max(1, (double)_feeds.Count / ProbesPerSecondMax));

@@ -170,7 +170,7 @@ internal sealed class WatchTable<TClient>
         }
     }
 
-    /// <summary>The reply concerns the clients that had got exactly as far as the feed. The others begin anew.</summary>
+    /// <summary>The reply concerns the clients that had got as far as the feed. The others begin anew.</summary>
     private void FeedEnded(ShardFeed feed, KvReply? reply, MonotonicTime now)
     {
         // The newest token comes first, because the next feed begins there.

@@ -14,7 +14,8 @@ public sealed class WatchClusterTests
         await using var cluster = await TestCluster.StartAsync(nodes: 3, groups: 1);
         using var patience = new CancellationTokenSource(TestCluster.Patience);
         Assert.IsType<Done>(await cluster.AskAsync(0, new Put(Quiet, default)));
-        var leader = (await cluster[0].StatusAsync(TimeSpan.FromSeconds(5))).Groups.Single(row => row.Group == 1).LeaderNode;
+        var status = await cluster[0].StatusAsync(TimeSpan.FromSeconds(5));
+        var leader = status.Groups.Single(row => row.Group == 1).LeaderNode;
         var cut = Enumerable.Range(0, 3).Single(node => $"n{node + 1}" == leader);
         var other = (cut + 1) % 3;
         await using var here = Replies(cluster[cut].Store, patience.Token);
@@ -45,8 +46,8 @@ public sealed class WatchClusterTests
         var waiting = cluster[0].Store.AskAsync(watch with { From = begun }, TimeSpan.FromHours(1), stopping.Token);
         var written = await cluster.AskAsync(0, new Put(Key.FromText("{a}busy"), default));
         await TestCluster.UntilAsync(async () =>
-            await cluster.AskAsync(0, watch with { From = begun }, TimeSpan.FromMilliseconds(1)) is Watched { Next: var next }
-            && !next.Equals(begun));
+            await cluster.AskAsync(0, watch with { From = begun }, TimeSpan.FromMilliseconds(1)) is Watched polled
+            && !polled.Next.Equals(begun));
 
         await stopping.CancelAsync();
         var last = (await Assert.ThrowsAsync<WatchCanceledException>(() => waiting)).Last;
@@ -61,7 +62,8 @@ public sealed class WatchClusterTests
     }
 
     private static IAsyncEnumerator<KvReply> Replies(IKvStore store, CancellationToken cancellation) =>
-        store.WatchRepliesAsync(new Watch(KeyRange.All), TimeSpan.FromHours(1), cancellation).GetAsyncEnumerator(cancellation);
+        store.WatchRepliesAsync(new Watch(KeyRange.All), TimeSpan.FromHours(1), cancellation)
+            .GetAsyncEnumerator(cancellation);
 
     private static async Task<KvReply> NextAsync(IAsyncEnumerator<KvReply> replies)
     {

@@ -11,7 +11,7 @@ public sealed class ShardSizeTests
 
     private readonly Dictionary<Key, (int Shard, int Bytes)> _written = [];
 
-    /// <summary>A few huge values among small ones, which no sample gets right; and more keys than one step counts.</summary>
+    /// <summary>A few huge values among small ones, and more keys in a shard than one step counts.</summary>
     [Fact]
     public async Task The_status_says_how_many_keys_and_bytes_each_shard_holds()
     {
@@ -38,7 +38,8 @@ public sealed class ShardSizeTests
         await TestCluster.UntilAsync(async () =>
         {
             var shards = (await cluster[0].StatusAsync(TimeSpan.FromSeconds(1))).Shards;
-            return shards.Sum(shard => shard.Keys) == 1 && shards.Sum(shard => shard.Bytes) is > Bytes and < Bytes + 20_000;
+            return shards.Sum(shard => shard.Keys) == 1
+                && shards.Sum(shard => shard.Bytes) is > Bytes and < Bytes + 20_000;
         });
     }
 

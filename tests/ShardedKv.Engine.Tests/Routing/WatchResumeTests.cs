@@ -1,7 +1,9 @@
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Tests.HandOff;
 
 namespace ShardedKv.Engine.Tests.Routing;
 
@@ -65,6 +67,24 @@ public sealed class WatchResumeTests
         }
 
         Assert.IsType<Compacted>(_bench.Do(new Watch(KeyRange.Only(Quiet)) { From = from }));
+    }
+
+    [Fact]
+    public void A_shard_that_moves_goes_on_leaving_the_parts_of_large_values_out()
+    {
+        var source = new MovingGroup(1).At(MovingGroup.Configuration(1, 1, 1));
+        var range = MovingGroup.Configuration(1, 1, 1).Shards[0].Range;
+        source.Apply(new KeepChanges(range) { OmitsParts = true }.Encode());
+        var since = source.Applied;
+        source.At(MovingGroup.Configuration(2, 2, 1));
+        var pull = new PullChanges(OneShardMoves.Shard, OneShardMoves.Two, since, default, default);
+        var manifest = Assert.IsType<PulledChanges>(source.Answer(pull)).Manifest!;
+        var (_, target) = OneShardMoves.Moving();
+
+        target.Apply(new Install(OneShardMoves.Shard, OneShardMoves.Two, manifest));
+
+        var (_, record) = ShardGenerations.Records(target.Store.Snapshot()).Single();
+        Assert.True(record is { State: ShardState.Serving, Changes.OmitsParts: true });
     }
 
     [Fact]
