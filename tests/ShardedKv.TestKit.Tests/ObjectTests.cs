@@ -99,7 +99,7 @@ public sealed class ObjectTests
         {
             _store.AnswerNext(new Unavailable("an election"), request => request.IsWrite);
             _store.AnswerNext(new OutcomeUnknown("an election"), request => request.IsWrite);
-            _store.LoseNextAnswer(request => request is Transaction);
+            _store.LoseNextAnswer(request => request.Key == Name);
         }
 
         Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(bytes), new ObjectPut { Condition = new IfAbsent() }));
@@ -156,6 +156,85 @@ public sealed class ObjectTests
         Assert.Equal(bytes, await ReadAsync());
     }
 
+    [Fact]
+    public async Task A_retry_does_not_bring_back_a_deleted_value_whose_parts_were_given_up()
+    {
+        var (bytes, with) = (Bytes(3 * Part), new ObjectPut { Upload = "same", Id = Core.Meta.RequestId.FromText("same") });
+        var first = await _store.PutObjectAsync(Name, new MemoryStream(bytes), with);
+        await _store.AskAsync(new Delete(Name));
+        await CleanAsync(TimeSpan.FromMinutes(10));
+
+        Assert.Equal(0, await _store.FindUploadAsync(Name, "same"));
+        Assert.Equal(first, await _store.PutObjectAsync(Name, new MemoryStream(bytes), with));
+        Assert.IsType<NotFound>(await _store.AskAsync(new Get(Name)));
+    }
+
+    [Fact]
+    public async Task Parts_stay_for_as_long_as_their_key_and_go_after_it_has_expired()
+    {
+        var bytes = Bytes(3 * Part);
+        await _store.PutObjectAsync(Name, new MemoryStream(bytes), new ObjectPut { ExpiresAfter = TimeSpan.FromDays(30) });
+        await _store.PutObjectAsync(Name, new MemoryStream(bytes), new ObjectPut { Condition = new IfAbsent() });
+
+        // The refused upload has no name, so nobody can continue it.
+        Assert.Equal((0, 1), (await CleanAsync(TimeSpan.Zero), await CleanAsync(TimeSpan.FromHours(2))));
+        Assert.Equal((0, 0), (await CleanAsync(TimeSpan.FromDays(14)), await CleanAsync(TimeSpan.FromDays(14))));
+        Assert.Equal(bytes, await ReadAsync());
+        Assert.Equal((0, 1), (await CleanAsync(TimeSpan.FromDays(2)), await CleanAsync(TimeSpan.FromHours(2))));
+        Assert.Equal(0, await StoredAsync());
+    }
+
+    [Fact]
+    public async Task An_upload_that_stands_still_until_its_parts_are_deleted_leaves_the_key_alone()
+    {
+        await _store.AskAsync(new Put(Name, "before"u8.ToArray()));
+        var with = new ObjectPut
+        {
+            SendWrite = async write =>
+            {
+                await CleanAsync(TimeSpan.FromDays(2));
+                await CleanAsync(TimeSpan.FromDays(2));
+                return await _store.AskAsync(write);
+            },
+        };
+
+        var failure = await Assert.ThrowsAsync<ObjectException>(() => _store.PutObjectAsync(Name, new MemoryStream(Bytes(2 * Part)), with));
+
+        Assert.Contains("more than a day", failure.Message, StringComparison.Ordinal);
+        Assert.Equal("before"u8.ToArray(), await ReadAsync());
+    }
+
+    [Fact]
+    public async Task A_cluster_of_an_earlier_version_gets_a_transaction()
+    {
+        var bytes = Bytes(2 * Part);
+        _store.AnswerNext(new Rejected(RejectReason.IsObject, "a copy of a head"), request => request is Put && request.Key == Name);
+
+        Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(bytes)));
+
+        Assert.Equal(0, _store.PlannedAnswers);
+        Assert.Equal(bytes, await ReadAsync());
+    }
+
+    [Fact]
+    public async Task An_unknown_outcome_is_not_replaced_by_a_later_refusal()
+    {
+        _store.LoseNextAnswer(request => request.Key == Name);
+        _store.AnswerNext(new ReadOnly("the disk is full"), request => request.Key == Name);
+
+        Assert.IsType<OutcomeUnknown>(await _store.PutObjectAsync(Name, new MemoryStream(Bytes(2 * Part))));
+    }
+
+    [Fact]
+    public async Task A_counter_says_that_the_value_is_large()
+    {
+        await _store.PutObjectAsync(Name, new MemoryStream(Bytes(2 * Part)));
+
+        var refused = Assert.IsType<Rejected>(await _store.AskAsync(new Increment(Name)));
+
+        Assert.StartsWith("the key's value is a large value,", refused.Detail, StringComparison.Ordinal);
+    }
+
     [Theory, InlineData(0), InlineData(5), InlineData(39)]
     public async Task Other_bytes_under_the_name_of_a_value_never_change_it_and_can_replace_it(int firstOther)
     {
@@ -181,7 +260,8 @@ public sealed class ObjectTests
     {
         await _store.PutObjectAsync(Name, new MemoryStream(Bytes(2 * Part)));
         var copy = new Put(Key.FromText("copy"), ((Found)await _store.AskAsync(new Get(Name))).Value);
-        KvRequest[] copies = [copy, new CompareAndSet(copy.Key, new IfAbsent(), copy.Value), new PutMany([copy]), new Batch([copy]), new Transaction([], [copy, new Delete(Name)], [])];
+        var asUploadEnd = copy with { Value = ObjectHead.Of(copy.Value)!.EncodeAsUploadEnd() };
+        KvRequest[] copies = [copy, asUploadEnd, new CompareAndSet(copy.Key, new IfAbsent(), copy.Value), new PutMany([copy]), new Batch([copy]), new Transaction([], [copy, new Delete(Name)], [])];
 
         foreach (var request in copies)
         {

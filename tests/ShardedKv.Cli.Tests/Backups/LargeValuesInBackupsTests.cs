@@ -54,6 +54,60 @@ public sealed class LargeValuesInBackupsTests : IDisposable
         Assert.Equal([Name], run.Incomplete);
     }
 
+    /// <summary>Nodes delete the parts of a record whose key they do not find, so no record may come before its key.
+    /// </summary>
+    [Fact]
+    public async Task An_interrupted_restore_leaves_no_record_without_its_key_and_continues_with_the_expiry()
+    {
+        await using var source = await StoreInProcess.StartAsync(4);
+        await using var target = await StoreInProcess.StartAsync(Shards);
+        var with = new ObjectPut { ExpiresAfter = TimeSpan.FromDays(3) };
+        Key[] keys = [.. Enumerable.Range(0, 8).Select(number => Key.FromText($"other-{number}")), Name];
+        foreach (var key in keys)
+        {
+            await source.PutObjectAsync(key, new MemoryStream(_bytes, 0, 2 * KvStoreObjects.PartBytes), with);
+        }
+
+        await _folder.BackUpAsync(source, "b");
+        var records = 0;
+        target.Instead = request =>
+        {
+            var rows = (request as Restore)?.Rows ?? [];
+            records += rows.Count(row => keys.Any(key => row.Value.Span.EndsWith(key.Span)));
+            return rows.Any(row => row.Key == Name) ? new Rejected(RejectReason.Malformed, "no more") : null;
+        };
+
+        await Assert.ThrowsAsync<TransferException>(() => _folder.RestoreAsync(target, "b"));
+        Assert.Equal(0, records);
+        target.Instead = _ => null;
+        var restored = await _folder.RestoreAsync(target, "b");
+
+        Assert.Equal((keys.Length * 4L, 0, 0), (restored.Rows, restored.Skipped, restored.Different.Length));
+        Assert.Equal(with.ExpiresAfter, Assert.IsType<Found>(await target.AskAsync(new Get(Name))).ExpiresIn);
+        await using var content = (await target.OpenObjectAsync(Name))!;
+        await content.ReadExactlyAsync(new byte[2 * KvStoreObjects.PartBytes]);
+    }
+
+    [Fact]
+    public async Task A_restore_over_deleted_values_keeps_the_cleaner_away_until_it_is_done()
+    {
+        await using var store = await StoreInProcess.StartAsync(2);
+        await store.PutObjectAsync(Name, new MemoryStream(_bytes));
+        await _folder.BackUpAsync(store, "b");
+        await store.AskAsync(new Delete(Name));
+        var asked = new List<string>();
+        store.Instead = request =>
+        {
+            asked.Add(request.GetType().Name);
+            return null;
+        };
+
+        var restored = await _folder.RestoreAsync(store, "b", overwrite: true);
+
+        Assert.Empty(restored.Different);
+        Assert.Equal((nameof(AcquireLock), nameof(ReleaseLock)), (asked[0], asked[^1]));
+    }
+
     private async Task<StoreInProcess> StartAsync()
     {
         var source = await StoreInProcess.StartAsync(Shards);
