@@ -5,6 +5,7 @@ using ShardedKv.EndToEnd.Benchmarks.Bank;
 using ShardedKv.EndToEnd.Benchmarks.Entities;
 using ShardedKv.EndToEnd.Benchmarks.Etcd;
 using ShardedKv.EndToEnd.Benchmarks.Gaps;
+using ShardedKv.EndToEnd.Benchmarks.Mixed;
 using ShardedKv.EndToEnd.Benchmarks.Shops;
 using ShardedKv.EndToEnd.Benchmarks.Starts;
 
@@ -95,6 +96,9 @@ switch (args)
     case ["bank", .. var rest] when BankOptions.Read(rest) is { } options:
         return await BankRun.RunAsync(options, Console.Out);
 
+    case ["mixed", .. var rest] when BankOptions.Read(rest) is { } options:
+        return await MixedRun.RunAsync(options, Console.Out);
+
     case ["starts"]:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
@@ -132,7 +136,8 @@ switch (args)
         Console.Error.WriteLine(string.Join(
             "\n\n", "One of these:", MovesOptions.Usage, EtcdOptions.Usage, BuildsComparison.Usage, DoorsMeasurement.Usage, ScanComparison.Usage, WatchComparison.Usage,
             TransactionsComparison.Usage, LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, SteadyExpiryMeasurement.Usage,
-            LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage));
+            LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
+            StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage));
         return 1;
 }
 

@@ -19,6 +19,9 @@ internal sealed class BankFaults(BankNode[] nodes, Outages outages, Random rando
     /// <summary>What is on.</summary>
     public string Now { get; private set; } = "no fault";
 
+    /// <summary>The kind of fault that is on or that nodes are recovering from; null: none.</summary>
+    public string? Kind { get; private set; }
+
     public string Summary => string.Join(", ", _done.Select(kind => $"{kind.Value} {kind.Key}"));
 
     /// <summary>Until it is told to stop. Then all nodes are there.</summary>
@@ -32,13 +35,36 @@ internal sealed class BankFaults(BankNode[] nodes, Outages outages, Random rando
                 var time = random.Next(1_000, 10_000);
                 await (random.Next(10) switch
                 {
-                    < 4 => DoAsync("killed", Some(1), node => node.Signal(Signals.Kill), time / 2, node => node.Start(), end),
-                    < 6 => DoAsync("suspended", Some(1), node => node.Signal(Signals.Stop), time, node => node.Signal(Signals.Continue), end),
-                    < 9 => DoAsync("cut off", Some(1), node => TestNetwork.Cut(node.Number), time, node => TestNetwork.Heal(node.Number), end),
+                    < 4 => KillAsync(time / 2, end),
+                    < 6 => SuspendAsync(time, end),
+                    < 9 => CutOffAsync(time, end),
                     _ => DoAsync("suspended for a moment", Some(3), node => node.Signal(Signals.Stop), random.Next(MomentMillisecondsMax), node => node.Signal(Signals.Continue), end),
                 });
             }
         }
+    }
+
+    public Task KillAsync(int milliseconds, CancellationToken end) =>
+        DoAsync("killed", Some(1), node => node.Signal(Signals.Kill), milliseconds, node => node.Start(), end);
+
+    public Task SuspendAsync(int milliseconds, CancellationToken end) => DoAsync(
+        "suspended", Some(1), node => node.Signal(Signals.Stop), milliseconds, node => node.Signal(Signals.Continue), end);
+
+    public Task CutOffAsync(int milliseconds, CancellationToken end) => DoAsync(
+        "cut off", Some(1), node => TestNetwork.Cut(node.Number), milliseconds, node => TestNetwork.Heal(node.Number), end);
+
+    /// <summary>One or two nodes lose the others, while clients still reach all.</summary>
+    public Task PartitionAsync(int milliseconds, CancellationToken end)
+    {
+        var minority = Some(random.Next(1, 3));
+        var majority = nodes.Except(minority).ToList();
+        return DoAsync(
+            "partitioned",
+            minority,
+            node => majority.ForEach(other => TestNetwork.Separate(node.Number, other.Number)),
+            milliseconds,
+            node => majority.ForEach(other => TestNetwork.Reconnect(node.Number, other.Number)),
+            end);
     }
 
     private BankNode[] Some(int count)
@@ -51,7 +77,7 @@ internal sealed class BankFaults(BankNode[] nodes, Outages outages, Random rando
     private async Task DoAsync(string kind, BankNode[] away, Action<BankNode> begin, int milliseconds, Action<BankNode> finish, CancellationToken end)
     {
         var names = string.Join(", ", away.Select(node => $"{node}"));
-        Now = $"{names} {kind}";
+        (Now, Kind) = ($"{names} {kind}", kind);
         story.Note(Now);
         foreach (var node in away)
         {
@@ -82,6 +108,6 @@ internal sealed class BankFaults(BankNode[] nodes, Outages outages, Random rando
         }));
         story.Note(string.Create(CultureInfo.InvariantCulture, $"{names} ready after {Stopwatch.GetElapsedTime(since).TotalSeconds:0.0} s"));
         _done[kind] = _done.GetValueOrDefault(kind) + 1;
-        Now = "no fault";
+        (Now, Kind) = ("no fault", null);
     }
 }

@@ -15,11 +15,13 @@ internal sealed class BankNode : IDisposable
     private readonly StreamWriter _log;
 
     /// <param name="number">1 for the first.</param>
-    public BankNode(int number, string folder)
+    public BankNode(int number, string folder, Story story)
     {
         Number = number;
         _node = new NetworkNode(number, Count, folder, SkvProcess.Program, "sharded-kv { groups = 4, shards = 12 }");
-        _log = new StreamWriter(Path.Combine(folder, $"n{number}", "node.log"), append: true) { AutoFlush = true };
+        _node.Crashed = code => story.DidNotHold($"{this} ended by itself with exit code {code}");
+        LogFile = Path.Combine(folder, $"n{number}", "node.log");
+        _log = new StreamWriter(LogFile, append: true) { AutoFlush = true };
         _node.Log = TextWriter.Synchronized(_log);
         _node.Environment["DOTNET_TieredPGO"] = "0";
         if (FakedClock.Library is not null)
@@ -33,6 +35,8 @@ internal sealed class BankNode : IDisposable
     }
 
     public int Number { get; }
+
+    public string LogFile { get; }
 
     public Uri Address => _node.Address;
 

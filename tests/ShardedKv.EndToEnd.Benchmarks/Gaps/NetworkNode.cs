@@ -4,7 +4,7 @@ namespace ShardedKv.EndToEnd.Benchmarks.Gaps;
 internal sealed class NetworkNode : IDisposable
 {
     private const int HttpPort = 8080;
-    private const int RemotePort = 9080;
+    public const int RemotePort = 9080;
 
     private readonly NetworkProcess _process;
 
@@ -42,6 +42,13 @@ internal sealed class NetworkNode : IDisposable
     {
         get => _process.Log;
         set => _process.Log = value;
+    }
+
+    /// <inheritdoc cref="NetworkProcess.Crashed" />
+    public Action<int>? Crashed
+    {
+        get => _process.Crashed;
+        set => _process.Crashed = value;
     }
 
     public void Start() => _process.Start();

@@ -9,6 +9,7 @@ internal sealed class NetworkProcess(int number, string program, string[] argume
 {
     private readonly ConcurrentQueue<string> _lines = new();
     private Process? _process;
+    private volatile bool _isToldToEnd;
 
     /// <summary>Of all its lives.</summary>
     public IEnumerable<string> Lines => _lines;
@@ -18,6 +19,9 @@ internal sealed class NetworkProcess(int number, string program, string[] argume
 
     /// <summary>Where its lines go instead of memory; any thread may write to it.</summary>
     public TextWriter? Log { get; set; }
+
+    /// <summary>Called with the exit code when the program ends without having been killed or told to stop.</summary>
+    public Action<int>? Crashed { get; set; }
 
     public void Start()
     {
@@ -39,13 +43,29 @@ internal sealed class NetworkProcess(int number, string program, string[] argume
 
         process.OutputDataReceived += (_, line) => Take(line.Data ?? "");
         process.ErrorDataReceived += (_, line) => Take(line.Data ?? "");
+        process.EnableRaisingEvents = true;
+        process.Exited += (_, _) =>
+        {
+            if (process == _process && !_isToldToEnd)
+            {
+                Crashed?.Invoke(process.ExitCode);
+            }
+        };
+        (_process, _isToldToEnd) = (process, false);
         process.Start();
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
-        _process = process;
     }
 
-    public void Signal(int signal) => Signals.Send(_process!.Id, signal);
+    /// <summary>Does nothing if the program has ended.</summary>
+    public void Signal(int signal)
+    {
+        _isToldToEnd |= signal is Signals.Kill or Signals.Terminate or Signals.Interrupt;
+        if (!_process!.HasExited)
+        {
+            Signals.Send(_process.Id, signal);
+        }
+    }
 
     /// <summary>The part of the processor that it gets beside others, by the scale of <c>nice</c>. Its session has begun once it is another than this process's.</summary>
     public void Share(int nice)
@@ -72,6 +92,7 @@ internal sealed class NetworkProcess(int number, string program, string[] argume
     {
         if (_process is { } process)
         {
+            _isToldToEnd = true;
             process.Kill();
             process.WaitForExit();
             process.Dispose();

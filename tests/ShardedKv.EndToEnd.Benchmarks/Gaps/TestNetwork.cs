@@ -8,6 +8,9 @@ internal sealed class TestNetwork : IDisposable
     private const string Bridge = "skv-gaps";
     private const string Subnet = "10.231.77";
 
+    /// <summary>Where the nodes reach programs outside their namespaces.</summary>
+    public const string HostAddress = $"{Subnet}.254";
+
     private readonly int _nodes;
     private readonly FileStream _claim;
 
@@ -18,7 +21,7 @@ internal sealed class TestNetwork : IDisposable
         _claim = Claim();
         Clear();
         Ip($"link add {Bridge} type bridge");
-        Ip($"addr add {Subnet}.254/24 dev {Bridge}");
+        Ip($"addr add {HostAddress}/24 dev {Bridge}");
         Ip($"link set {Bridge} up");
         for (var node = 1; node <= nodes; node++)
         {
@@ -39,6 +42,11 @@ internal sealed class TestNetwork : IDisposable
 
     public static void Heal(int node) => Ip($"link set {Cable(node)} up");
 
+    /// <summary>Two nodes lose each other, while clients still reach both.</summary>
+    public static void Separate(int one, int other) => Route("add", one, other);
+
+    public static void Reconnect(int one, int other) => Route("del", one, other);
+
     public void Dispose()
     {
         Clear();
@@ -57,6 +65,12 @@ internal sealed class TestNetwork : IDisposable
         {
             throw new InvalidOperationException($"Another measurement with network namespaces runs on this machine ({path}). Wait for its end.", taken);
         }
+    }
+
+    private static void Route(string change, int one, int other)
+    {
+        Ip($"-n {Namespace(one)} route {change} blackhole {Address(other)}/32");
+        Ip($"-n {Namespace(other)} route {change} blackhole {Address(one)}/32");
     }
 
     private static string Cable(int node) => $"{Bridge}{node}";
