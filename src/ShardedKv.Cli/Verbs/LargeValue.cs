@@ -38,7 +38,9 @@ internal static class LargeValue
         KvReply? reply = null;
         await ProgressView.ForConsole().RunAsync(MessageText.Line($"Storing {key}"), value.File?.Length ?? 0, Unit, async meter =>
             reply = await client.PutObjectAsync(key, new BegunStream(value.Bytes, rest), write with { Progress = new Stored(meter) }, cancellation).ConfigureAwait(false)).ConfigureAwait(false);
-        return answer! with { Reply = reply! };
+
+        // Without the problem document, a failed condition keeps the wording that earlier releases print for it.
+        return answer! with { Reply = reply!, Problem = reply is ConditionFailed ? null : answer.Problem };
     }
 
     /// <param name="path">Written as <see cref="OutputFile"/> describes; null: standard output.</param>

@@ -19,7 +19,7 @@ public sealed partial class LargeValueRepliesTests
             first=$(skv put k -f a --idempotency-key one --show-token); echo "put $?"
             test "$(skv put k --idempotency-key one < a)" = "$first" && echo again
             skv put k -f b --idempotency-key one; echo "reused $?"
-            skv cas k -f b --if-absent; echo "cas $?"
+            skv cas k -f b --if-absent 2> /dev/null; echo "cas $?"
             skv get k | cmp - a && echo same
             """;
 
@@ -38,7 +38,7 @@ public sealed partial class LargeValueRepliesTests
         Assert.Equal(await RunAsync(Small, Script, Down), await RunAsync(Large, Script, Down));
     }
 
-    /// <returns>Standard error is without progress, revisions and the text of tokens.</returns>
+    /// <returns>Standard error is without progress and the text of tokens.</returns>
     private static async Task<(string Output, string Error)> RunAsync(int bytes, string script, Func<KvRequest, KvReply?>? instead = null)
     {
         await using var store = await StoreInProcess.StartAsync(1);
@@ -52,6 +52,6 @@ public sealed partial class LargeValueRepliesTests
         return (output, Varying().Replace(error, ""));
     }
 
-    [GeneratedRegex(@"^Storing .*\n|(?<=token: ).*|(?<=revision )\d+", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^Storing .*\n|(?<=token: ).*", RegexOptions.Multiline)]
     private static partial Regex Varying();
 }

@@ -134,6 +134,7 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
             Deadline = TimeSpan.FromSeconds(4),
             LargeBytes = Core.Keys.StoreLimits.ValueBytesCeiling + 1,
             ClockSlack = TimeSpan.FromMilliseconds(50),
+            StalenessSlack = TimeSpan.FromMilliseconds(500),
         };
         var (members, observer) = clients.OfRound(number / Lanes, withCommandLine);
         var names = "Clients, from c1 on: " + string.Join(", ", members.Select(member => member.Api));
