@@ -15,9 +15,11 @@ public sealed class MixedWorkloadTests(ITestOutputHelper output)
     [SkippableFact]
     public async Task Every_reply_through_every_api_is_right_while_nodes_fail_and_shards_move()
     {
-        Skip.IfNot(OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "network namespaces need root on Linux");
+        Skip.IfNot(
+            OperatingSystem.IsLinux() && Environment.IsPrivilegedProcess, "network namespaces need root on Linux");
         var built = AppContext.BaseDirectory.Replace("ShardedKv.EndToEnd.Tests", Project, StringComparison.Ordinal);
-        using var process = Process.Start(new ProcessStartInfo(Path.Combine(built, Project), ["mixed", "--minutes", "0.5"])
+        string[] arguments = ["mixed", "--minutes", "0.5"];
+        using var process = Process.Start(new ProcessStartInfo(Path.Combine(built, Project), arguments)
         {
             // A failed run leaves its data and its histories there.
             WorkingDirectory = Path.GetTempPath(),

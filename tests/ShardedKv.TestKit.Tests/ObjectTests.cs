@@ -159,7 +159,8 @@ public sealed class ObjectTests
     [Fact]
     public async Task A_retry_does_not_bring_back_a_deleted_value_whose_parts_were_given_up()
     {
-        var (bytes, with) = (Bytes(3 * Part), new ObjectPut { Upload = "same", Id = Core.Meta.RequestId.FromText("same") });
+        var (bytes, with) =
+            (Bytes(3 * Part), new ObjectPut { Upload = "same", Id = Core.Meta.RequestId.FromText("same") });
         var first = await _store.PutObjectAsync(Name, new MemoryStream(bytes), with);
         await _store.AskAsync(new Delete(Name));
         await CleanAsync(TimeSpan.FromMinutes(10));
@@ -173,7 +174,8 @@ public sealed class ObjectTests
     public async Task Parts_stay_for_as_long_as_their_key_and_go_after_it_has_expired()
     {
         var bytes = Bytes(3 * Part);
-        await _store.PutObjectAsync(Name, new MemoryStream(bytes), new ObjectPut { ExpiresAfter = TimeSpan.FromDays(30) });
+        await _store.PutObjectAsync(
+            Name, new MemoryStream(bytes), new ObjectPut { ExpiresAfter = TimeSpan.FromDays(30) });
         await _store.PutObjectAsync(Name, new MemoryStream(bytes), new ObjectPut { Condition = new IfAbsent() });
 
         // The refused upload has no name, so nobody can continue it.
@@ -198,7 +200,8 @@ public sealed class ObjectTests
             },
         };
 
-        var failure = await Assert.ThrowsAsync<ObjectException>(() => _store.PutObjectAsync(Name, new MemoryStream(Bytes(2 * Part)), with));
+        var failure = await Assert.ThrowsAsync<ObjectException>(
+            () => _store.PutObjectAsync(Name, new MemoryStream(Bytes(2 * Part)), with));
 
         Assert.Contains("more than a day", failure.Message, StringComparison.Ordinal);
         Assert.Equal("before"u8.ToArray(), await ReadAsync());
@@ -208,7 +211,8 @@ public sealed class ObjectTests
     public async Task A_cluster_of_an_earlier_version_gets_a_transaction()
     {
         var bytes = Bytes(2 * Part);
-        _store.AnswerNext(new Rejected(RejectReason.IsObject, "a copy of a head"), request => request is Put && request.Key == Name);
+        _store.AnswerNext(
+            new Rejected(RejectReason.IsObject, "a copy of a head"), request => request is Put && request.Key == Name);
 
         Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(bytes)));
 
@@ -261,7 +265,11 @@ public sealed class ObjectTests
         await _store.PutObjectAsync(Name, new MemoryStream(Bytes(2 * Part)));
         var copy = new Put(Key.FromText("copy"), ((Found)await _store.AskAsync(new Get(Name))).Value);
         var asUploadEnd = copy with { Value = ObjectHead.Of(copy.Value)!.EncodeAsUploadEnd() };
-        KvRequest[] copies = [copy, asUploadEnd, new CompareAndSet(copy.Key, new IfAbsent(), copy.Value), new PutMany([copy]), new Batch([copy]), new Transaction([], [copy, new Delete(Name)], [])];
+        KvRequest[] copies =
+        [
+            copy, asUploadEnd, new CompareAndSet(copy.Key, new IfAbsent(), copy.Value), new PutMany([copy]),
+            new Batch([copy]), new Transaction([], [copy, new Delete(Name)], []),
+        ];
 
         foreach (var request in copies)
         {

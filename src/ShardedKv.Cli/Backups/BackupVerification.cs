@@ -30,7 +30,11 @@ internal static class BackupVerification
             manifest.Shards,
             new ParallelOptions { MaxDegreeOfParallelism = FilesAtOnce, CancellationToken = cancellation },
             async (file, token) => await VerifyAsync(directory, manifest, file, sizes, places[file.Shard], meter, token).ConfigureAwait(false))).ConfigureAwait(false);
-        return new VerifiedBackup(directory, manifest, sizes.Key, sizes.Value) { Places = places, HasLargeValues = sizes.HasLargeValues };
+        return new VerifiedBackup(directory, manifest, sizes.Key, sizes.Value)
+        {
+            Places = places,
+            HasLargeValues = sizes.HasLargeValues,
+        };
     }
 
     private static void CheckShards(BackupDirectory directory, BackupManifest manifest)

@@ -37,7 +37,8 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         }
 
         // A node may be about to delete the very parts that the restore brings back.
-        await using var paused = backup.HasLargeValues && written.Count > 0 && target.FeatureLevel >= FeatureLevels.Objects
+        var mayBeCleaned = backup.HasLargeValues && written.Count > 0 && target.FeatureLevel >= FeatureLevels.Objects;
+        await using var paused = mayBeCleaned
             ? await cluster.PauseCleaningAsync(cancellation).ConfigureAwait(false)
             : null;
         var sums = await LoadAsync(backup, plans, id, overwrite, recordsLast, cancellation).ConfigureAwait(false);
@@ -64,7 +65,8 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
 
     /// <summary>An interrupted restore continues by counting rows, so each order of the rows has its own id. One that
     /// an earlier version began continues in that version's order.</summary>
-    private static (RestoreId Id, bool RecordsLast) OrderOf(VerifiedBackup backup, bool overwrite, BackupHeader[] headers)
+    private static (RestoreId Id, bool RecordsLast) OrderOf(
+        VerifiedBackup backup, bool overwrite, BackupHeader[] headers)
     {
         var inFileOrder = new RestoreId(backup.Manifest.Backup);
         if (overwrite)
@@ -106,11 +108,14 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         await view.RunAsync("restoring", backup.Manifest.Rows, "rows", async meter =>
         {
             var shards = plans.ToDictionary(
-                plan => plan.Target.Shard, plan => new ShardRestorer(cluster, backup.Directory, plan, id, overwrite, meter));
+                plan => plan.Target.Shard,
+                plan => new ShardRestorer(cluster, backup.Directory, plan, id, overwrite, meter));
             await ForEachAsync(plans, ShardsAtOnce, async (plan, token) =>
-                sums[plan.Target.Shard] = await shards[plan.Target.Shard].RunAsync(recordsLast, token).ConfigureAwait(false),
+                sums[plan.Target.Shard] =
+                    await shards[plan.Target.Shard].RunAsync(recordsLast, token).ConfigureAwait(false),
                 cancellation).ConfigureAwait(false);
-            await ForEachAsync(plans, ShardsAtOnce, (plan, token) => shards[plan.Target.Shard].FinishAsync(token), cancellation)
+            await ForEachAsync(
+                plans, ShardsAtOnce, (plan, token) => shards[plan.Target.Shard].FinishAsync(token), cancellation)
                 .ConfigureAwait(false);
         }).ConfigureAwait(false);
         return sums;

@@ -52,14 +52,17 @@ public static class KvStoreObjects
         };
 
     /// <summary>The same for a value that was read already.</summary>
-    public static Stream Open(this IKvStore store, ReadOnlyMemory<byte> value) => OpenWith(new ObjectRequests(store), value);
+    public static Stream Open(this IKvStore store, ReadOnlyMemory<byte> value) =>
+        OpenWith(new ObjectRequests(store), value);
 
-    internal static Stream OpenWith(ObjectRequests store, ReadOnlyMemory<byte> value) => ObjectHead.Of(value) is { } head
-        ? new ObjectStream(new ObjectParts(store, head.Id), head)
-        : new MemoryStream(value.ToArray(), writable: false);
+    internal static Stream OpenWith(ObjectRequests store, ReadOnlyMemory<byte> value) =>
+        ObjectHead.Of(value) is { } head
+            ? new ObjectStream(new ObjectParts(store, head.Id), head)
+            : new MemoryStream(value.ToArray(), writable: false);
 
     /// <summary>Parts that the cleaner has given up do not count.</summary>
-    internal static async Task<long> FindOffsetAsync(ObjectRequests store, Key key, string upload, CancellationToken cancellation)
+    internal static async Task<long> FindOffsetAsync(
+        ObjectRequests store, Key key, string upload, CancellationToken cancellation)
     {
         var place = await UploadPlace.FindAsync(store, key, upload, cancellation).ConfigureAwait(false);
         return await place.IsGivenUpAsync(cancellation).ConfigureAwait(false)

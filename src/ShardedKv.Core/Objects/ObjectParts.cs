@@ -86,7 +86,9 @@ internal sealed class ObjectParts(ObjectRequests store, Guid id)
         // A part never changes: whichever replica has it will do.
         var part = new Get(ObjectKeys.Part(id, number)) { Tier = ReadTier.Eventual };
         var reply = await store.AskAsync(part, cancellation).ConfigureAwait(false);
-        reply = reply is NotFound ? await store.AskAsync(part with { Tier = ReadTier.Linearizable }, cancellation).ConfigureAwait(false) : reply;
+        reply = reply is NotFound
+            ? await store.AskAsync(part with { Tier = ReadTier.Linearizable }, cancellation).ConfigureAwait(false)
+            : reply;
         return reply is Found or NotFound ? reply as Found : throw new ObjectException($"The store does not answer for part {number} of the object: {reply}. Try again later.", reply);
     }
 }

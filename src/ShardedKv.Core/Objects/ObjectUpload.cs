@@ -104,8 +104,10 @@ internal sealed class ObjectUpload(ObjectRequests store, Key key, ObjectPut with
         return reply;
     }
 
-    /// <summary>For a cluster with nodes of an earlier version. It also tells whether the upload was given up.</summary>
-    private async Task<KvReply> CommitByTransactionAsync(UploadPlace place, ObjectHead head, CancellationToken cancellation)
+    /// <summary>For a cluster with nodes of an earlier version. It also tells whether the upload was given
+    /// up.</summary>
+    private async Task<KvReply> CommitByTransactionAsync(
+        UploadPlace place, ObjectHead head, CancellationToken cancellation)
     {
         var record = ObjectKeys.Record(place.Id);
         var isLive = new Compare(record, new IfValue(place.LiveRecord));
@@ -136,7 +138,8 @@ internal sealed class ObjectUpload(ObjectRequests store, Key key, ObjectPut with
 
     private Task<KvReply> SendAsync(KvWrite write, CancellationToken cancellation) => with.SendWrite is { } send
         ? send(write with { Holding = with.Holding })
-        : store.AskAsync(write with { Id = with.Id ?? new RequestId(Guid.NewGuid()), Holding = with.Holding }, cancellation);
+        : store.AskAsync(
+            write with { Id = with.Id ?? new RequestId(Guid.NewGuid()), Holding = with.Holding }, cancellation);
 
     private void CheckSum(ReadOnlySpan<byte> sum)
     {

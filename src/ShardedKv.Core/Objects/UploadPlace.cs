@@ -19,7 +19,8 @@ internal sealed class UploadPlace
     private readonly Guid? _named;
     private long? _signOfLife;
 
-    private UploadPlace(ObjectRequests store, Key key, Guid? named, Guid id) => (_store, _key, _named, Id, Parts) = (store, key, named, id, new ObjectParts(store, id));
+    private UploadPlace(ObjectRequests store, Key key, Guid? named, Guid id) =>
+        (_store, _key, _named, Id, Parts) = (store, key, named, id, new ObjectParts(store, id));
 
     public Guid Id { get; }
 
@@ -31,7 +32,8 @@ internal sealed class UploadPlace
     /// <summary>Writes nothing.</summary>
     /// <param name="upload">Null: it has no name, and its place is new.</param>
     /// <exception cref="ObjectException">The store does not answer.</exception>
-    public static async Task<UploadPlace> FindAsync(ObjectRequests store, Key key, string? upload, CancellationToken cancellation)
+    public static async Task<UploadPlace> FindAsync(
+        ObjectRequests store, Key key, string? upload, CancellationToken cancellation)
     {
         if (upload is null)
         {
@@ -107,7 +109,8 @@ internal sealed class UploadPlace
 
     private async Task KeepAsync(Key key, ReadOnlyMemory<byte> value, CancellationToken cancellation)
     {
-        if (await _store.AskAsync(new Put(key, value) { ExpiresAfter = Lasts }, cancellation).ConfigureAwait(false) is not Done and var reply)
+        var put = new Put(key, value) { ExpiresAfter = Lasts };
+        if (await _store.AskAsync(put, cancellation).ConfigureAwait(false) is not Done and var reply)
         {
             throw ObjectException.Stuck("The upload cannot go on", reply);
         }

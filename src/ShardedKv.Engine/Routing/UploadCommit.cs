@@ -47,7 +47,9 @@ internal sealed class UploadCommit(KvWrite write, ObjectHead head, int level) : 
         }
 
         isChecked = true;
-        return write is Put put ? put with { Value = head.Encode() } : (CompareAndSet)write with { Value = head.Encode() };
+        return write is Put put
+            ? put with { Value = head.Encode() }
+            : (CompareAndSet)write with { Value = head.Encode() };
     }
 
     private bool IsKeptForKey(KvReply record) =>

@@ -39,7 +39,8 @@ public sealed partial class LargeValueRepliesTests
     }
 
     /// <returns>Standard error is without progress and the text of tokens.</returns>
-    private static async Task<(string Output, string Error)> RunAsync(int bytes, string script, Func<KvRequest, KvReply?>? instead = null)
+    private static async Task<(string Output, string Error)> RunAsync(
+        int bytes, string script, Func<KvRequest, KvReply?>? instead = null)
     {
         await using var store = await StoreInProcess.StartAsync(1);
         (store.Region, store.Instead) = (new KvTestRegion(), instead ?? store.Instead);

@@ -12,6 +12,9 @@ public sealed class SameRepliesTests
 
     private const int Large = StoreLimits.ValueBytesCeiling + 1;
 
+    private const string Reused = "idempotency-key-reused";
+    private const string Failed = "condition-failed";
+
     public static TheoryData<Api> Apis => new(Enum.GetValues<Api>());
 
     [Theory, MemberData(nameof(Apis))]
@@ -30,7 +33,7 @@ public sealed class SameRepliesTests
 
     [Theory, MemberData(nameof(Apis))]
     public Task Another_write_under_the_same_id_is_refused(Api api) => CompareAsync(
-        api, "done idempotency-key-reused idempotency-key-reused idempotency-key-reused done a done idempotency-key-reused 2 bytes",
+        api, $"done {Reused} {Reused} {Reused} done a done {Reused} 2 bytes",
         async story =>
         {
             await story.PutAsync('a', "first");
@@ -55,7 +58,7 @@ public sealed class SameRepliesTests
 
     [Theory, MemberData(nameof(Apis))]
     public Task Conditions_are_judged_and_a_refusal_is_repeated(Api api) => CompareAsync(
-        api, "condition-failed done condition-failed done condition-failed condition-failed done condition-failed not-found",
+        api, $"{Failed} done {Failed} done {Failed} {Failed} done {Failed} not-found",
         async story =>
         {
             await story.PutAsync('a', with: new() { Condition = new IfPresent() });
@@ -71,11 +74,13 @@ public sealed class SameRepliesTests
         });
 
     [Theory, MemberData(nameof(Apis))]
-    public Task A_condition_fails_against_the_longest_small_value(Api api) => CompareAsync(api, "done condition-failed", async story =>
-    {
-        await story.AskAsync(new Put(story.Key, new byte[StoreLimits.ValueBytesCeiling]));
-        await story.PutAsync('a', with: new() { Condition = new IfAbsent() });
-    });
+    public Task A_condition_fails_against_the_longest_small_value(Api api) => CompareAsync(
+        api, "done condition-failed",
+        async story =>
+        {
+            await story.AskAsync(new Put(story.Key, new byte[StoreLimits.ValueBytesCeiling]));
+            await story.PutAsync('a', with: new() { Condition = new IfAbsent() });
+        });
 
     [Theory, MemberData(nameof(Apis))]
     public Task Expiry_is_set_changed_and_removed(Api api) => CompareAsync(
@@ -89,7 +94,8 @@ public sealed class SameRepliesTests
             await story.GetAsync();
             story.Pass(TimeSpan.FromDays(1));
             await story.GetAsync();
-            await story.PutAsync('a', with: new() { Condition = new IfAbsent(), ExpiresAfter = TimeSpan.FromMinutes(1) });
+            await story.PutAsync(
+                'a', with: new() { Condition = new IfAbsent(), ExpiresAfter = TimeSpan.FromMinutes(1) });
             await story.PutAsync('b');
             story.Pass(TimeSpan.FromMinutes(2));
             await story.GetAsync();
@@ -100,7 +106,8 @@ public sealed class SameRepliesTests
         api, "done a lock-lost lock-lost done b",
         async story =>
         {
-            var (stale, current) = await TwoHoldersAsync(story, write: token => story.PutAsync('a', with: new() { Holding = token }));
+            var (stale, current) =
+                await TwoHoldersAsync(story, write: token => story.PutAsync('a', with: new() { Holding = token }));
             await story.GetAsync(current);
             await story.PutAsync('c', with: new() { Holding = stale });
             await story.GetAsync(stale);
@@ -108,13 +115,15 @@ public sealed class SameRepliesTests
             await story.GetAsync();
         });
 
-    /// <summary>The lock's own shard would refuse the token. The key's shard has not heard of the next holder.</summary>
+    /// <summary>The lock's own shard would refuse the token. The key's shard has not heard of the next
+    /// holder.</summary>
     [Theory, MemberData(nameof(Apis))]
     public Task Only_the_shard_of_the_key_judges_a_lock_token(Api api) => CompareAsync(
         api, string.Join(' ', Enumerable.Repeat("done", 13)),
         async story =>
         {
-            var (stale, _) = await TwoHoldersAsync(story, write: token => story.PutAsync('a', with: new() { Holding = token }));
+            var (stale, _) =
+                await TwoHoldersAsync(story, write: token => story.PutAsync('a', with: new() { Holding = token }));
             for (var number = 0; number < 12; number++)
             {
                 await story.PutAsync('a', with: new() { Holding = stale });
@@ -129,8 +138,10 @@ public sealed class SameRepliesTests
             await story.PutAsync('a');
             var written = new IfRevision(story.Revision);
             await story.AskAsync(new Increment(story.Key));
-            await story.AskAsync(new Transaction([new(story.Key, new IfAbsent())], [new Delete(story.Key)], [new Get(story.Key)]));
-            await story.AskAsync(new Transaction([new(story.Key, written)], [new Expire(story.Key, TimeSpan.FromSeconds(1))], []));
+            await story.AskAsync(
+                new Transaction([new(story.Key, new IfAbsent())], [new Delete(story.Key)], [new Get(story.Key)]));
+            await story.AskAsync(
+                new Transaction([new(story.Key, written)], [new Expire(story.Key, TimeSpan.FromSeconds(1))], []));
             story.Pass(TimeSpan.FromSeconds(1));
             await story.GetAsync();
         });
@@ -153,7 +164,8 @@ public sealed class SameRepliesTests
                 next = news.Next;
                 foreach (var change in news.Changes)
                 {
-                    var value = change is { Kind: ChangeKind.Put, Value: { } stored } ? await story.ReadAsync(stored) : "";
+                    var value =
+                        change is { Kind: ChangeKind.Put, Value: { } stored } ? await story.ReadAsync(stored) : "";
                     story.Replies.Add(($"{change.Kind}", $"{change.Key} {value}"));
                 }
             }
@@ -211,30 +223,36 @@ public sealed class SameRepliesTests
     });
 
     [Fact]
-    public Task A_read_that_cannot_be_served_ends_with_a_reason_by_its_timeout() => CompareAsync(Api.Http, "done unavailable", async story =>
-    {
-        await story.PutAsync('a');
-        var isLarge = story.Value('a').Length == Large;
-        for (var attempt = 0; attempt < 1000; attempt++)
+    public Task A_read_that_cannot_be_served_ends_with_a_reason_by_its_timeout() => CompareAsync(
+        Api.Http, "done unavailable",
+        async story =>
         {
-            story.Region.AnswerNext(new Unavailable("no leader"), request => !isLarge || request.Key != story.Key);
-        }
+            await story.PutAsync('a');
+            var isLarge = story.Value('a').Length == Large;
+            for (var attempt = 0; attempt < 1000; attempt++)
+            {
+                story.Region.AnswerNext(new Unavailable("no leader"), request => !isLarge || request.Key != story.Key);
+            }
 
-        await story.SendAsync(HttpMethod.Get, "?timeout=50ms", null);
+            await story.SendAsync(HttpMethod.Get, "?timeout=50ms", null);
 
-        // The key of a large value was read before its parts failed.
-        story.Replies[^1] = (story.Replies[^1].Kind, story.Replies[^1].Details.Replace(" with a session token", "", StringComparison.Ordinal));
-    });
+            // The key of a large value was read before its parts failed.
+            var (kind, details) = story.Replies[^1];
+            story.Replies[^1] = (kind, details.Replace(" with a session token", "", StringComparison.Ordinal));
+        });
 
     /// <summary>The first holder writes and loses the lock. The lock lies in another shard than the key.</summary>
-    private static async Task<(LockToken Stale, LockToken Current)> TwoHoldersAsync(ValueStory story, Func<LockToken, Task> write)
+    private static async Task<(LockToken Stale, LockToken Current)> TwoHoldersAsync(
+        ValueStory story, Func<LockToken, Task> write)
     {
         var name = Enumerable.Range(0, 100).Select(number => Key.FromText($"lock-{number}"))
             .First(key => RoutingKey.Of(key.Span).Value >> 30 != RoutingKey.Of(story.Key.Span).Value >> 30);
-        var first = (LockHeld)await story.Region.AskAsync(new AcquireLock(name, LockHolder.FromText("first"), TimeSpan.FromSeconds(5)));
+        var first = (LockHeld)await story.Region.AskAsync(
+            new AcquireLock(name, LockHolder.FromText("first"), TimeSpan.FromSeconds(5)));
         await write(first.Token);
         story.Pass(TimeSpan.FromSeconds(6));
-        var second = (LockHeld)await story.Region.AskAsync(new AcquireLock(name, LockHolder.FromText("second"), TimeSpan.FromSeconds(5)));
+        var second = (LockHeld)await story.Region.AskAsync(
+            new AcquireLock(name, LockHolder.FromText("second"), TimeSpan.FromSeconds(5)));
         return (first.Token, second.Token);
     }
 

@@ -1,3 +1,4 @@
+using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 using ShardedKv.Core.Keys;
@@ -17,7 +18,8 @@ public enum Api
 }
 
 /// <summary>Writes and reads values of one size through one API of a new store, and records the replies in a form that
-/// does not depend on the size. Values are named by a letter, and revisions by the order in which they appear.</summary>
+/// does not depend on the size. Values are named by a letter, and revisions by the order in which they
+/// appear.</summary>
 internal sealed class ValueStory : IAsyncDisposable
 {
     private static readonly string[] Headers = ["Expires-In", "Cache-Control", "Retry-After"];
@@ -51,7 +53,8 @@ internal sealed class ValueStory : IAsyncDisposable
 
     public IKvStore Store => _api == Api.Embedded ? Region : _client.Store;
 
-    public static async Task<ValueStory> StartAsync(Api api, int bytes) => new(api, bytes, await StoreInProcess.StartAsync(1));
+    public static async Task<ValueStory> StartAsync(Api api, int bytes) =>
+        new(api, bytes, await StoreInProcess.StartAsync(1));
 
     public void Pass(TimeSpan time) => _time.Add(time);
 
@@ -72,7 +75,7 @@ internal sealed class ValueStory : IAsyncDisposable
         var query = with.ExpiresAfter is { } after ? $"?expires-after={(long)after.TotalMilliseconds}ms" : "";
         if (with.Condition is IfValue expected)
         {
-            query += $"{(query == "" ? '?' : '&')}if-value={System.Buffers.Text.Base64Url.EncodeToString(expected.Value.Span)}";
+            query += $"{(query == "" ? '?' : '&')}if-value={Base64Url.EncodeToString(expected.Value.Span)}";
         }
 
         await SendAsync(
@@ -80,7 +83,8 @@ internal sealed class ValueStory : IAsyncDisposable
             ("Idempotency-Key", id),
             ("Lock-Token", with.Holding?.ToString()),
             ("If-None-Match", with.Condition is IfAbsent ? "*" : null),
-            ("If-Match", with.Condition switch { IfPresent => "*", IfRevision at => $"\"{at.Revision.Value}\"", _ => null }));
+            ("If-Match",
+                with.Condition switch { IfPresent => "*", IfRevision at => $"\"{at.Revision.Value}\"", _ => null }));
     }
 
     public async Task GetAsync(LockToken? holding = null)
@@ -98,7 +102,8 @@ internal sealed class ValueStory : IAsyncDisposable
     public async Task AskAsync(KvRequest request) => await NoteAsync(await Store.AskAsync(request));
 
     /// <param name="headers">Those with null are left out.</param>
-    public async Task SendAsync(HttpMethod method, string query, byte[]? body, params (string Name, string? Value)[] headers)
+    public async Task SendAsync(
+        HttpMethod method, string query, byte[]? body, params (string Name, string? Value)[] headers)
     {
         using var request = new HttpRequestMessage(method, $"v1/kv/{Key}{query}");
         request.Content = body is null ? null : new ByteArrayContent(body);
@@ -112,7 +117,8 @@ internal sealed class ValueStory : IAsyncDisposable
         var details = new StringBuilder($"{(int)response.StatusCode}");
         if (response.Headers.ETag is { } tag)
         {
-            details.Append(' ').Append(NameOf(new Revision(long.Parse(tag.Tag.Trim('"'), CultureInfo.InvariantCulture))));
+            var revision = new Revision(long.Parse(tag.Tag.Trim('"'), CultureInfo.InvariantCulture));
+            details.Append(' ').Append(NameOf(revision));
         }
 
         foreach (var name in Headers.Where(response.Headers.Contains))
@@ -141,7 +147,8 @@ internal sealed class ValueStory : IAsyncDisposable
         Rejected { Reason: RejectReason.RequestIdReused } => ("idempotency-key-reused", ""),
         Rejected { Reason: RejectReason.LockLost } => ("lock-lost", ""),
         Rejected { Reason: RejectReason.NotANumber } => ("not-a-number", ""),
-        TransactionDone done => (done.Conflict is null ? "then" : "else", string.Join(' ', done.Replies.Select(one => one.GetType().Name))),
+        TransactionDone done =>
+            (done.Conflict is null ? "then" : "else", string.Join(' ', done.Replies.Select(one => one.GetType().Name))),
         _ => (reply.GetType().Name, reply.ToString()),
     });
 

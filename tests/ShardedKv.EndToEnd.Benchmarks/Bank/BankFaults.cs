@@ -48,10 +48,12 @@ internal sealed class BankFaults(BankNode[] nodes, Outages outages, Random rando
         DoAsync("killed", Some(1), node => node.Signal(Signals.Kill), milliseconds, node => node.Start(), end);
 
     public Task SuspendAsync(int milliseconds, CancellationToken end) => DoAsync(
-        "suspended", Some(1), node => node.Signal(Signals.Stop), milliseconds, node => node.Signal(Signals.Continue), end);
+        "suspended", Some(1), node => node.Signal(Signals.Stop), milliseconds,
+        node => node.Signal(Signals.Continue), end);
 
     public Task CutOffAsync(int milliseconds, CancellationToken end) => DoAsync(
-        "cut off", Some(1), node => TestNetwork.Cut(node.Number), milliseconds, node => TestNetwork.Heal(node.Number), end);
+        "cut off", Some(1), node => TestNetwork.Cut(node.Number), milliseconds,
+        node => TestNetwork.Heal(node.Number), end);
 
     /// <summary>One or two nodes lose the others, while clients still reach all.</summary>
     public Task PartitionAsync(int milliseconds, CancellationToken end)

@@ -12,7 +12,8 @@ internal static class ClusterRun
     private static readonly TimeSpan StartMax = TimeSpan.FromMinutes(2);
 
     /// <summary>Runs clients and faults, and tells the story what went wrong. It leaves all nodes running.</summary>
-    public delegate Task Workload(BankNode[] nodes, ClusterStatus status, string folder, Story story, CancellationToken stop);
+    public delegate Task Workload(
+        BankNode[] nodes, ClusterStatus status, string folder, Story story, CancellationToken stop);
 
     /// <returns>The exit code.</returns>
     public static async Task<int> RunAsync(string name, BankOptions options, Workload workload, TextWriter output)
@@ -51,17 +52,20 @@ internal static class ClusterRun
         }
     }
 
-    private static async Task RunAsync(BankOptions options, Workload workload, string folder, Story story, CancellationToken stop)
+    private static async Task RunAsync(
+        BankOptions options, Workload workload, string folder, Story story, CancellationToken stop)
     {
         using var network = new TestNetwork(BankNode.Count);
-        BankNode[] nodes = [.. Enumerable.Range(1, BankNode.Count).Select(number => new BankNode(number, folder, story))];
+        BankNode[] nodes =
+            [.. Enumerable.Range(1, BankNode.Count).Select(number => new BankNode(number, folder, story))];
         using var asked = new StatusClient(() => $"see {folder}");
         try
         {
             story.Say($"--seed {options.Seed}{(FakedClock.Library is null ? "; libfaketime is missing: clocks stay as they are" : "")}");
             Array.ForEach(nodes, node => node.Start());
             await Task.WhenAll(nodes.Select(node => node.IsReadyAsync())).WaitAsync(StartMax, stop);
-            var status = await asked.WaitForAsync(nodes[0].Address, "all groups have leaders", StatusClient.HasLeaders).WaitAsync(stop);
+            var status = await asked.WaitForAsync(
+                nodes[0].Address, "all groups have leaders", StatusClient.HasLeaders).WaitAsync(stop);
             await workload(nodes, status, folder, story, stop);
             await SettlesAsync(asked, nodes, story);
             await Task.WhenAll(nodes.Select(node => StopAsync(node, story)));
@@ -81,7 +85,8 @@ internal static class ClusterRun
     {
         try
         {
-            await asked.WaitForAsync(nodes[0].Address, "all shards are where they belong", now => now.PendingOperations == 0 && Settling.Missing(now, now.ConfigurationNumber, []) is null);
+            await asked.WaitForAsync(nodes[0].Address, "all shards are where they belong",
+                now => now.PendingOperations == 0 && Settling.Missing(now, now.ConfigurationNumber, []) is null);
         }
         catch (TimeoutException late)
         {

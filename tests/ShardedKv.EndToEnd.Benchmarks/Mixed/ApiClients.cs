@@ -81,7 +81,8 @@ internal sealed class ApiClients : IAsyncDisposable
 
         var commandLine = new CommandLineClient(_addresses[(turn + 3) % _addresses.Length]);
         var besides = new CountedClient(Api.Http, new StoreClient(Http(turn + 3).Store), _tally);
-        return ([.. members, new(Api.CommandLine, commandLine, _tally) { Otherwise = (CommandLineClient.Takes, besides) }], observer);
+        var otherwise = ((Func<KvRequest, bool>)CommandLineClient.Takes, besides);
+        return ([.. members, new(Api.CommandLine, commandLine, _tally) { Otherwise = otherwise }], observer);
     }
 
     public async ValueTask DisposeAsync()
@@ -95,18 +96,24 @@ internal sealed class ApiClients : IAsyncDisposable
     /// <summary>Asks the region actor, as an application's actors do.</summary>
     private sealed class AskedRegion(IActorRef region) : IKvStore
     {
-        /// <summary>A request that the region leaves unanswered for this long after its deadline fails the round.</summary>
+        /// <summary>A request that the region leaves unanswered for this long after its deadline fails the
+        /// round.</summary>
         private static readonly TimeSpan Slack = TimeSpan.FromSeconds(30);
 
         private static readonly TimeSpan DefaultDeadline = TimeSpan.FromSeconds(10);
 
-        public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
-            region.Ask<KvReply>(new RegionRequest(request, deadline ?? DefaultDeadline), (deadline ?? DefaultDeadline) + Slack, cancellation);
+        public Task<KvReply> AskAsync(
+            KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
+        {
+            var asked = new RegionRequest(request, deadline ?? DefaultDeadline);
+            return region.Ask<KvReply>(asked, asked.Deadline + Slack, cancellation);
+        }
     }
 
     /// <summary>Sends a large value as the body of one PUT, so that the node cuts it into parts.</summary>
     private sealed class WholeValueClient(KvClient client) : IWorkloadClient
     {
-        public Task<KvReply> SendAsync(KvRequest request, TimeSpan deadline) => client.Store.AskAsync(request, deadline);
+        public Task<KvReply> SendAsync(KvRequest request, TimeSpan deadline) =>
+            client.Store.AskAsync(request, deadline);
     }
 }

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Diagnostics;
+using ShardedKv.Cli;
 using ShardedKv.Client;
 using ShardedKv.Core.Requests;
 using ShardedKv.MixedWorkload.Clients;
@@ -18,7 +19,8 @@ internal sealed class CommandLineClient(IReadOnlyList<Uri> nodes) : IWorkloadCli
     /// <summary>Whether skv has a command for the request whose output tells the whole reply.</summary>
     public static bool Takes(KvRequest request) => CommandOf(request) is not null;
 
-    /// <exception cref="InvalidOperationException">skv crashed, hung, or printed something that is no reply.</exception>
+    /// <exception cref="InvalidOperationException">skv crashed, hung, or printed something that is no
+    /// reply.</exception>
     public async Task<KvReply> SendAsync(KvRequest request, TimeSpan deadline)
     {
         var (command, input) = CommandOf(request)!.Value;
@@ -32,8 +34,9 @@ internal sealed class CommandLineClient(IReadOnlyList<Uri> nodes) : IWorkloadCli
             .. command[1..],
         ];
         var (code, output, error) = await RunAsync(arguments, input);
-        return CommandLineReplies.Read(request, code, output, error)
-            ?? throw new InvalidOperationException($"skv {string.Join(' ', arguments)} ended with exit code {code}.\n{error}");
+        return CommandLineReplies.Read(request, (ExitCode)code, output, error)
+            ?? throw new InvalidOperationException(
+                $"skv {string.Join(' ', arguments)} ended with exit code {code}.\n{error}");
     }
 
     private static (string[] Command, ReadOnlyMemory<byte> Input)? CommandOf(KvRequest request)
@@ -70,26 +73,31 @@ internal sealed class CommandLineClient(IReadOnlyList<Uri> nodes) : IWorkloadCli
         ReadTier.LeaseTier => ["--read", "lease"],
         ReadTier.EventualTier => ["--read", "eventual"],
         ReadTier.BoundedTier bounded => ["--read", "bounded", "--max-staleness", TextOf(bounded.StalenessMax)],
-        ReadTier.SessionTier { Token: var token } => ["--read", "session", .. Option("--token", token.IsEmpty ? null : token.ToText())],
+        ReadTier.SessionTier { Token: var token } =>
+            ["--read", "session", .. Option("--token", token.IsEmpty ? null : token.ToText())],
         _ => [],
     };
 
-    private static string[] ExpiryOf(TimeSpan? after) => Option("--expires-after", after is { } time ? TextOf(time) : null);
+    private static string[] ExpiryOf(TimeSpan? after) =>
+        Option("--expires-after", after is { } time ? TextOf(time) : null);
 
     private static string[] Option(string name, string? value) => value is null ? [] : [name, value];
 
     private static string TextOf(TimeSpan time) => FormattableString.Invariant($"{(long)time.TotalMilliseconds}ms");
 
-    private static async Task<(int Code, byte[] Output, string Error)> RunAsync(string[] arguments, ReadOnlyMemory<byte> input)
+    private static async Task<(int Code, byte[] Output, string Error)> RunAsync(
+        string[] arguments, ReadOnlyMemory<byte> input)
     {
         using var process = SkvProcess.Create(arguments);
         process.StartInfo.RedirectStandardInput = true;
         process.Start();
         using var output = new MemoryStream();
-        var (reading, error) = (process.StandardOutput.BaseStream.CopyToAsync(output), process.StandardError.ReadToEndAsync());
+        var (reading, error) =
+            (process.StandardOutput.BaseStream.CopyToAsync(output), process.StandardError.ReadToEndAsync());
         try
         {
-            await Task.WhenAll(WriteAsync(process, input), reading, error, process.WaitForExitAsync()).WaitAsync(ExitMax);
+            await Task.WhenAll(
+                WriteAsync(process, input), reading, error, process.WaitForExitAsync()).WaitAsync(ExitMax);
         }
         catch (TimeoutException)
         {

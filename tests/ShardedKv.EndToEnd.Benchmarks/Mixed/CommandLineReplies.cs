@@ -23,7 +23,7 @@ internal static partial class CommandLineReplies
     ];
 
     /// <returns>Null: this is no reply to the request.</returns>
-    public static KvReply? Read(KvRequest request, int code, byte[] output, string error) => ((ExitCode)code, request) switch
+    public static KvReply? Read(KvRequest request, ExitCode code, byte[] output, string error) => (code, request) switch
     {
         _ when error.Contains("Exception", StringComparison.Ordinal) => null,
         (_, Batch or Transaction) when output.Length > 0 => ReadList(request, code, output),
@@ -32,8 +32,9 @@ internal static partial class CommandLineReplies
         (ExitCode.Ok, Increment) => new Counted(default, Number(Encoding.ASCII.GetString(output))),
         (ExitCode.Ok, _) => new Done(new Revision(Number(Encoding.ASCII.GetString(output)))),
         (ExitCode.Failed, _) when error.Contains("absent", StringComparison.Ordinal) => new NotFound(),
-        (ExitCode.ConditionFailed, _) => new ConditionFailed(
-            AtRevision().Match(error) is { Success: true } at ? new(new Revision(Number(at.Groups[1].Value)), null) : null),
+        (ExitCode.ConditionFailed, _) => new ConditionFailed(AtRevision().Match(error) is { Success: true } at
+            ? new(new Revision(Number(at.Groups[1].Value)), null)
+            : null),
         (ExitCode.Refused, _) => ReadRefusal(request, error),
         (ExitCode.Unavailable, _) => new Unavailable(error.Trim()),
         (ExitCode.OutcomeUnknown, _) => new OutcomeUnknown(error.Trim()),
@@ -41,12 +42,12 @@ internal static partial class CommandLineReplies
     };
 
     /// <summary>skv prints the JSON that HTTP answers with. The exit code must agree with it.</summary>
-    private static KvReply? ReadList(KvRequest request, int code, byte[] output)
+    private static KvReply? ReadList(KvRequest request, ExitCode code, byte[] output)
     {
         var reply = KvExchange.Read(request, new NodeAnswer.Answered(200, output)).Reply;
         var isSuccess = reply is TransactionDone { Conflict: null }
             || (reply is BatchDone batch && batch.Replies.All(one => one is Done or Found or Replaced or Counted));
-        return reply is TransactionDone or BatchDone && isSuccess == (code == 0) ? reply : null;
+        return reply is TransactionDone or BatchDone && isSuccess == (code == ExitCode.Ok) ? reply : null;
     }
 
     private static Found ReadFound(byte[] output)
@@ -60,13 +61,15 @@ internal static partial class CommandLineReplies
 
     private static KvReply? ReadRefusal(KvRequest request, string error)
     {
-        if (Array.Find(Refusals, refusal => error.Contains(refusal.Title, StringComparison.Ordinal)) is not (not null and var title, var reason))
+        var (title, reason) = Array.Find(Refusals, refusal => error.Contains(refusal.Title, StringComparison.Ordinal));
+        if (title is null)
         {
             return null;
         }
 
         var why = new Rejected(reason, error.Trim());
-        return request is Transaction && Regex.Match(error, $@"^skv: (\S+): {title}", RegexOptions.Multiline) is { Success: true } named
+        var named = Regex.Match(error, $@"^skv: (\S+): {title}", RegexOptions.Multiline);
+        return request is Transaction && named.Success
             ? new TransactionRefused(Key.FromText(named.Groups[1].Value), why)
             : why;
     }

@@ -36,7 +36,8 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
 
     /// <returns>The exit code.</returns>
     public static Task<int> RunAsync(BankOptions options, TextWriter output) => ClusterRun.RunAsync(
-        "mixed", options, (nodes, status, folder, story, stop) => RunAsync(options, nodes, status, folder, story, stop), output);
+        "mixed", options,
+        (nodes, status, folder, story, stop) => RunAsync(options, nodes, status, folder, story, stop), output);
 
     private static async Task RunAsync(
         BankOptions options, BankNode[] nodes, ClusterStatus status, string folder, Story story, CancellationToken stop)
@@ -47,7 +48,8 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
         using var errors = new ServerErrors(nodes, story);
         await using var clients = await ApiClients.StartAsync(nodes, tally, stop);
         using var over = new CancellationTokenSource();
-        using var mover = new BankClient([.. nodes.Select(node => node.Address)], 0, new Waits(outages, story), over.Token);
+        using var mover =
+            new BankClient([.. nodes.Select(node => node.Address)], 0, new Waits(outages, story), over.Token);
         var moves = new RandomMoves(mover, status, new Random(options.Seed + 1_001), story);
         var run = new MixedRun(options, clients, folder, story);
 
@@ -55,7 +57,8 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
         var began = Stopwatch.GetTimestamp();
         var disturbing = DisturbAsync(faults, options, end, stop);
         var moving = moves.RunAsync(end.Token);
-        var asking = Task.WhenAll(Enumerable.Range(0, Lanes).Select(lane => Task.Run(() => run.RunLaneAsync(lane, end))));
+        var asking =
+            Task.WhenAll(Enumerable.Range(0, Lanes).Select(lane => Task.Run(() => run.RunLaneAsync(lane, end))));
         while (await Pauses.PassAsync(ReportMilliseconds, end.Token))
         {
             story.Say($"{run._rounds} rounds, {tally.Sent} requests; {faults.Now}");
@@ -66,7 +69,8 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
         await moving.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         errors.CheckLogs();
         tally.Lines().ToList().ForEach(story.Say);
-        story.Say($"--seed {options.Seed}: {run._rounds} rounds; nodes: {faults.Summary}; {moves.Done} moves of shards");
+        story.Say(
+            $"--seed {options.Seed}: {run._rounds} rounds; nodes: {faults.Summary}; {moves.Done} moves of shards");
         tally.Shortfalls(Stopwatch.GetElapsedTime(began)).ToList().ForEach(sentence => story.DidNotHold(sentence));
         if (moves.Done == 0 || !moving.IsCompletedSuccessfully)
         {
@@ -76,11 +80,13 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
 
     /// <summary>Goes through all kinds of fault in a new order each time, and then ends the run. The first pass is
     /// always finished, so that even the shortest run has every kind.</summary>
-    private static async Task DisturbAsync(BankFaults faults, BankOptions options, CancellationTokenSource end, CancellationToken stop)
+    private static async Task DisturbAsync(
+        BankFaults faults, BankOptions options, CancellationTokenSource end, CancellationToken stop)
     {
         var random = new Random(options.Seed + 1_002);
         var began = Stopwatch.GetTimestamp();
-        Func<int, CancellationToken, Task>[] kinds = [faults.KillAsync, faults.SuspendAsync, faults.CutOffAsync, faults.PartitionAsync];
+        Func<int, CancellationToken, Task>[] kinds =
+            [faults.KillAsync, faults.SuspendAsync, faults.CutOffAsync, faults.PartitionAsync];
         try
         {
             for (var pass = 0; !IsOver(pass); pass++)
@@ -101,7 +107,8 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
             await end.CancelAsync();
         }
 
-        bool IsOver(int pass) => end.IsCancellationRequested || (pass > 0 && Stopwatch.GetElapsedTime(began) >= options.Time);
+        bool IsOver(int pass) =>
+            end.IsCancellationRequested || (pass > 0 && Stopwatch.GetElapsedTime(began) >= options.Time);
     }
 
     private async Task RunLaneAsync(int lane, CancellationTokenSource end)
@@ -127,7 +134,8 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
     /// <returns>Null: the model explains every reply.</returns>
     private async Task<(string Sentence, string Report)?> RunRoundAsync(int number, bool withCommandLine)
     {
-        var workload = new WorkloadOptions(unchecked(options.Seed + (number * 7_919)), $"{_name}-{number}/", clients.ShardOf)
+        var seed = unchecked(options.Seed + (number * 7_919));
+        var workload = new WorkloadOptions(seed, $"{_name}-{number}/", clients.ShardOf)
         {
             RequestsPerClient = 100,
             DurationMax = TimeSpan.FromSeconds(5),
@@ -141,7 +149,9 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
         try
         {
             var judgement = await new Round(workload, new SystemClock(), members, observer).RunAsync();
-            return judgement.Verdict == Verdict.Ok ? null : (judgement.Explanation.Split('\n')[0], $"{names}\n{judgement.Report()}");
+            return judgement.Verdict == Verdict.Ok
+                ? null
+                : (judgement.Explanation.Split('\n')[0], $"{names}\n{judgement.Report()}");
         }
         catch (Exception failure)
         {

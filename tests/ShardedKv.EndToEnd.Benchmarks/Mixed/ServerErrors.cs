@@ -32,7 +32,8 @@ internal sealed class ServerErrors : IDisposable
     {
         foreach (var node in _nodes)
         {
-            using var log = new StreamReader(new FileStream(node.LogFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
+            using var log =
+                new StreamReader(new FileStream(node.LogFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));
             while (log.ReadLine() is { } line)
             {
                 if (Signs.Any(sign => line.Contains(sign, StringComparison.OrdinalIgnoreCase)))

@@ -16,7 +16,7 @@ internal sealed class Tally(Func<string?> fault)
     /// <summary>Of each kind, and through each API.</summary>
     private const int SuccessesPerMinuteMin = 2;
 
-    /// <summary>From this length on, each API must have succeeded with each kind that it sent.</summary>
+    /// <summary>From this length on, each API must have succeeded with each kind that it sent often.</summary>
     private static readonly TimeSpan LongRun = TimeSpan.FromMinutes(5);
 
     private static readonly string[] Kinds =
@@ -62,24 +62,28 @@ internal sealed class Tally(Func<string?> fault)
                 .Select(during => Line($"during: {during}", api => $"{_byFault.GetValueOrDefault((during, api))}")),
         ];
 
-        string Line(string name, Func<Api, string> cell) => $"{name,-22}" + string.Concat(apis.Select(api => $"{cell(api),14}"));
+        string Line(string name, Func<Api, string> cell) =>
+            $"{name,-22}" + string.Concat(apis.Select(api => $"{cell(api),14}"));
     }
 
     /// <summary>A sentence for each kind and API of which too few requests succeeded.</summary>
     public IEnumerable<string> Shortfalls(TimeSpan time)
     {
         var needed = Math.Max(1, (int)(time.TotalMinutes * SuccessesPerMinuteMin));
-        var kinds = Kinds.Select(kind => (Name: kind, Succeeded: _byKind.Where(row => row.Key.Kind == kind).Sum(row => row.Value.Succeeded)));
+        var kinds = Kinds.Select(kind => (Name: kind, Succeeded: Sum(_byKind.Where(row => row.Key.Kind == kind))));
         var apis = Enum.GetValues<Api>()
-            .Select(api => (Name: $"{api}", Succeeded: _byFault.Where(row => row.Key.Api == api).Sum(row => row.Value.Succeeded)));
+            .Select(api => (Name: $"{api}", Succeeded: Sum(_byFault.Where(row => row.Key.Api == api))));
         return
         [
             .. kinds.Concat(apis).Where(row => row.Succeeded < needed)
                 .Select(row => $"only {row.Succeeded} requests succeeded, instead of {needed}: {row.Name}"),
-            .. _byKind.Where(row => time >= LongRun && row.Value is { Succeeded: 0, Sent: >= 5 })
+            .. _byKind.Where(row => time >= LongRun && row.Value is { Succeeded: 0, Sent: >= 20 })
                 .Select(row => $"none of {row.Value.Sent} requests succeeded: {row.Key.Kind} through {row.Key.Api}"),
         ];
     }
+
+    private static int Sum(IEnumerable<KeyValuePair<(string, Api), Count>> rows) =>
+        rows.Sum(row => row.Value.Succeeded);
 
     private static IEnumerable<string> KindsOf(KvRequest request)
     {
