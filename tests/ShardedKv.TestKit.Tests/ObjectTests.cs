@@ -220,6 +220,32 @@ public sealed class ObjectTests
         Assert.Equal(bytes, await ReadAsync());
     }
 
+    [Theory, InlineData("a"), InlineData("b"), InlineData("c"), InlineData("d"), InlineData("e"), InlineData("f")]
+    public async Task An_upload_that_ended_with_a_transaction_is_not_done_again_after_an_upgrade(string name)
+    {
+        var (bytes, with) = (Bytes(2 * Part), new ObjectPut { Upload = name, Id = Core.Meta.RequestId.FromText(name) });
+        _store.AnswerNext(new Rejected(RejectReason.IsObject, "a copy of a head"), request => request.Key == Name);
+        var first = Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(bytes), with));
+        await _store.AskAsync(new Delete(Name));
+
+        Assert.Equal(first, await _store.PutObjectAsync(Name, new MemoryStream(bytes), with));
+        Assert.IsType<NotFound>(await _store.AskAsync(new Get(Name)));
+    }
+
+    [Fact]
+    public async Task A_condition_on_the_value_compares_with_the_content()
+    {
+        var (bytes, other) = (Bytes(2 * Part), new byte[2 * Part]);
+        await _store.PutObjectAsync(Name, new MemoryStream(bytes));
+        var compare = new Transaction([new Compare(Name, new IfValue(bytes))], [new Get(Name)], []);
+
+        Assert.IsType<ConditionFailed>(await _store.AskAsync(new CompareAndDelete(Name, new IfValue(other))));
+        Assert.Null(Assert.IsType<TransactionDone>(await _store.AskAsync(compare)).Conflict);
+        var with = new ObjectPut { Condition = new IfValue(bytes) };
+        Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(other), with));
+        Assert.IsType<Done>(await _store.AskAsync(new CompareAndDelete(Name, new IfValue(other))));
+    }
+
     [Fact]
     public async Task An_unknown_outcome_is_not_replaced_by_a_later_refusal()
     {

@@ -89,7 +89,8 @@ internal sealed class ObjectUpload(ObjectRequests store, Key key, ObjectPut with
         var sum = _hash.GetHashAndReset();
         CheckSum(sum);
         var head = new ObjectHead(place.Id, length, KvStoreObjects.PartBytes, sum);
-        var reply = await SendAsync(WriteOf(head.EncodeAsUploadEnd()), cancellation).ConfigureAwait(false);
+        var write = WriteOf(head.EncodeAsUploadEnd(place.IsRepeated));
+        var reply = await SendAsync(write, cancellation).ConfigureAwait(false);
         if (reply is Rejected { Reason: RejectReason.IsObject })
         {
             return await CommitByTransactionAsync(place, head, cancellation).ConfigureAwait(false);

@@ -26,6 +26,9 @@ internal sealed class UploadPlace
 
     public ObjectParts Parts { get; }
 
+    /// <summary>Once it is taken: an earlier upload under the same name had taken it, too.</summary>
+    public bool IsRepeated { get; private set; }
+
     /// <summary>The record's value for as long as the upload may end well.</summary>
     public byte[] LiveRecord => new ObjectRecord(_key, IsGivenUp: false).Encode();
 
@@ -66,7 +69,10 @@ internal sealed class UploadPlace
         }
 
         await LiveAsync(cancellation).ConfigureAwait(false);
-        return await _store.AskAsync(new CompareAndSet(record, new IfAbsent(), LiveRecord), cancellation).ConfigureAwait(false) switch
+        var create = new CompareAndSet(record, new IfAbsent(), LiveRecord);
+        var created = await _store.AskAsync(create, cancellation).ConfigureAwait(false);
+        IsRepeated = _named is not null && created is ConditionFailed;
+        return created switch
         {
             Done => true,
             ConditionFailed failed => failed.Current?.Value is not { } there || IsLive(there),

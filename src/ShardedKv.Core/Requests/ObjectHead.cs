@@ -1,3 +1,4 @@
+using System.Security.Cryptography;
 using ShardedKv.Core.Formats;
 
 namespace ShardedKv.Core.Requests;
@@ -11,14 +12,17 @@ public sealed record ObjectHead(Guid Id, long Length, int PartBytes, ReadOnlyMem
 {
     private const int ShaBytes = 32;
 
+    /// <summary>Of field 5, which only the write that ends an upload has.</summary>
+    private const byte UploadEndTag = 0x28;
+
+    private const byte NewUpload = 1;
+    private const byte RepeatedUpload = 2;
+
     /// <summary>How many there are.</summary>
     internal int Parts => (int)((Length + PartBytes - 1) / PartBytes);
 
     /// <summary>No value of a user begins so.</summary>
     private static ReadOnlySpan<byte> Mark => [0x00, 0x8F, 0x3A, 0xD6, 0x51, 0xE4, 0x0C, 0xB9, 0x72, 0x1D, 0xC8, 0x95, 0x4E, 0xA7, 0x36, 0xFB];
-
-    /// <summary>Field 5, set to 1.</summary>
-    private static ReadOnlySpan<byte> UploadEndMarker => [0x28, 0x01];
 
     /// <summary>Whether a key's value is an object.</summary>
     /// <returns>Null: it is a value.</returns>
@@ -80,11 +84,25 @@ public sealed record ObjectHead(Guid Id, long Length, int PartBytes, ReadOnlyMem
 
     /// <summary>The value of the write that ends an upload. The store refuses any other write of a head as a copy, and
     /// removes the marker before it stores this one.</summary>
-    internal byte[] EncodeAsUploadEnd() => [.. Encode(), .. UploadEndMarker];
+    /// <param name="isRepeated">An upload under the same name was begun before.</param>
+    internal byte[] EncodeAsUploadEnd(bool isRepeated = false) =>
+        [.. Encode(), UploadEndTag, isRepeated ? RepeatedUpload : NewUpload];
 
     /// <returns>Null: the value was not made by <see cref="EncodeAsUploadEnd"/>.</returns>
-    internal static ObjectHead? OfUploadEnd(ReadOnlyMemory<byte> value) =>
-        Of(value) is { } head && value.Span.SequenceEqual(head.EncodeAsUploadEnd()) ? head : null;
+    internal static (ObjectHead Head, bool IsRepeated)? OfUploadEnd(ReadOnlyMemory<byte> value)
+    {
+        if (Of(value) is not { } head)
+        {
+            return null;
+        }
+
+        var isRepeated = value.Span[^1] == RepeatedUpload;
+        return value.Span.SequenceEqual(head.EncodeAsUploadEnd(isRepeated)) ? (head, isRepeated) : null;
+    }
+
+    /// <summary>Whether these bytes are the object's content, judged by their length and SHA-256.</summary>
+    internal bool Describes(ReadOnlySpan<byte> content) =>
+        content.Length == Length && SHA256.HashData(content).AsSpan().SequenceEqual(Sha256.Span);
 
     internal static bool IsHead(ReadOnlySpan<byte> value) => value.StartsWith(Mark);
 

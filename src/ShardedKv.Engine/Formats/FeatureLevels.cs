@@ -100,7 +100,10 @@ public static class FeatureLevels
     /// </summary>
     internal const int CheckedTokens = 29;
 
+    /// <summary>A condition on a value compares with the content of a value that is stored in parts.</summary>
+    internal const int ContentConditions = 30;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = CheckedTokens;
+    public const int Known = ContentConditions;
 #pragma warning restore RS0016
 }

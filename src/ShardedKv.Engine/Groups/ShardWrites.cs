@@ -82,7 +82,7 @@ internal static class ShardWrites
             return StoredReply.NotFound();
         }
 
-        if (condition.Kind != ConditionKind.None && !Holds(condition, present: true, row))
+        if (condition.Kind != ConditionKind.None && !Holds(condition, present: true, row, scope.Level))
         {
             return StoredReply.FoundOther(ValueRow.RevisionOf(row), ValueRow.ValueOf(row));
         }
@@ -99,7 +99,7 @@ internal static class ShardWrites
         }
 
         var present = scope.TryGet(stored, out var row);
-        if (Holds(request.Condition, present, row))
+        if (Holds(request.Condition, present, row, scope.Level))
         {
             return Write(stored, default, request.Value.Span, expiry, shard, limits, scope);
         }
@@ -108,14 +108,18 @@ internal static class ShardWrites
     }
 
     /// <param name="row">Of a key that is there.</param>
-    public static bool Holds(in ConditionView condition, bool present, ReadOnlyMemory<byte> row) => condition.Kind switch
+    public static bool Holds(in ConditionView condition, bool present, ReadOnlyMemory<byte> row, int level) => condition.Kind switch
     {
         ConditionKind.Absent => !present,
         ConditionKind.Present => present,
         ConditionKind.Revision => present && ValueRow.RevisionOf(row).Value == condition.Revision,
-        ConditionKind.Value => present && ValueRow.ValueOf(row).Span.SequenceEqual(condition.Value.Span),
+        ConditionKind.Value => present && HasValue(ValueRow.ValueOf(row), condition.Value.Span, level),
         _ => throw new ArgumentOutOfRangeException(nameof(condition), condition.Kind, "not a condition"),
     };
+
+    private static bool HasValue(ReadOnlyMemory<byte> stored, ReadOnlySpan<byte> expected, int level) =>
+        stored.Span.SequenceEqual(expected)
+        || (level >= FeatureLevels.ContentConditions && ObjectHead.Of(stored) is { } head && head.Describes(expected));
 
     private static StoredReply PutHash(
         byte[] stored, ReadOnlySpan<byte> value, ShardGeneration shard, StoreLimits limits, ApplyScope scope)

@@ -237,7 +237,7 @@ internal static class TransactionWrites
             var stored = StoreKeys.Value(shard.ValuePrefix, compare.Key.Span);
             ExpiryRules.Remove(stored, shard, time, scope);
             var isThere = scope.TryGet(stored, out var row);
-            if (!ShardWrites.Holds(compare.Condition, isThere, row))
+            if (!ShardWrites.Holds(compare.Condition, isThere, row, scope.Level))
             {
                 var key = Key.Of(compare.Key.ToArray());
                 return new StepResult(Decision.None) { Conflict = key, ConflictPlace = step.IsAttempt ? place : null };

@@ -16,7 +16,7 @@ internal static class ObjectRules
     public static Rejected? Refusal(KvRequest request) => CopiesHead(request) && UploadEndedBy(request) is null ? Copied : null;
 
     /// <returns>Null: the request is not the last write of an upload (<see cref="UploadCommit"/>).</returns>
-    public static ObjectHead? UploadEndedBy(KvRequest request) => request switch
+    public static (ObjectHead Head, bool IsRepeated)? UploadEndedBy(KvRequest request) => request switch
     {
         Put put => ObjectHead.OfUploadEnd(put.Value),
         CompareAndSet set => ObjectHead.OfUploadEnd(set.Value),

@@ -1,25 +1,37 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Core.Routing;
 
 /// <summary>Ends an upload: checks that its parts are kept for this key, then writes the head to the key.</summary>
 /// <remarks>
-/// <para>The second step is an ordinary write in the key's shard, so request ids, conditions and fencing tokens work
+/// <para>The last step is an ordinary write in the key's shard, so request ids, conditions and fencing tokens work
 /// exactly as for a small value. A transaction over the key and the upload's record cannot do that: it is identified by
 /// the record, which may differ in a retry, and it shows the fencing token to the record's shard, too.</para>
-/// <para>The two steps need not be atomic. <see cref="ObjectCleaner"/> waits for an hour after it has given an object
+/// <para>The steps need not be atomic. <see cref="ObjectCleaner"/> waits for an hour after it has given an object
 /// up, and keeps the object if the key refers to it by then.</para>
 /// </remarks>
 /// <param name="write">A <see cref="Put"/> or <see cref="CompareAndSet"/>.</param>
+/// <param name="upload">What its value says.</param>
 /// <param name="level">The cluster's feature level.</param>
-internal sealed class UploadCommit(KvWrite write, ObjectHead head, int level) : Gathering
+internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepeated) upload, int level) : Gathering
 {
-    private bool isChecked;
+    private readonly Key record = ObjectKeys.Record(upload.Head.Id);
+    private TransactionStep? question;
+    private Step step;
     private KvReply? answer;
+
+    private enum Step
+    {
+        ReadsRecord,
+        LooksForTransaction,
+        Writes,
+    }
 
     public override bool IsScan => false;
 
@@ -28,30 +40,49 @@ internal sealed class UploadCommit(KvWrite write, ObjectHead head, int level) : 
 
     public override KvReply? Answer => answer;
 
-    public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing) =>
-        [new Get(ObjectKeys.Record(head.Id))];
+    public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
+    {
+        question = upload.IsRepeated && write.Id is { } id ? QuestionFor(id, configuration, hashing) : null;
+        return [new Get(record)];
+    }
 
     public override KvRequest? Take(int part, KvReply reply)
     {
-        if (isChecked || reply is not (Found or NotFound))
+        switch (step, reply)
         {
-            answer = reply;
-            return null;
-        }
+            case (Step.ReadsRecord, Found found) when level >= FeatureLevels.UploadWrites && IsKeptForKey(found):
+                step = question is null ? Step.Writes : Step.LooksForTransaction;
+                return question ?? WriteOfHead();
+            case (Step.LooksForTransaction, StepDone):
+                step = Step.Writes;
+                return WriteOfHead();
 
-        // Earlier versions refuse the write in the same way, and the uploader then sends a transaction.
-        if (level < FeatureLevels.UploadWrites || !IsKeptForKey(reply))
-        {
-            answer = ObjectRules.Copied;
-            return null;
+            // Earlier versions refuse the write in the same way, and the uploader then sends a transaction.
+            case (Step.ReadsRecord, Found or NotFound):
+            case (Step.LooksForTransaction, Rejected { Reason: RejectReason.RequestIdReused }):
+                answer = ObjectRules.Copied;
+                return null;
+            default:
+                answer = reply;
+                return null;
         }
-
-        isChecked = true;
-        return write is Put put
-            ? put with { Value = head.Encode() }
-            : (CompareAndSet)write with { Value = head.Encode() };
     }
 
-    private bool IsKeptForKey(KvReply record) =>
-        record is Found found && ObjectRecord.Decode(found.Value) == new ObjectRecord(write.Key, IsGivenUp: false);
+    /// <summary>The first attempt may have ended with a transaction, before the cluster's level rose. This step changes
+    /// nothing, and is refused if that transaction's commit has used its id.</summary>
+    private TransactionStep QuestionFor(RequestId id, Configuration configuration, KeyHashing hashing)
+    {
+        var alive = ObjectKeys.Alive(upload.Head.Id);
+        var keys = new Transaction([], [new Get(record), new Get(write.Key), new Get(alive)], []);
+        var decider = TransactionPart.Split(keys, configuration, hashing).Last();
+        var name = SessionStamp.TransactionId(id, record);
+        return new(decider.Key, StepKind.Ask, name) { Id = SessionStamp.StepId(name, (int)StepKind.Commit) };
+    }
+
+    private KvWrite WriteOfHead() => write is Put put
+        ? put with { Value = upload.Head.Encode() }
+        : (CompareAndSet)write with { Value = upload.Head.Encode() };
+
+    private bool IsKeptForKey(Found found) =>
+        ObjectRecord.Decode(found.Value) == new ObjectRecord(write.Key, IsGivenUp: false);
 }
