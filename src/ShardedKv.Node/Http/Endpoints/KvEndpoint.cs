@@ -76,7 +76,7 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
         switch (condition?.Of(found.Revision) ?? ReadVerdict.Send)
         {
             case ReadVerdict.Send when ObjectHead.Of(found.Value) is { } head && !exchange.WantsObjectHead:
-                await _objects.SendAsync(exchange, head, found).ConfigureAwait(false);
+                await _objects.SendAsync(exchange, head, found, target.Timeout).ConfigureAwait(false);
                 break;
 
             // A cache that has the whole value under this ETag must not pass it on as the head.
@@ -113,7 +113,7 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
 
         if (target.Op == "offset")
         {
-            await _objects.TellOffsetAsync(exchange, key, id!.Value.ToString()).ConfigureAwait(false);
+            await _objects.TellOffsetAsync(exchange, key, id!.Value.ToString(), target.Timeout).ConfigureAwait(false);
             return;
         }
 
@@ -122,7 +122,15 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
             : ([], false);
         if (!isWhole && target.Op is null)
         {
-            var with = new ObjectPut { Upload = id?.ToString(), Id = id, Offset = target.Offset ?? 0, Condition = condition, ExpiresAfter = target.ExpiresAfter?.After };
+            var with = new ObjectPut
+            {
+                Upload = id?.ToString(),
+                Offset = target.Offset ?? 0,
+                Condition = condition,
+                ExpiresAfter = target.ExpiresAfter?.After,
+                Timeout = target.Timeout,
+                SendWrite = last => AskAsync(exchange, last with { Id = id, Number = number }, seen, target),
+            };
             await _objects.TakeAsync(exchange, key, value, with).ConfigureAwait(false);
             return;
         }

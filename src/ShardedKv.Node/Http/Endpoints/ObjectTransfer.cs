@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Globalization;
 using System.Text;
 using ShardedKv.Core.Keys;
@@ -14,7 +15,8 @@ internal sealed class ObjectTransfer(IKvStore store)
     private const int SendBytes = 64 * 1024;
 
     /// <summary>A <c>GET</c> of a key that has an object.</summary>
-    public async Task SendAsync(Exchange exchange, ObjectHead head, Found found)
+    /// <param name="timeout">For each part; null: the default for large values.</param>
+    public async Task SendAsync(Exchange exchange, ObjectHead head, Found found, TimeSpan? timeout)
     {
         var isWhole = exchange.Range.Count != 1 || (exchange.IfRange.Count > 0 && exchange.IfRange != EntityTag.Of(found.Revision));
         var isBeyond = false;
@@ -26,16 +28,24 @@ internal sealed class ObjectTransfer(IKvStore store)
         }
 
         var (from, left) = range is { } part ? (part.From, part.Length) : (0, head.Length);
-        var writer = exchange.BeginObject(found, head, range);
         if (exchange.IsHead)
         {
+            exchange.BeginObject(found, head, range);
             return;
         }
 
-        await using var content = store.Open(found.Value);
+        await using var content = KvStoreObjects.OpenWith(new ObjectRequests(store, timeout), found.Value);
         content.Position = from;
+        var hasBegun = false;
         try
         {
+            // Until the first byte is there, a failure can still be answered with a status.
+            var first = new byte[1];
+            await content.ReadExactlyAsync(first, exchange.Gone).ConfigureAwait(false);
+            var writer = exchange.BeginObject(found, head, range);
+            hasBegun = true;
+            writer.Write(first);
+            left -= first.Length;
             while (left > 0)
             {
                 var read = await content.ReadAsync(writer.GetMemory(SendBytes)[..(int)Math.Min(SendBytes, left)], exchange.Gone).ConfigureAwait(false);
@@ -46,6 +56,10 @@ internal sealed class ObjectTransfer(IKvStore store)
                     return;
                 }
             }
+        }
+        catch (ObjectException failure) when (!hasBegun && failure.Reply is null or { MaySendAgain: true })
+        {
+            await exchange.ProblemAsync(ReplyProblems.Of(new Unavailable(failure.Message))).ConfigureAwait(false);
         }
         catch (Exception failure) when (failure is ObjectException or OperationCanceledException)
         {
@@ -87,11 +101,12 @@ internal sealed class ObjectTransfer(IKvStore store)
     }
 
     /// <summary><c>POST ?op=offset</c>: where an upload that broke off goes on.</summary>
-    public async Task TellOffsetAsync(Exchange exchange, Key key, string upload)
+    public async Task TellOffsetAsync(Exchange exchange, Key key, string upload, TimeSpan? timeout)
     {
         try
         {
-            var offset = await store.FindUploadAsync(key, upload, exchange.Gone).ConfigureAwait(false);
+            var offset = await KvStoreObjects.FindOffsetAsync(new ObjectRequests(store, timeout), key, upload, exchange.Gone)
+                .ConfigureAwait(false);
             await exchange.ContentAsync(Encoding.ASCII.GetBytes(offset.ToString(CultureInfo.InvariantCulture)), "text/plain").ConfigureAwait(false);
         }
         catch (ObjectException failure)
@@ -102,7 +117,7 @@ internal sealed class ObjectTransfer(IKvStore store)
 
     private static Problem ProblemOf(ObjectException failure) => failure.Reply switch
     {
-        Rejected { Reason: RejectReason.FeatureLevel } early => ReplyProblems.Of(early),
+        Rejected { Reason: RejectReason.FeatureLevel } or ReadOnly => ReplyProblems.Of(failure.Reply),
         OutcomeUnknown or { MaySendAgain: true } => new Problem(
             503, "upload-broken", "The upload broke off", failure.Message)
         { RetryAfter = TimeSpan.FromSeconds(1) },
