@@ -105,8 +105,8 @@ internal sealed class ObjectTransfer(IKvStore store)
     {
         try
         {
-            var offset = await KvStoreObjects.FindOffsetAsync(new ObjectRequests(store, timeout), key, upload, exchange.Gone)
-                .ConfigureAwait(false);
+            var requests = new ObjectRequests(store, timeout);
+            var offset = await KvStoreObjects.FindOffsetAsync(requests, key, upload, exchange.Gone).ConfigureAwait(false);
             await exchange.ContentAsync(Encoding.ASCII.GetBytes(offset.ToString(CultureInfo.InvariantCulture)), "text/plain").ConfigureAwait(false);
         }
         catch (ObjectException failure)
