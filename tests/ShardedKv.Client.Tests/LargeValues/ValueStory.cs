@@ -43,7 +43,7 @@ internal sealed class ValueStory : IAsyncDisposable
     public KvTestRegion Region { get; }
 
     /// <summary>The key that all requests are for.</summary>
-    public Key Key { get; set; } = Key.FromText("k");
+    public Key Key { get; } = Key.FromText("k");
 
     /// <summary>Of each reply: its kind, which is the same in every API, and everything else that it says.</summary>
     public List<(string Kind, string Details)> Replies { get; } = [];
@@ -53,8 +53,14 @@ internal sealed class ValueStory : IAsyncDisposable
 
     public IKvStore Store => _api == Api.Embedded ? Region : _client.Store;
 
-    public static async Task<ValueStory> StartAsync(Api api, int bytes) =>
-        new(api, bytes, await StoreInProcess.StartAsync(1));
+    public static async Task<ValueStory> StartAsync(Api api, int bytes)
+    {
+        var story = new ValueStory(api, bytes, await StoreInProcess.StartAsync(1));
+
+        // A shard that was never written to gives no session token, and parts may be written to any shard.
+        await story.Region.AskAsync(new Put(Key.FromText("{k} and its shard"), default));
+        return story;
+    }
 
     public void Pass(TimeSpan time) => _time.Add(time);
 

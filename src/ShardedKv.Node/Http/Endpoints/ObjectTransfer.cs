@@ -1,5 +1,5 @@
-using System.Buffers;
 using System.Globalization;
+using System.IO.Pipelines;
 using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
@@ -36,28 +36,25 @@ internal sealed class ObjectTransfer(IKvStore store)
 
         await using var content = KvStoreObjects.OpenWith(new ObjectRequests(store, timeout), found.Value);
         content.Position = from;
-        var hasBegun = false;
+        var buffer = new byte[SendBytes];
+        PipeWriter? writer = null;
         try
         {
-            // Until the first byte is there, a failure can still be answered with a status.
-            var first = new byte[1];
-            await content.ReadExactlyAsync(first, exchange.Gone).ConfigureAwait(false);
-            var writer = exchange.BeginObject(found, head, range);
-            hasBegun = true;
-            writer.Write(first);
-            left -= first.Length;
             while (left > 0)
             {
-                var read = await content.ReadAsync(writer.GetMemory(SendBytes)[..(int)Math.Min(SendBytes, left)], exchange.Gone).ConfigureAwait(false);
-                writer.Advance(read);
+                var room = buffer.AsMemory(0, (int)Math.Min(SendBytes, left));
+                var read = await content.ReadAsync(room, exchange.Gone).ConfigureAwait(false);
                 left -= read;
-                if ((await writer.FlushAsync(exchange.Gone).ConfigureAwait(false)).IsCompleted)
+
+                // Until the first bytes are there, a failure can still be answered with a status.
+                writer ??= exchange.BeginObject(found, head, range);
+                if ((await writer.WriteAsync(room[..read], exchange.Gone).ConfigureAwait(false)).IsCompleted)
                 {
                     return;
                 }
             }
         }
-        catch (ObjectException failure) when (!hasBegun && failure.Reply is null or { MaySendAgain: true })
+        catch (ObjectException failure) when (writer is null && failure.Reply is null or { MaySendAgain: true })
         {
             await exchange.ProblemAsync(ReplyProblems.Of(new Unavailable(failure.Message))).ConfigureAwait(false);
         }
