@@ -4,7 +4,9 @@ namespace ShardedKv.Cli.Tests.Verbs;
 
 public class ReadOptionsTests
 {
-    private const string Absent = "HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n";
+    private const string Absent = "HTTP/1.1 404 Not Found\r\nConnection: close\r\n\r\n"
+        + """{"type":"urn:sharded-kv:problem:not-found","title":"Not found","detail":"The key is absent."}""";
+
     private const string Done = "HTTP/1.1 204 No Content\r\nETag: \"1\"\r\n\r\n";
 
     [Theory]
