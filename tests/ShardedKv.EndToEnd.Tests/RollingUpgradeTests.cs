@@ -92,6 +92,48 @@ public class RollingUpgradeTests(ITestOutputHelper output)
         Assert.All(Groups, group => Assert.All(nodes.All, node => Assert.Equal(StoreRows.Of(nodes[0].DataDirectory, group), StoreRows.Of(node.DataDirectory, group))));
     }
 
+    [Trait("Scenario", "41")]
+    [Fact]
+    public async Task Nodes_of_both_programs_have_equal_stores_while_they_run_side_by_side()
+    {
+        using var folder = new TestFolder();
+        await using var nodes = await TestNodes.StartAsync(
+            folder.Path, 3, "sharded-kv { groups = 3, shards = 12 }", prepare: node => node.Program = Older);
+        using var http = NodeHttp.Client(TimeSpan.FromSeconds(30));
+        var level = await LevelAsync(http, nodes[0]);
+        await ChangeAsync(http, nodes, nodes[0], Newer);
+        await ChangeAsync(http, nodes, nodes[1], Newer);
+
+        // The oldest programs do not have these requests, so only the newer nodes are asked.
+        await Task.WhenAll(nodes.All.Take(2).Select(node => ChangedRules.ExerciseAsync(http, node.Address, node.Name)));
+        await RestsAsync(nodes);
+
+        Assert.Equal(level, await LevelAsync(http, nodes[0]));
+        await nodes.StopAsync();
+
+        // A replica whose state hash differs fetches another store, which would hide the difference from the rows.
+        Assert.All(nodes.All, node => Assert.DoesNotContain("a majority; it differs in", node.Output));
+        Assert.All(Groups, group => Assert.All(nodes.All, node =>
+            Assert.Equal(StoreRows.Of(nodes[0].DataDirectory, group), StoreRows.Of(node.DataDirectory, group))));
+    }
+
+    /// <summary>Waits until no log grows any more: keys expire and transactions are cleaned up after the requests.</summary>
+    private static async Task RestsAsync(TestNodes nodes)
+    {
+        var (commits, unchanged) = ("", Stopwatch.StartNew());
+        await nodes.Status.WaitForAsync(nodes[0].Address, "no log has grown for three seconds", status =>
+        {
+            var now = string.Join(' ', status.Groups.Select(group => group.Commit));
+            if (now != commits)
+            {
+                commits = now;
+                unchanged.Restart();
+            }
+
+            return StatusClient.Level(status) && unchanged.Elapsed > TimeSpan.FromSeconds(3);
+        });
+    }
+
     /// <summary>Nobody waits for a node that stops in order, and no log has anything that an operator would have to look at.</summary>
     private void IsUneventful(History<KvInput, KvOutput> history, TestNodes nodes)
     {
