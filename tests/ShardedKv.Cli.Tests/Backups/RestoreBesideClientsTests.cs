@@ -52,7 +52,7 @@ public sealed class RestoreBesideClientsTests : IDisposable
         var result = await _folder.RestoreAsync(target, "b");
 
         Assert.Equal((1, 0, new ShardKeys(1, 1, 0)), (result.Skipped, result.Different.Length, result.Besides));
-        Assert.Equal(("A@v1", "meanwhile@v3"), (target.Text("a"), target.Text("b")));
+        Assert.Equal(("A@v1", $"meanwhile@v{RestorePlan.RevisionGap + 3}"), (target.Text("a"), target.Text("b")));
     }
 
     /// <summary>One shard gets the rows of several files, in the order of keys over all of them.</summary>
