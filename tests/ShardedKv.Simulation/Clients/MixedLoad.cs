@@ -37,8 +37,8 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
             return;
         }
 
-        // Entries of the previous level keep its rules, which are wrong for these two options.
-        Start(Options("a") with { ExpiryMax = null, ForgesTokens = false });
+        // Entries of the previous level keep its rules, which are wrong for these options.
+        Start(Options("a") with { ExpiryMax = null, ForgesTokens = false, LargePercent = 0 });
         world.Time.After(raiseAt, () => world.Raise(FeatureLevels.Known));
         world.Time.After(raiseAt + World.PlacementDelay, () => Start(Options("b")));
     }

@@ -7,6 +7,9 @@ namespace ShardedKv.Simulation.Scenarios;
 /// <summary>Short worlds in which requests of every kind meet on the same few keys.</summary>
 internal static class MixedWorlds
 {
+    private const int TickMilliseconds = 50;
+    private const int ElectionTicks = 8;
+
     public static Scenario Of(ulong seed)
     {
         var moves = MoveWorlds.Of(seed);
@@ -19,6 +22,17 @@ internal static class MixedWorlds
             Groups = 2,
             Shards = random.Pick([2, 3, 4]),
             Duration = TimeSpan.FromSeconds(4 + random.Next(5)),
+            Tick = TimeSpan.FromMilliseconds(TickMilliseconds),
+            Raft = moves.Raft with
+            {
+                HeartbeatTicks = 2,
+                ElectionTicksMin = ElectionTicks,
+                ElectionTicksMax = 2 * ElectionTicks,
+                QuiesceAfterTicks = random.Chance(30) ? (2 * ElectionTicks) + random.Next(10) : 0,
+                Lease = random.Chance(50) ? new LeaseOptions(ElectionTicks * TickMilliseconds, DriftPercentMax: 10) : null,
+            },
+            DriftPerMille = random.Pick([0, 1, 20]),
+            AttemptTimeout = TimeSpan.FromMilliseconds(random.Pick([200, 1000])),
             FaultPause = TimeSpan.FromMilliseconds(random.Pick([500, 1500, 3000])),
             FaultScale = random.Pick([20, 50, 100]),
 
