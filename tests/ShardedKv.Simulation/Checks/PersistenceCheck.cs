@@ -42,7 +42,7 @@ internal sealed class PersistenceCheck
     public static void Sent(ReplicaDisk disk, Message message)
     {
         var durable = disk.Journal.Durable;
-        Must(message.Term <= durable.HardState.Term, disk, message, $"its disk has {durable.HardState.Term}");
+        Must(message.Term <= durable.HardState.Term, disk, message, "has", durable.HardState.Term);
         if (message.Term < durable.HardState.Term)
         {
             return;
@@ -51,13 +51,13 @@ internal sealed class PersistenceCheck
         switch (message)
         {
             case RequestVote:
-                Must(durable.HardState.VotedFor == disk.Replica, disk, message, $"its disk has a vote for {durable.HardState.VotedFor}");
+                Must(durable.HardState.VotedFor == disk.Replica, disk, message, "has a vote for", durable.HardState.VotedFor);
                 break;
             case VoteReply { Granted: true } reply:
-                Must(durable.HardState.VotedFor == reply.To, disk, message, $"its disk has a vote for {durable.HardState.VotedFor}");
+                Must(durable.HardState.VotedFor == reply.To, disk, message, "has a vote for", durable.HardState.VotedFor);
                 break;
             case AppendAccepted accepted:
-                Must(Holds(disk, accepted.Match), disk, message, $"its disk ends at {durable.Last}");
+                Must(Holds(disk, accepted.Match), disk, message, "ends at", durable.Last);
                 break;
             default:
                 break;
@@ -72,11 +72,13 @@ internal sealed class PersistenceCheck
             && (written.HardState.Term > durable.HardState.Term || written.TermAt(match) is not { } term || durable.Covers(new LogPosition(match, term)));
     }
 
-    private static void Must(bool condition, ReplicaDisk disk, Message message, string but)
+    /// <summary>Runs for every message, so it forms no text unless the condition fails.</summary>
+    private static void Must<T>(bool condition, ReplicaDisk disk, Message message, string verb, T found)
     {
         if (!condition)
         {
-            throw new PropertyViolation(Property.Persistence, $"{disk.Replica} of {disk.Group} sends {message} and {but}");
+            throw new PropertyViolation(
+                Property.Persistence, $"{disk.Replica} of {disk.Group} sends {message} and its disk {verb} {found}");
         }
     }
 }

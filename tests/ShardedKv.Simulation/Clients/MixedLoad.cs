@@ -16,9 +16,6 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
 {
     private static readonly TimeSpan RoundMax = TimeSpan.FromMinutes(10);
 
-    /// <summary>Calm worlds have their leaders by then.</summary>
-    private static readonly TimeSpan Elected = TimeSpan.FromSeconds(3);
-
     private readonly VirtualTasks _tasks = new(world.Time);
     private readonly List<(Round Round, Task<Judgement> Verdict)> _rounds = [];
 
@@ -33,7 +30,7 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     {
         if (profile.RaiseAt is not { } raiseAt)
         {
-            world.Time.After(profile.IsCalm ? Elected : TimeSpan.Zero, () => Start(Options("a")));
+            Start(Options("a"));
             return;
         }
 
@@ -82,7 +79,7 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     private WorkloadOptions Options(string prefix) => new(world.Source($"round {prefix}").Next(int.MaxValue), prefix, ShardOf)
     {
         RequestsPerClient = profile.Requests,
-        DurationMax = world.Scenario.Duration - world.Time.Now + (profile.IsCalm ? Elected : TimeSpan.Zero),
+        DurationMax = world.Scenario.Duration - world.Time.Now,
         ThinkMax = profile.ThinkMax,
         Deadline = world.Scenario.Load.Deadline,
         ShortDeadlineMax = profile.Pace * 4,

@@ -17,7 +17,7 @@ internal sealed class SimulatedRegion
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Lets a short deadline end in the middle of a transaction.</summary>
-    private static readonly TimeSpan ShortTickInterval = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan ShortTickInterval = TimeSpan.FromMilliseconds(15);
 
     private readonly World _world;
     private readonly int _endpoint;

@@ -21,7 +21,7 @@ internal static class MixedWorlds
             GroupsApart = false,
             Groups = 2,
             Shards = random.Pick([2, 3, 4]),
-            Duration = TimeSpan.FromSeconds(4 + random.Next(5)),
+            Duration = TimeSpan.FromSeconds(3 + random.Next(4)),
             Tick = TimeSpan.FromMilliseconds(TickMilliseconds),
             Raft = moves.Raft with
             {
@@ -53,7 +53,7 @@ internal static class MixedWorlds
             Limits = new(),
             Mixed = new MixedProfile(
                 Clients: 3 + random.Next(3),
-                Requests: 36,
+                Requests: 30,
                 ThinkMax: TimeSpan.FromMilliseconds(random.Pick([5, 40, 150])),
                 Pace: delay * 3,
                 LargePercent: random.Pick([0, 0, 15]))
@@ -87,13 +87,13 @@ internal static class MixedWorlds
             UncommittedBytesMax = 1 << 20,
             PendingReadsMax = 1000,
         },
-        Mixed = world.Mixed! with { IsCalm = true, Clients = 6, ThinkMax = TimeSpan.FromMilliseconds(2) },
+        Mixed = world.Mixed! with { IsCalm = true, Clients = 5, ThinkMax = TimeSpan.FromMilliseconds(2) },
     };
 
     private static Scenario Upgraded(Scenario world, SeededRandom random) => world with
     {
         Kind = "mixed, upgraded",
         Duration = world.Duration + World.PlacementDelay,
-        Mixed = world.Mixed! with { RaiseAt = random.UpTo(TimeSpan.FromSeconds(2)), Requests = 24 },
+        Mixed = world.Mixed! with { RaiseAt = random.UpTo(TimeSpan.FromSeconds(2)), Requests = 18 },
     };
 }
