@@ -1,0 +1,60 @@
+using System.Globalization;
+using ShardedKv.Simulation.Commands;
+using ShardedKv.Simulation.Scenarios;
+using Xunit.Abstractions;
+
+namespace ShardedKv.Simulation.Tests;
+
+/// <summary>Worlds whose clients send requests of every kind to the same few keys.</summary>
+public sealed class MixedSeedTests(ITestOutputHelper output)
+{
+    /// <summary>A world answers about three times as many.</summary>
+    private const long AnsweredPerSeedMin = 50;
+
+    [Fact]
+    public void The_first_seeds_are_clean() => Run(1, seeds: 20);
+
+    [Trait("Category", "Long")]
+    [Fact]
+    public void Fixed_seeds_are_clean() => Run(21, seeds: 200);
+
+    [Trait("Category", "Long")]
+    [Fact]
+    public void Fresh_seeds_are_clean() => Run((ulong)Random.Shared.NextInt64(1_000_000, long.MaxValue), seeds: 200);
+
+    /// <summary>Uploads and downloads run on tasks, which must not take their order from threads or a clock.</summary>
+    [Theory]
+    [InlineData(1), InlineData(2)]
+    public void A_world_with_large_values_gives_the_same_trace_again(int seed)
+    {
+        var drawn = MixedWorlds.Of((ulong)seed);
+        var world = drawn with { Mixed = drawn.Mixed! with { LargePercent = 100, RaiseAt = null } };
+
+        var (first, second) = (Trace(world), Trace(world));
+
+        Assert.Contains("'large:", first, StringComparison.Ordinal);
+        Assert.Equal(first, second);
+    }
+
+    private static string Trace(Scenario world)
+    {
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        SeedRun.Run(world, text);
+        return text.ToString();
+    }
+
+    private void Run(ulong first, long seeds)
+    {
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        var options = new Options(first, seeds, null, Jobs: 1, Trace: false, KeepGoing: false, Path.GetTempPath(), Help: false)
+        {
+            Worlds = WorldKind.Mixed,
+        };
+
+        var totals = new Campaign(options, text).Run();
+
+        output.WriteLine(text.ToString());
+        Assert.True(totals.Failed == 0, text.ToString());
+        Assert.True(totals.Answered > seeds * AnsweredPerSeedMin, $"too little happened: {text}");
+    }
+}
