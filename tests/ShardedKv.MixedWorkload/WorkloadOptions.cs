@@ -48,7 +48,7 @@ public sealed record WorkloadOptions(int Seed, string Prefix, Func<Key, ShardId>
     /// <summary>Allows for the store's rounding of times to milliseconds.</summary>
     public TimeSpan ClockSlack { get; init; } = TimeSpan.FromMilliseconds(3);
 
-    /// <summary>A replica measures the age of its state in ticks, so a bounded read may be older by this much.</summary>
+    /// <summary>A replica measures its staleness in ticks, so a bounded read may be older by this much.</summary>
     public TimeSpan StalenessSlack { get; init; } = TimeSpan.FromMilliseconds(200);
 
     /// <summary>The search for an order gives up after trying so many steps, which bounds time and memory.</summary>

@@ -6,7 +6,7 @@ using static ShardedKv.Simulation.Tests.WrittenHistory;
 
 namespace ShardedKv.Simulation.Tests;
 
-/// <summary>Each test gives the mixed workload's judge a right history, and a wrong one that differs in one point.</summary>
+/// <summary>Each test gives the judge a right history, and a wrong one that differs in one point.</summary>
 public sealed class JudgeTests
 {
     private const string NoOrder = "No order";
@@ -115,10 +115,12 @@ public sealed class JudgeTests
     public void A_resend_gets_the_first_answer()
     {
         var put = new CompareAndSet(A, new IfAbsent(), Bytes("1")) { Id = RequestId.FromText("same") };
+        var failed = new ConditionFailed(new PresentValue(new Revision(1), null));
 
-        Tells(With(DoneAt(1)), With(new ConditionFailed(new PresentValue(new Revision(1), null))), "A write that was sent again");
+        Tells(With(DoneAt(1)), With(failed), "A write that was sent again");
 
-        WrittenHistory With(KvReply again) => new WrittenHistory().At(0, put, DoneAt(1)).Wrote(A, 1, "1").At(20, put, again);
+        WrittenHistory With(KvReply again) =>
+            new WrittenHistory().At(0, put, DoneAt(1)).Wrote(A, 1, "1").At(20, put, again);
     }
 
     [Fact]
@@ -183,7 +185,7 @@ public sealed class JudgeTests
     public void Each_holder_gets_a_higher_token()
     {
         Tells(Locked().At(200, Second, Held(6)), Locked().At(200, Second, Held(5)), "Two holders");
-        Tells(Locked().At(200, Second, Held(6)), Locked().At(200, Second, Held(4)), "A lock is held under a token that");
+        Tells(Locked().At(200, Second, Held(6)), Locked().At(200, Second, Held(4)), "A lock is held");
     }
 
     [Fact]

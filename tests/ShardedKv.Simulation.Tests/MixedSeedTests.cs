@@ -46,7 +46,8 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     private void Run(ulong first, long seeds)
     {
         using var text = new StringWriter(CultureInfo.InvariantCulture);
-        var options = new Options(first, seeds, null, Jobs: 1, Trace: false, KeepGoing: false, Path.GetTempPath(), Help: false)
+        var options = new Options(
+            first, seeds, null, Jobs: 1, Trace: false, KeepGoing: false, Path.GetTempPath(), Help: false)
         {
             Worlds = WorldKind.Mixed,
         };

@@ -13,6 +13,6 @@ public interface IWorkloadClient
     /// A put or compare-and-set of <see cref="WorkloadOptions.LargeBytes"/> must be uploaded as a large value. A get
     /// of one may return its head or its content. A revision that the API does not report is 0.
     /// </remarks>
-    /// <returns>The reply; <see cref="OutcomeUnknown"/> if the connection broke. An exception fails the round.</returns>
+    /// <returns><see cref="OutcomeUnknown"/> if the connection broke. An exception fails the round.</returns>
     Task<KvReply> SendAsync(KvRequest request, TimeSpan deadline);
 }

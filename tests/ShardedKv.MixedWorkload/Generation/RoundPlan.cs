@@ -15,7 +15,8 @@ internal sealed class RoundPlan
         var random = new Random(options.Seed);
         var (shards, keysPerShard) = random.Pick([(2, 1), (2, 2), (2, 2), (3, 1), (3, 2)]);
         var byShard = new Dictionary<int, List<Key>>();
-        for (var name = 0; name < NamesTriedMax && byShard.Values.Sum(keys => keys.Count) < shards * keysPerShard; name++)
+        var wanted = shards * keysPerShard;
+        for (var name = 0; name < NamesTriedMax && byShard.Values.Sum(keys => keys.Count) < wanted; name++)
         {
             var key = Key.FromText($"{options.Prefix}{name}");
             var shard = options.ShardOf(key).Value;

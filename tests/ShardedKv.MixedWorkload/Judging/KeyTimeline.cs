@@ -11,6 +11,8 @@ internal sealed class KeyTimeline
     public KeyTimeline(WorkloadOptions options, ChangeLog log, Key key, IReadOnlyList<Step> steps)
     {
         var writers = new Dictionary<long, (Step Step, KvRequest Operation)>();
+
+        // The earliest expiry that a write can have set whose revision is not known.
         var unattributed = TimeSpan.MaxValue;
         foreach (var step in steps)
         {
@@ -33,9 +35,10 @@ internal sealed class KeyTimeline
         {
             var last = versions[^1];
             var kept = last.Value is null ? TimeSpan.MaxValue : last.AbsentFrom;
-            var version = writers.TryGetValue(change.Revision, out var by)
-                ? new KeyVersion(change.Revision, change.Value, by.Step.Sent, by.Step.End, ExpiryOf(by.Step, by.Operation, kept))
-                : new KeyVersion(change.Revision, change.Value, last.MadeFrom, TimeSpan.MaxValue, Min(kept, unattributed));
+            var (madeFrom, madeBy, absentFrom) = writers.TryGetValue(change.Revision, out var by)
+                ? (by.Step.Sent, by.Step.End, ExpiryOf(by.Step, by.Operation, kept))
+                : (last.MadeFrom, TimeSpan.MaxValue, Min(kept, unattributed));
+            var version = new KeyVersion(change.Revision, change.Value, madeFrom, madeBy, absentFrom);
             versions.Add(change.Kind switch
             {
                 ChangeKind.Put => version,
@@ -54,7 +57,8 @@ internal sealed class KeyTimeline
             _ => kept,
         };
 
-        TimeSpan After(Step step, TimeSpan? span) => span is { } ttl ? options.EarliestEnd(step.Sent, ttl) : TimeSpan.MaxValue;
+        TimeSpan After(Step step, TimeSpan? span) =>
+            span is { } ttl ? options.EarliestEnd(step.Sent, ttl) : TimeSpan.MaxValue;
     }
 
     /// <summary>In the order of their revisions, starting with the absent key at revision 0.</summary>
@@ -81,4 +85,5 @@ internal sealed class KeyTimeline
 /// <param name="MadeFrom">The version did not exist before this time.</param>
 /// <param name="MadeBy">Its write was acknowledged at this time.</param>
 /// <param name="AbsentFrom">A replica with this version may say from this time on that the key is absent.</param>
-internal sealed record KeyVersion(long Revision, string? Value, TimeSpan MadeFrom, TimeSpan MadeBy, TimeSpan AbsentFrom);
+internal sealed record KeyVersion(
+    long Revision, string? Value, TimeSpan MadeFrom, TimeSpan MadeBy, TimeSpan AbsentFrom);

@@ -11,7 +11,8 @@ internal sealed class LockRules(WorkloadOptions options, IReadOnlyList<Exchange>
     private readonly List<Exchange> _requests =
         [.. history.Where(exchange => exchange.Request is AcquireLock or RenewLock or ReleaseLock or GetLock)];
 
-    private readonly List<Step> _fenced = [.. steps.Where(step => step is { Request.Holding: not null, Reply: not null })];
+    private readonly List<Step> _fenced =
+        [.. steps.Where(step => step is { Request.Holding: not null, Reply: not null })];
 
     public void Check()
     {
@@ -85,7 +86,8 @@ internal sealed class LockRules(WorkloadOptions options, IReadOnlyList<Exchange>
         var isReleased = _requests.Exists(exchange =>
             exchange.Request is ReleaseLock release && release.Holder == holder && release.Key == token.Lock
             && exchange.Sent <= end.Answered && (exchange.Reply is OutcomeUnknown || exchange.Answered >= last.Sent));
-        if (!isReleased && grants.Find(grant => end.Answered < options.EarliestEnd(grant.Sent, AskerOf(grant).For)) is { } cut)
+        var cut = grants.Find(grant => end.Answered < options.EarliestEnd(grant.Sent, AskerOf(grant).For));
+        if (cut is not null && !isReleased)
         {
             throw new ViolationException("A holder lost its lock before its time was up.", cut, end);
         }
@@ -101,7 +103,7 @@ internal sealed class LockRules(WorkloadOptions options, IReadOnlyList<Exchange>
             _ => false,
         };
 
-    /// <summary>Whether a later holder had read or written in one of the step's shards before the step was sent.</summary>
+    /// <summary>Whether a later holder had used one of the step's shards before the step was sent.</summary>
     private bool Supersedes(Step earlier, Step step) =>
         earlier.End < step.Sent
         && earlier.Request.Holding is { } newer && step.Request.Holding is { } older

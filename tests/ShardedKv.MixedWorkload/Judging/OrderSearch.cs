@@ -124,7 +124,9 @@ internal sealed class OrderSearch
         _tried++;
         var model = new StoreModel(_options, _log, keys, step.Sent);
         var expected = model.Apply(step.Request, step.Reply);
-        var fits = step.Reply is { } told ? ReplyMatch.Same(expected, told) && ShowsExpiry(step, keys) : model.HasWritten;
+        var fits = step.Reply is { } told
+            ? ReplyMatch.Same(expected, told) && ShowsExpiry(step, keys)
+            : model.HasWritten;
         return fits && model.AgreesWithWatches ? model.State : null;
     }
 
@@ -136,7 +138,7 @@ internal sealed class OrderSearch
     private string Explain(Position position)
     {
         var text = new StringBuilder("The longest order ends before the first of these requests:");
-        foreach (var step in Candidates(position).Select(number => _steps[number]).Where(step => step.Reply is not null))
+        foreach (var step in Candidates(position).Where(number => number < _answered).Select(number => _steps[number]))
         {
             var expected = new StoreModel(_options, _log, position.Keys, step.Sent).Apply(step.Request, step.Reply);
             text.Append("\n  ").Append(step.Source).Append("\n    the model answers ").Append(Wording.Of(expected));

@@ -23,7 +23,8 @@ internal sealed class StaleReadRules(WorkloadOptions options, IReadOnlyDictionar
     }
 
     private static bool Shows(KeyVersion version, Found found) =>
-        version.Value == Values.Text(found.Value) && (found.Revision.Value is 0 || found.Revision.Value == version.Revision);
+        version.Value == Values.Text(found.Value)
+            && (found.Revision.Value is 0 || found.Revision.Value == version.Revision);
 
     private bool MayBeAbsent(Step read, Key key, ReadTier tier) =>
         Allowed(read, key, tier).Any(version => version.AbsentFrom <= read.End);

@@ -40,7 +40,8 @@ internal sealed class Steps
     public List<Step> Unordered { get; } = [];
 
     /// <summary>The keys that a scan must account for, in its order.</summary>
-    public static IEnumerable<Key> KeysOf(Scan scan, IEnumerable<Key> all) => (scan.Descending ? all.OrderDescending() : all.Order())
+    public static IEnumerable<Key> KeysOf(Scan scan, IEnumerable<Key> all) =>
+        (scan.Descending ? all.OrderDescending() : all.Order())
         .Where(key => scan.Range.Contains(key) && (scan.After is not { } after || IsBehind(scan, key, after)));
 
     private static bool IsBehind(Scan scan, Key key, Key other) => scan.Descending ? key < other : key > other;
@@ -169,9 +170,8 @@ internal sealed class Steps
 
             // Without values, the revision alone says which version is shown.
             var row = listed.Rows[place];
-            var value = scan.Content == ScanContent.Values
-                ? row.Value
-                : Values.Bytes(_log.Of(key).FirstOrDefault(change => change.Revision == row.Revision.Value)?.Value ?? "");
+            var written = _log.Of(key).FirstOrDefault(change => change.Revision == row.Revision.Value)?.Value;
+            var value = scan.Content == ScanContent.Values ? row.Value : Values.Bytes(written ?? "");
             return new Found(value, row.Revision);
         }
     }

@@ -9,7 +9,8 @@ namespace ShardedKv.MixedWorkload.Judging;
 /// Each answer to a watch has exactly the changes between its two tokens, once and in order. That these changes are
 /// the ones that the writes made is checked by <see cref="StoreModel"/>.
 /// </summary>
-internal sealed class WatchRules(WorkloadOptions options, ChangeLog log, IReadOnlyDictionary<Key, KeyTimeline> timelines)
+internal sealed class WatchRules(
+    WorkloadOptions options, ChangeLog log, IReadOnlyDictionary<Key, KeyTimeline> timelines)
 {
     public void Check(IEnumerable<Exchange> history)
     {
@@ -28,8 +29,10 @@ internal sealed class WatchRules(WorkloadOptions options, ChangeLog log, IReadOn
             {
                 var keys = shard.Where(watch.Range.Contains).ToList();
                 var (from, next) = ((watch.From ?? news.Next).Of(shard.Key).Value, news.Next.Of(shard.Key).Value);
-                var due = keys.SelectMany(log.Of).Select(change => change.Revision).Where(at => at > from && at <= next);
-                var told = news.Changes.Where(change => shard.Contains(change.Key)).Select(change => change.Revision.Value);
+                var due = keys.SelectMany(log.Of).Select(change => change.Revision)
+                    .Where(at => at > from && at <= next);
+                var told = news.Changes.Where(change => shard.Contains(change.Key))
+                    .Select(change => change.Revision.Value);
                 ViolationException.Unless(
                     (keys.Count == 0 || next >= from) && told.SequenceEqual(due.Order()),
                     "A watch does not report each change between its tokens once and in order.",

@@ -93,7 +93,8 @@ internal sealed class StoreModel(WorkloadOptions options, ChangeLog log, KeyStat
             Expire expire => new Done(Write(place, key.Value, ExpiryOf(expire.After))),
             Append append => new Done(Write(place, key.Value + Values.Text(append.Value), key.ExpiresFrom)),
             PutHash hash => new Replaced(
-                Write(place, Hash(key.Value + Values.Text(hash.Value)), key.ExpiresFrom), Values.Bytes(key.Value ?? "")),
+                Write(place, Hash(key.Value + Values.Text(hash.Value)), key.ExpiresFrom),
+                    Values.Bytes(key.Value ?? "")),
             Increment increment => Add(place, increment.By),
             _ => throw new ArgumentException($"The model does not know {operation}.", nameof(operation)),
         };
@@ -102,7 +103,8 @@ internal sealed class StoreModel(WorkloadOptions options, ChangeLog log, KeyStat
     private KvReply Add(int place, long by)
     {
         var key = _state[place];
-        if (!long.TryParse(key.Value ?? "0", NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
+        var text = key.Value ?? "0";
+        if (!long.TryParse(text, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number))
         {
             return Refusal(RejectReason.NotANumber);
         }

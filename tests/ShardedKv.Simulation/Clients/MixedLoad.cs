@@ -43,7 +43,8 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     /// <exception cref="PropertyViolation">A reply was wrong, or a round could not be judged.</exception>
     public void End()
     {
-        if (!world.Time.RunUntil(world.Time.Now + RoundMax, () => _rounds.TrueForAll(round => round.Verdict.IsCompleted)))
+        var end = world.Time.Now + RoundMax;
+        if (!world.Time.RunUntil(end, () => _rounds.TrueForAll(round => round.Verdict.IsCompleted)))
         {
             throw new PropertyViolation(Property.Liveness, "a request of the mixed workload is never answered");
         }
@@ -76,7 +77,9 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
         }
     }
 
-    private WorkloadOptions Options(string prefix) => new(world.Source($"round {prefix}").Next(int.MaxValue), prefix, ShardOf)
+    private int SeedOf(string prefix) => world.Source($"round {prefix}").Next(int.MaxValue);
+
+    private WorkloadOptions Options(string prefix) => new(SeedOf(prefix), prefix, ShardOf)
     {
         RequestsPerClient = profile.Requests,
         DurationMax = world.Scenario.Duration - world.Time.Now,
@@ -100,7 +103,7 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
         VirtualTasks.Inline(() => _rounds.Add((round, round.RunAsync())));
     }
 
-    /// <summary>Asks until the answer is final. Uploads would otherwise pause by the real clock between attempts.</summary>
+    /// <summary>Asks until the answer is final. Uploads would otherwise pause by the real clock.</summary>
     private sealed class PatientDoor(IKvStore door, VirtualTasks tasks) : IKvStore
     {
         private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
@@ -109,7 +112,7 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
             KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
         {
             var reply = await door.AskAsync(request, deadline, cancellation);
-            while (reply.MaySendAgain)
+            while (reply is OutcomeUnknown or { MaySendAgain: true })
             {
                 await tasks.DelayAsync(Pause);
                 reply = await door.AskAsync(request, deadline, cancellation);

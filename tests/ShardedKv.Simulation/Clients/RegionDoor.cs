@@ -8,7 +8,8 @@ namespace ShardedKv.Simulation.Clients;
 /// <summary>The simulated cluster as an <see cref="IKvStore"/>. Each request goes to a random region.</summary>
 internal sealed class RegionDoor(World world, VirtualTasks tasks, SeededRandom random) : IKvStore
 {
-    public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
+    public Task<KvReply> AskAsync(
+        KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
         tasks.Begin<KvReply>(answer =>
         {
             world.Trace.Line("mixed", $"asks {MessageText.Of(request)}");

@@ -29,7 +29,9 @@ internal static class MixedWorlds
                 ElectionTicksMin = ElectionTicks,
                 ElectionTicksMax = 2 * ElectionTicks,
                 QuiesceAfterTicks = random.Chance(30) ? (2 * ElectionTicks) + random.Next(10) : 0,
-                Lease = random.Chance(50) ? new LeaseOptions(ElectionTicks * TickMilliseconds, DriftPercentMax: 10) : null,
+                Lease = random.Chance(50)
+                    ? new LeaseOptions(ElectionTicks * TickMilliseconds, DriftPercentMax: 10)
+                    : null,
             },
             DriftPerMille = random.Pick([0, 1, 20]),
             AttemptTimeout = TimeSpan.FromMilliseconds(random.Pick([200, 1000])),

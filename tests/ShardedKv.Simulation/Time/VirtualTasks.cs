@@ -3,8 +3,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Simulation.Time;
 
-/// <summary>Runs asynchronous code on the world's one thread and in its time, so that the seed decides its order.</summary>
-/// <remarks>Without a synchronization context, what awaits a task continues inside the call that completes it.</remarks>
+/// <summary>Runs asynchronous code on the world's thread and in its time, so the seed decides its order.</summary>
+/// <remarks>Without a synchronization context, an await continues inside the call that completes its task.</remarks>
 internal sealed class VirtualTasks(VirtualTime time) : IWorkloadClock
 {
     private readonly int _thread = Environment.CurrentManagedThreadId;
