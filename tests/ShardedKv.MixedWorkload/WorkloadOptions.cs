@@ -39,6 +39,9 @@ public sealed record WorkloadOptions(int Seed, string Prefix, Func<Key, ShardId>
     /// <summary>Whether some requests carry a fencing token that was never issued.</summary>
     public bool ForgesTokens { get; init; } = true;
 
+    /// <summary>Whether a transaction may have several conditions on one key.</summary>
+    public bool ComparesKeysTwice { get; init; } = true;
+
     /// <summary>How long the start and the end of a round wait for the store before they call it stuck.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(2);
 

@@ -105,7 +105,8 @@ internal sealed class RequestGenerator
 
     private Transaction NextTransaction()
     {
-        var compares = Some(0, 3, NextKey).Select(key => new Compare(key, _operations.NextCondition(key))).ToArray();
+        var keys = _options.ComparesKeysTwice ? Some(0, 3, NextKey) : [.. Some(0, 3, NextKey).Distinct()];
+        var compares = keys.Select(key => new Compare(key, _operations.NextCondition(key))).ToArray();
         return new Transaction([.. compares], Some(1, 3, NextOperation), Some(0, 2, NextOperation));
 
         KvRequest NextOperation() =>

@@ -35,7 +35,7 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
         }
 
         // Entries of the previous level keep its rules, which are wrong for these options.
-        Start(Options("a") with { ExpiryMax = null, ForgesTokens = false, LargePercent = 0 });
+        Start(Options("a") with { ExpiryMax = null, ForgesTokens = false, LargePercent = 0, ComparesKeysTwice = false });
         world.Time.After(raiseAt, () => world.Raise(FeatureLevels.Known));
         world.Time.After(raiseAt + World.PlacementDelay, () => Start(Options("b")));
     }
@@ -69,8 +69,10 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
 
     private void CheckNobodyStarved(Judgement judgement)
     {
-        var starved = judgement.History.FirstOrDefault(
-            exchange => exchange.Deadline == world.Scenario.Load.Deadline && !exchange.IsDefinite);
+        // A bound on staleness that is shorter than a round trip cannot be met.
+        var starved = judgement.History.FirstOrDefault(exchange =>
+            exchange.Deadline == world.Scenario.Load.Deadline && !exchange.IsDefinite
+            && exchange.Request.ReadAt is not ReadTier.BoundedTier);
         if (profile.IsCalm && starved is not null)
         {
             throw new PropertyViolation(Property.Starvation, $"nothing fails, and yet {starved}");

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
+using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Reports;
 using ShardedKv.Simulation.Time;
 
@@ -8,12 +9,34 @@ namespace ShardedKv.Simulation.Clients;
 /// <summary>The simulated cluster as an <see cref="IKvStore"/>. Each request goes to a random region.</summary>
 internal sealed class RegionDoor(World world, VirtualTasks tasks, SeededRandom random) : IKvStore
 {
+    /// <summary>Every request must be answered this soon after its deadline.</summary>
+    private static readonly TimeSpan LatenessMax = TimeSpan.FromSeconds(1);
+
+    private int _requests;
+
     public Task<KvReply> AskAsync(
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
-        tasks.Begin<KvReply>(answer =>
+        tasks.Begin<KvReply>(answer => Ask(request, deadline ?? world.Scenario.Load.Deadline, answer));
+
+    private void Ask(KvRequest request, TimeSpan deadline, Action<KvReply> answer)
+    {
+        var (number, isAnswered) = (++_requests, false);
+        world.Trace.Line("mixed", $"asks #{number} within {deadline.TotalMilliseconds}ms: {MessageText.Of(request)}");
+        random.Pick(world.Regions).Accept(new ClientCall(new Call(0, request, 0, world.Time.Now), Told), deadline);
+        world.Time.After(deadline + LatenessMax, () =>
         {
-            world.Trace.Line("mixed", $"asks {MessageText.Of(request)}");
-            var call = new ClientCall(new Call(0, request, 0, world.Time.Now), answer);
-            random.Pick(world.Regions).Accept(call, deadline ?? world.Scenario.Load.Deadline);
+            if (!isAnswered)
+            {
+                throw new PropertyViolation(
+                    Property.Liveness, $"request #{number} is not answered by its deadline: {MessageText.Of(request)}");
+            }
         });
+
+        void Told(KvReply reply)
+        {
+            isAnswered = true;
+            world.Trace.Line("mixed", $"is told #{number}: {MessageText.Of(reply)}");
+            answer(reply);
+        }
+    }
 }

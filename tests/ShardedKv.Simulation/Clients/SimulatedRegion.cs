@@ -6,6 +6,7 @@ using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Network;
+using ShardedKv.Simulation.Reports;
 using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Clients;
@@ -123,6 +124,8 @@ internal sealed class SimulatedRegion
                     _world.Checks.Asked(stamp);
                 }
 
+                _world.Trace.Line(
+                    "region", $"{_endpoint} sends {request.Correlation}: {MessageText.Of(request.Request)}");
                 var packet = new RequestPacket(_endpoint, request.Correlation, request.Group, request.IsWrite, request.Bytes);
                 _world.Network.Send(_endpoint, _world.NodeOf(effect.Target!.Value).Number, packet);
             }

@@ -35,6 +35,9 @@ internal static class MessageText
         Delete delete => $"delete {delete.Key}",
         Get get => $"get {get.Key}",
         Scan scan => $"scan {(scan.Descending ? "down " : "")}{scan.Content} of {scan.Range.From}..{scan.Range.To} after {scan.After}, {scan.Limit} at most",
+        Transaction whole => $"if ({string.Join(", ", whole.If.Select(one => $"{one.Key} {Of(one.Condition)}"))}) "
+            + $"then ({string.Join(", ", whole.Then.Select(Of))}) else ({string.Join(", ", whole.Else.Select(Of))})",
+        TransactionStep step => $"{step.Kind} {step.Decision} at {step.Key} of {step.Transaction}",
         _ => request.ToString(),
     };
 
