@@ -21,6 +21,10 @@ internal sealed class LegacyTransactionCoordinator : TransactionGathering
     public LegacyTransactionCoordinator(Transaction transaction, Guid firstAttempt)
         : base(transaction) => Attempt = firstAttempt;
 
+    /// <summary>A <see cref="TransactionCoordinator"/> has already found that the id is not this transaction's.
+    /// </summary>
+    public bool IsFallback { get; init; }
+
     private bool IsDeciding => prepared == Parts.Count - 1;
 
     protected override IReadOnlyList<KvRequest> FirstSteps() => [Next()];
@@ -80,9 +84,17 @@ internal sealed class LegacyTransactionCoordinator : TransactionGathering
         return Next();
     }
 
+    private KvReply UsedByNewerCoordinator() => IsFallback
+        ? Rejections.Of(RejectReason.RequestIdReused)
+        : new OutcomeUnknown(
+            "the cluster's feature level has just risen, and this node cannot tell yet whether the transaction was "
+            + "applied; send it again with the same id");
+
     private void Fail(KvReply reply)
     {
-        Result = Failure(reply, mayCommit: IsDeciding && releasing == 0);
+        Result = reply is Rejected { Reason: RejectReason.FeatureLevel } && IsDeciding && prepared > 0
+            ? UsedByNewerCoordinator()
+            : Failure(reply, mayCommit: IsDeciding && releasing == 0);
         var locked = Participants.Take(reply is OutcomeUnknown ? prepared + 1 : prepared);
         if (releasing > 0 || (!IsDeciding && Transaction.Id is null))
         {

@@ -162,7 +162,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         if (reply is Rejected { Reason: RejectReason.RequestIdReused } && Parts.Count > 1)
         {
             // This may be a retry from before the cluster's level rose. If not, the other coordinator is refused too.
-            legacy = new LegacyTransactionCoordinator(Transaction, name);
+            legacy = new LegacyTransactionCoordinator(Transaction, name) { IsFallback = true };
             return legacy.Begin(cluster.Configuration, cluster.Hashing)[0];
         }
 

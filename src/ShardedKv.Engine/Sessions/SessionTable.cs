@@ -133,7 +133,7 @@ internal sealed class SessionTable(byte[] prefix)
     {
         if (command.Digest is { } digest)
         {
-            return Known(command.Name ?? command.Session.Session, digest, now, limits);
+            return Known(command.Request, command.Name ?? command.Session.Session, digest, now, limits);
         }
 
         return Refusal(command.Session.OpenedAt, now, limits) is null
@@ -200,20 +200,21 @@ internal sealed class SessionTable(byte[] prefix)
     /// <summary>A request with an id is a session of its own, which begins when it is done first and whoever asks again names by the id alone.
     /// Those of clients are never kept out by them: each kind has a bound.</summary>
     private KvReply? JudgeIdentified(in CommandView command, RequestDigest digest, LogTime now, StoreLimits limits) =>
-        Known(command.Session.Session, digest, now, limits)
+        Known(command.Request, command.Session.Session, digest, now, limits)
             ?? (identifiedCount >= limits.SessionsMax || identifiedValueBytes >= IdentifiedValueBytesMax ? new Busy(IdentifiedRetryAfter) : null);
 
     /// <summary>A client's session is known by the client alone, as it comes from any node; the shard has one of it at a time.</summary>
     /// <returns>Null: the command goes on to be judged as one of a session.</returns>
     private KvReply? JudgeNumbered(in CommandView command, SessionId name, LogTime now, StoreLimits limits) =>
         command.Digest is not { } digest ? Rejections.Of(RejectReason.Malformed)
-        : Known(name, digest, now, limits) is { } known ? known
+        : Known(command.Request, name, digest, now, limits) is { } known ? known
         : numbered.TryGetValue(command.Session.Session, out var opened) && opened != command.Session && Refusal(opened.OpenedAt, now, limits) != RejectReason.SessionExpired
             ? Rejections.Of(RejectReason.SessionInFuture) with { ShardTime = opened.OpenedAt }
         : null;
 
     /// <returns>Null: no request of that name was done.</returns>
-    private KvReply? Known(SessionId name, RequestDigest digest, LogTime now, StoreLimits limits)
+    private KvReply? Known(
+        in RequestView request, SessionId name, RequestDigest digest, LogTime now, StoreLimits limits)
     {
         if (!identified.TryGetValue(name, out var first) || Refusal(first.OpenedAt, now, limits) == RejectReason.SessionExpired)
         {
@@ -221,8 +222,24 @@ internal sealed class SessionTable(byte[] prefix)
         }
 
         var known = sessions[first].Find(name);
-        return known.Of!.Value.Digest == digest ? known.Reply.ToReply() : Rejections.Of(RejectReason.RequestIdReused);
+        var kept = known.Reply.ToReply();
+        if (known.Of!.Value.Digest == digest)
+        {
+            return kept;
+        }
+
+        var reason = MayBeRetryOfAttempt(request, kept) ? RejectReason.FeatureLevel : RejectReason.RequestIdReused;
+        return Rejections.Of(reason);
     }
+
+    /// <summary>
+    /// Whether the request commits by the earlier rules a transaction whose id a newer coordinator has used. The two
+    /// make different digests, so this may be a retry through a node that has not heard of the raised level yet.
+    /// </summary>
+    private static bool MayBeRetryOfAttempt(in RequestView request, KvReply kept) =>
+        request.Kind == RequestKind.Transaction
+        && TransactionCodec.Read(request.Value) is { Kind: StepKind.Commit, IsAttempt: false, Keys.Count: > 0 }
+        && kept is StepDone done && StepResult.Of(done).Attempt is not null;
 
     /// <summary>What a numbered session has answered up to there is known no more.</summary>
     private void Forget(SessionKey key, SessionReplies session, long sequence)
