@@ -17,7 +17,7 @@ namespace ShardedKv.Core.Routing;
 internal sealed class TransactionCoordinator(Transaction transaction, Func<SessionId> newId)
     : TransactionGathering(transaction)
 {
-    /// <summary>The place of the step that claims the id. Prepares and the commit use place 0.</summary>
+    /// <summary>The place of the step that claims the id. If it is answered last, later steps inherit it.</summary>
     private const int ClaimPlace = 1;
 
     private readonly Guid name = FirstId(transaction, newId);
@@ -66,8 +66,9 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             return reply is StepDone done ? Decided(Decider.Read(done)) : CommitFailed(reply);
         }
 
-        isClaiming &= part != ClaimPlace;
-        isPreparing &= part == ClaimPlace || reply is OutcomeUnknown;
+        var isClaim = isClaiming && part == ClaimPlace;
+        isClaiming &= !isClaim;
+        isPreparing &= isClaim || reply is OutcomeUnknown;
         if (reply is Rejected { Reason: RejectReason.LockLost } && digest is not null)
         {
             // An earlier attempt may have committed while the token was valid. The deciding shard knows.
@@ -79,7 +80,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             ReleaseBeforeCommit();
             return null;
         }
-        else if (part != ClaimPlace)
+        else if (!isClaim)
         {
             Parts[prepared].Result = Parts[prepared].Read(done);
             if (++prepared < Parts.Count - 1)

@@ -159,10 +159,11 @@ internal sealed class BankBench
     }
 
     /// <summary>The cluster rises to the newest feature level.</summary>
-    public void RaiseLevel()
+    /// <param name="regions">Only the first so many regions hear of it.</param>
+    public void RaiseLevel(int regions = int.MaxValue)
     {
         _meta = _meta with { Version = _meta.Version + 1, FeatureLevel = FeatureLevels.Known };
-        _regions.ForEach(region => region.Configure(_meta, new MonotonicTime(_time)));
+        _regions.Take(regions).ToList().ForEach(region => region.Configure(_meta, new MonotonicTime(_time)));
     }
 
     /// <summary>A region is gone with all that waits for it; another is in its place. What it has sent may arrive yet.</summary>

@@ -202,6 +202,38 @@ public sealed class TransactionRetryTests
     }
 
     [Fact]
+    public void A_retry_through_a_node_that_has_not_heard_of_the_upgrade_is_not_refused()
+    {
+        _bench = new BankBench(regions: 2, level: FeatureLevels.TransactionParts);
+        _bench.RaiseLevel(regions: 1);
+        var first = Assert.IsType<TransactionDone>(_bench.Do(Order));
+
+        _bench.Ask("again", Order, region: 1);
+        _bench.Run(milliseconds: 200);
+
+        Assert.IsType<OutcomeUnknown>(_bench.AnswerTo("again"));
+        Assert.Equal(0, _bench.LockedKeys);
+        Assert.Equal(first, _bench.Do(Order));
+        Assert.Equal(["1", "1", "1"], Texts(_bench.Do(new GetMany([.. Keys]))));
+    }
+
+    [Fact]
+    public void An_aborted_attempt_whose_claim_was_answered_last_is_tried_again()
+    {
+        _bench.IsDelayed = request => request is TransactionStep { Kind: StepKind.Ask or StepKind.Commit };
+        _bench.Ask("slow", Order);
+        _bench.Settle();
+        _bench.IsDelayed = request => request is TransactionStep { Kind: StepKind.Commit };
+        _bench.Run(milliseconds: 3000);
+        Assert.Equal(0, _bench.LockedKeys);
+
+        _bench.IsDelayed = _ => false;
+        _bench.Run(milliseconds: 200);
+
+        Assert.Equal(["1", "1", "1"], Texts(Assert.IsType<TransactionDone>(_bench.AnswerTo("slow"))));
+    }
+
+    [Fact]
     public void A_read_does_not_wait_for_transactions_that_lock_its_key_after_it_began()
     {
         var transfer = new Transaction([], [new Increment(Keys[0]), new Increment(Keys[1])], []);
