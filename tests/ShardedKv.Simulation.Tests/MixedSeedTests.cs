@@ -22,6 +22,18 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     [Fact]
     public void Fresh_seeds_are_clean() => Run((ulong)Random.Shared.NextInt64(1_000_000, long.MaxValue), seeds: 200);
 
+    /// <summary>As with <see cref="FoundSeeds"/>, a test of the engine tells each story itself.</summary>
+    [Theory]
+    [InlineData(10984, "a transaction's second attempt was never answered")]
+    [InlineData(5368, "a transaction's retry was refused by a node that had not heard of the raised level")]
+    [InlineData(16, "a key that a transaction had prepared expired before it was applied")]
+    public void A_seed_that_found_something_is_clean(int seed, string found)
+    {
+        var result = SeedRun.Run((ulong)seed, worlds: WorldKind.Mixed);
+
+        Assert.True(result.Violation is null, $"{result.Violation?.Message}; this seed once found that {found}");
+    }
+
     /// <summary>Uploads and downloads run on tasks, which must not take their order from threads or a clock.</summary>
     [Theory]
     [InlineData(1), InlineData(2)]
