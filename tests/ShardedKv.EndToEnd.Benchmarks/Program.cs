@@ -65,6 +65,13 @@ switch (args)
             return 0;
         }
 
+    case ["idle-watchers", .. var rest] when Count(rest, otherwise: 5, max: 100) is { } rounds:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await IdleWatchersMeasurement.RunAsync(rounds, folder.Sub("data"), Console.Out);
+            return 0;
+        }
+
     case ["expiry", .. var rest] when Count(rest, otherwise: 50_000, max: 1_000_000) is { } keys:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
@@ -137,7 +144,8 @@ switch (args)
             "\n\n", "One of these:", MovesOptions.Usage, EtcdOptions.Usage, BuildsComparison.Usage, DoorsMeasurement.Usage, ScanComparison.Usage, WatchComparison.Usage,
             TransactionsComparison.Usage, LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, SteadyExpiryMeasurement.Usage,
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
-            StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage));
+            StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage,
+            IdleWatchersMeasurement.Usage));
         return 1;
 }
 
