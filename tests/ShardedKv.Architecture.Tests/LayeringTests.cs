@@ -20,7 +20,10 @@ public sealed class LayeringTests
         ["ShardedKv.Cluster"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Cluster.Sharding", "Akka.Cluster.Tools", "Akka.DistributedData", "Akka.Hosting", "Akka.DependencyInjection"],
         ["ShardedKv.Hosting"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Discovery", "Akka.Hosting", "Akka.DependencyInjection"],
         ["ShardedKv.TestKit"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka"],
-        ["ShardedKv.Node"] = ["ShardedKv.Core", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Hocon", .. ActorRuntime],
+
+        // The engine is only for obsolete members that take or return its MetaState. DoorTests keeps HTTP free of it.
+        ["ShardedKv.Node"] =
+            ["ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Hocon", .. ActorRuntime],
         ["ShardedKv.Cli"] =
             ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Client", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Node", "ShardedKv.Hocon", .. ActorRuntime],
     };
