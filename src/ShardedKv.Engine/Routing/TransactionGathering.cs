@@ -129,7 +129,7 @@ internal abstract class TransactionGathering(Transaction transaction) : Gatherin
     protected KvReply Failure(KvReply reply, bool mayCommit) => reply switch
     {
         // Only the deciding shard knows whether this is a retry of a transaction that has committed.
-        Unavailable or OutcomeUnknown when transaction.Id is not null => new OutcomeUnknown(
+        _ when transaction.Id is not null && IsTimeout(reply) => new OutcomeUnknown(
             "a shard did not answer in time, so it is not known whether the transaction was applied; "
             + "send it again with the same id"),
         OutcomeUnknown when !mayCommit => new Unavailable("a shard did not answer in time; nothing was done"),
@@ -151,6 +151,10 @@ internal abstract class TransactionGathering(Transaction transaction) : Gatherin
             Finish();
         }
     }
+
+    /// <summary>A step whose keys are locked is answered so when its deadline would pass before the next try.</summary>
+    private static bool IsTimeout(KvReply reply) =>
+        reply is Unavailable or OutcomeUnknown || reply == TransactionWrites.Locked;
 
     private int? FirstComparisonOf(Key? key) =>
         key is null ? null : transaction.If.TakeWhile(compare => compare.Key != key).Count();

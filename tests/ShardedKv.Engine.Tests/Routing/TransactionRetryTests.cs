@@ -34,6 +34,20 @@ public sealed class TransactionRetryTests
         Assert.True(Assert.IsType<OutcomeUnknown>(_bench.AnswerTo("retry")).MaySendAgain);
     }
 
+    [Fact]
+    public void A_retry_whose_time_runs_out_behind_another_transaction_has_an_unknown_outcome()
+    {
+        _bench.Do(Order);
+        _bench.IsDelayed = request => request is TransactionStep { Kind: StepKind.Commit };
+        _bench.Ask("other", Order with { Id = null });
+        _bench.Settle();
+
+        _bench.Ask("retry", Order, deadline: TimeSpan.FromMilliseconds(3));
+        _bench.Settle();
+
+        Assert.IsType<OutcomeUnknown>(_bench.AnswerTo("retry"));
+    }
+
     /// <param name="isLate">The prepare arrives after the step that releases it.</param>
     [Theory, InlineData(false), InlineData(true)]
     public void A_transaction_that_times_out_with_a_prepare_in_flight_leaves_no_key_locked(bool isLate)
