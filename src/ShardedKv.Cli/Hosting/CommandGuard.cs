@@ -8,12 +8,16 @@ using ShardedKv.Cli.Verbs;
 namespace ShardedKv.Cli.Hosting;
 
 /// <summary>The process between <c>skv lock</c> and its command. It reads a pipe whose other end only <c>skv lock</c>
-/// holds. Each byte is a signal to pass on. The pipe closes when <c>skv lock</c> loses the lock or ends in any way,
-/// and then the guard ends the command with all its descendants.</summary>
+/// holds. Each byte is a signal to pass on, or reports a renewal. The guard ends the command with all its descendants
+/// when the pipe closes, because <c>skv lock</c> has lost the lock or has ended, or when the renewals stop, because it
+/// is paused.</summary>
 /// <remarks>Rejected: PR_SET_PDEATHSIG, which .NET cannot set between fork and exec, and which would not reach the
 /// command's children.</remarks>
 internal sealed class CommandGuard
 {
+    /// <summary>The byte that reports a renewal of the lock. No signal has this number.</summary>
+    public const int Renewed = 0;
+
     private const string Marker = "--guard-of-locked-command";
 
     /// <summary>The exit code of shells for a program that cannot be run.</summary>
@@ -22,11 +26,15 @@ internal sealed class CommandGuard
     /// <summary>How long after skv's report of a SIGINT the guard's own copy of that signal may arrive.</summary>
     private static readonly TimeSpan InterruptDelayMax = TimeSpan.FromMilliseconds(300);
 
-    private readonly TimeSpan _grace;
+    /// <summary>Timers cannot wait for as long as a lock can last.</summary>
+    private static readonly TimeSpan WaitMax = TimeSpan.FromDays(1);
+
+    private readonly TimeSpan _lasts;
+    private long _renewedAt = Stopwatch.GetTimestamp();
     private int _ownInterrupts;
     private volatile bool _wasSignalled;
 
-    private CommandGuard(TimeSpan grace) => _grace = grace;
+    private CommandGuard(TimeSpan lasts) => _lasts = lasts;
 
     /// <summary>Signals that end a process and are also sent to whole process groups. The guard must outlive them.
     /// The numbers are SIGUSR1, SIGUSR2 and SIGALRM.</summary>
@@ -36,17 +44,20 @@ internal sealed class CommandGuard
         .. OperatingSystem.IsLinux() ? [(PosixSignal)10, (PosixSignal)12, (PosixSignal)14] : Array.Empty<PosixSignal>(),
     ];
 
+    /// <summary>How long the command has to end by itself: the last tenth of the lock's time.</summary>
+    public static TimeSpan GraceOf(TimeSpan lasts) => lasts / 10;
+
     /// <param name="pipe">The handle of the pipe's reading end, which the guard inherits.</param>
-    /// <param name="grace">How long the command has to end by itself.</param>
-    public static ProcessStartInfo StartInfo(string pipe, TimeSpan grace, string[] command) =>
-        OwnProgram.With([Marker, pipe, grace.ToString("c", CultureInfo.InvariantCulture), .. command]);
+    /// <param name="lasts">How long the lock lasts after each renewal.</param>
+    public static ProcessStartInfo StartInfo(string pipe, TimeSpan lasts, string[] command) =>
+        OwnProgram.With([Marker, pipe, lasts.ToString("c", CultureInfo.InvariantCulture), .. command]);
 
     /// <returns>The command's exit code; null if the arguments are not from <see cref="StartInfo"/>.</returns>
     public static Task<int>? RunIfAsked(string[] args) =>
         args is [Marker, var pipe, var time, _, ..]
         && int.TryParse(pipe, NumberStyles.None, CultureInfo.InvariantCulture, out var descriptor)
-        && TimeSpan.TryParseExact(time, "c", CultureInfo.InvariantCulture, out var grace)
-            ? new CommandGuard(grace).RunAsync(descriptor, args[3..])
+        && TimeSpan.TryParseExact(time, "c", CultureInfo.InvariantCulture, out var lasts)
+            ? new CommandGuard(lasts).RunAsync(descriptor, args[3..])
             : null;
 
     /// <summary>With a name of its own, the guard survives a command that kills all processes named skv.</summary>
@@ -120,15 +131,25 @@ internal sealed class CommandGuard
             CancellationToken.None,
             TaskCreationOptions.LongRunning,
             TaskScheduler.Default);
-        await Task.WhenAny(closed, tree.Root.WaitForExitAsync()).ConfigureAwait(false);
+        var expired = ExpiredAsync();
+        var isExpired = await Task.WhenAny(closed, tree.Root.WaitForExitAsync(), expired).ConfigureAwait(false) == expired;
 
         // A command that ends by itself may leave a daemon running on purpose.
-        if (closed.IsCompleted || _wasSignalled || tree.WasKilled)
+        if (closed.IsCompleted || isExpired || _wasSignalled || tree.WasKilled)
         {
-            await tree.EndAsync(_grace).ConfigureAwait(false);
+            await tree.EndAsync(GraceOf(_lasts)).ConfigureAwait(false);
         }
 
-        return tree.Root.ExitCode;
+        return isExpired ? (int)ExitCode.LockTaken : tree.Root.ExitCode;
+    }
+
+    /// <summary>Completes when only the grace is left of the lock's time.</summary>
+    private async Task ExpiredAsync()
+    {
+        while (_lasts - GraceOf(_lasts) - Stopwatch.GetElapsedTime(Volatile.Read(ref _renewedAt)) is { Ticks: > 0 } left)
+        {
+            await Task.Delay(left < WaitMax ? left + TimeSpan.FromMilliseconds(1) : WaitMax).ConfigureAwait(false);
+        }
     }
 
     /// <summary>Returns when the pipe closes.</summary>
@@ -138,6 +159,12 @@ internal sealed class CommandGuard
         using var pipe = new AnonymousPipeClientStream(PipeDirection.In, handle);
         while (pipe.ReadByte() is >= 0 and var signal)
         {
+            if (signal == Renewed)
+            {
+                Volatile.Write(ref _renewedAt, Stopwatch.GetTimestamp());
+                continue;
+            }
+
             _wasSignalled = true;
             if (signal != Posix.Interrupt)
             {

@@ -14,19 +14,20 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
     /// <summary>How much longer than the command's grace this process waits for the guard to end the command.</summary>
     private static readonly TimeSpan GuardDelayMax = TimeSpan.FromSeconds(1);
 
-    /// <param name="grace">How long the command has to end by itself once the lock is lost.</param>
+    /// <param name="lasts">How long the lock lasts after each renewal.</param>
     /// <returns>What to exit with.</returns>
-    public async Task<int> RunAsync(HeldLock held, TimeSpan grace)
+    public async Task<int> RunAsync(HeldLock held, TimeSpan lasts)
     {
         using var pipe = new AnonymousPipeServerStream(PipeDirection.Out, HandleInheritability.Inheritable);
-        var start = CommandGuard.StartInfo(pipe.GetClientHandleAsString(), grace, command);
+        var start = CommandGuard.StartInfo(pipe.GetClientHandleAsString(), lasts, command);
         start.Environment[TokenVariable] = held.Token.ToString();
         try
         {
             using var guard = new ProcessTree(start);
             pipe.DisposeLocalCopyOfClientHandle();
             signals.PassOn(signal => Send(pipe, signal));
-            return await WaitAsync(guard, pipe, grace, held.Lost).ConfigureAwait(false);
+            held.Renewed += () => Send(pipe, CommandGuard.Renewed);
+            return await WaitAsync(guard, pipe, CommandGuard.GraceOf(lasts), held.Lost).ConfigureAwait(false);
         }
         catch (Win32Exception failure)
         {
@@ -65,11 +66,11 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
         return guard.Root.ExitCode;
     }
 
-    private static void Send(Stream pipe, int signal)
+    private static void Send(Stream pipe, int message)
     {
         try
         {
-            pipe.WriteByte((byte)signal);
+            pipe.WriteByte((byte)message);
         }
         catch (Exception closed) when (closed is IOException or ObjectDisposedException)
         {

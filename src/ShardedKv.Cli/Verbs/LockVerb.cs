@@ -68,7 +68,7 @@ internal sealed class LockVerb
 
             await using (held.ConfigureAwait(false))
             {
-                return await new LockedCommand(command, signals).RunAsync(held, lasts / 10).ConfigureAwait(false);
+                return await new LockedCommand(command, signals).RunAsync(held, lasts).ConfigureAwait(false);
             }
         }
         catch (LockException refused)

@@ -24,6 +24,9 @@ public sealed class HeldLock : IAsyncDisposable
         _renewals = RenewAsync(time, hasWaited ? time.GetTimestamp() : asked, hasWaited ? held.ExpiresIn : request.For, hasWaited);
     }
 
+    /// <summary>Raised after each successful renewal. Handlers must not block or throw.</summary>
+    internal event Action? Renewed;
+
     public LockToken Token { get; }
 
     /// <summary>Cancelled when the lock could not be renewed: a tenth of its time before it may be somebody else's, or once it is.</summary>
@@ -71,6 +74,7 @@ public sealed class HeldLock : IAsyncDisposable
                 {
                     case LockHeld:
                         (since, lasts, pause) = (asked, _request.For * 0.9, _request.For / 3);
+                        Renewed?.Invoke();
                         break;
                     case { MaySendAgain: true }:
                         pause = _request.For / 30;

@@ -57,6 +57,33 @@ public sealed class LockedCommandTests : IAsyncLifetime
     }
 
     [Fact]
+    public async Task A_command_runs_for_longer_than_the_locks_time_while_skv_renews_it()
+    {
+        using var skv = Start("sleep 7; echo done", lasts: "6s");
+
+        Assert.Equal((0, "done\n"), await EndAsync(skv));
+    }
+
+    [Fact]
+    public async Task The_command_ends_with_the_locks_time_while_skv_is_paused()
+    {
+        using var skv = Start("trap 'echo ended; exit' TERM; sleep 60 & echo begins; wait", lasts: "6s");
+        await LineAsync(skv);
+
+        Signals.Send(skv.Id, Signals.Stop);
+        try
+        {
+            Assert.Equal("ended", await LineAsync(skv));
+        }
+        finally
+        {
+            Signals.Send(skv.Id, Signals.Continue);
+        }
+
+        Assert.Equal((14, ""), await EndAsync(skv));
+    }
+
+    [Fact]
     public async Task The_command_ends_and_the_lock_is_released_when_its_guard_is_killed()
     {
         using var skv = Start(Family);
