@@ -33,7 +33,7 @@ internal static class TransactionVerb
             var code = await verb.RunAsync(
                 arguments,
                 async token => asked = await input
-                    .ReadAsync(arguments, TransactionJson.TextBytesMax, TransactionJson.Read, token)
+                    .ReadAsync(arguments, TransactionJson.TextBytesMax, TransactionJson.ReadAsWritten, token)
                     .ConfigureAwait(false),
                 async reply =>
                 {

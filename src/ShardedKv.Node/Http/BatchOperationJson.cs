@@ -10,7 +10,15 @@ internal static class BatchOperationJson
     private const string Operations = "get, put, append, increment, puthash, expire and delete";
 
     /// <exception cref="FormatException">It is none.</exception>
-    public static KvRequest Read(JsonFields fields)
+    public static KvRequest Read(JsonFields fields) => ReadAsWritten(fields) switch
+    {
+        CompareAndDelete { Condition: IfPresent } delete => new Delete(delete.Key),
+        var operation => operation,
+    };
+
+    /// <summary>Also keeps a condition that makes no difference to the store.</summary>
+    /// <exception cref="FormatException">It is none.</exception>
+    public static KvRequest ReadAsWritten(JsonFields fields)
     {
         fields.MustBeObject();
         var op = fields.Element.TryGetProperty("op", out var name) && name.ValueKind == JsonValueKind.String ? name.GetString()! : throw fields.Wrong($"has no op; there are {Operations}");
@@ -32,7 +40,7 @@ internal static class BatchOperationJson
             "put" => Condition(fields) is { } condition
                 ? new CompareAndSet(key, condition, fields.Value()) { ExpiresAfter = fields.ExpiresAfter() }
                 : new Put(key, fields.Value()) { ExpiresAfter = fields.ExpiresAfter() },
-            "delete" => Condition(fields) is { } condition and not IfPresent ? new CompareAndDelete(key, condition) : new Delete(key),
+            "delete" => Condition(fields) is { } condition ? new CompareAndDelete(key, condition) : new Delete(key),
             "append" => new Append(key, fields.Value()),
             "puthash" => new PutHash(key, fields.Value()),
             "expire" => new Expire(key, fields.ExpiresAfter()),

@@ -22,7 +22,13 @@ internal static class TransactionJson
     /// <summary>A list that is left out is empty.</summary>
     /// <param name="text">UTF-8.</param>
     /// <exception cref="FormatException">The text is no transaction; says what is wrong with which comparison or operation.</exception>
-    public static Transaction Read(ReadOnlyMemory<byte> text) => JsonFields.Read(text, Form, root =>
+    public static Transaction Read(ReadOnlyMemory<byte> text) => Read(text, BatchOperationJson.Read);
+
+    /// <inheritdoc cref="BatchOperationJson.ReadAsWritten"/>
+    public static Transaction ReadAsWritten(ReadOnlyMemory<byte> text) => Read(text, BatchOperationJson.ReadAsWritten);
+
+    private static Transaction Read(
+        ReadOnlyMemory<byte> text, Func<JsonFields, KvRequest> operation) => JsonFields.Read(text, Form, root =>
     {
         if (root.ValueKind != JsonValueKind.Object)
         {
@@ -35,7 +41,9 @@ internal static class TransactionJson
         }
 
         return new Transaction(
-            List(root, "if", "comparison", ReadCompare), List(root, "then", "operation", BatchOperationJson.Read), List(root, "else", "operation", BatchOperationJson.Read));
+            List(root, "if", "comparison", ReadCompare),
+            List(root, "then", "operation", operation),
+            List(root, "else", "operation", operation));
     });
 
     /// <summary>Each reply on a line of its own.</summary>

@@ -29,6 +29,7 @@ public sealed class OperationConditionTests : IAsyncLifetime
     [InlineData("""{"op":"put","key":"owner","value":"q","ifAbsent":true}""", "owner")]
     [InlineData("""{"op":"delete","key":"owner","ifValue":"eve"}""", "owner")]
     [InlineData("""{"op":"delete","key":"gone","ifValue":"eve"}""", "gone")]
+    [InlineData("""{"op":"delete","key":"gone","ifPresent":true}""", "gone")]
     public async Task A_transaction_warns_of_an_operation_whose_own_condition_failed(string operation, string key)
     {
         var (code, _, error) = await RunAsync("transaction", $$"""{"then":[{{operation}},{{Other}}]}""");
