@@ -63,7 +63,11 @@ internal static class CommandLine
         return root;
     }
 
-    public static Task<int> RunAsync(string[] args) => CommandGuard.RunIfAsked(args) ?? RunVerbAsync(args);
+    public static Task<int> RunAsync(string[] args)
+    {
+        BestEffortWriter.WrapStandardError();
+        return CommandGuard.RunIfAsked(args) ?? RunVerbAsync(args);
+    }
 
     private static async Task<int> RunVerbAsync(string[] args)
     {

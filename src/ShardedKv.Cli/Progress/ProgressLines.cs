@@ -49,9 +49,13 @@ internal sealed class ProgressLines(TextWriter console, TimeProvider time) : Pro
             {
                 _shown = time.GetTimestamp();
                 var rate = _done / Math.Max(0.001, time.GetElapsedTime(_began).TotalSeconds);
-                console.WriteLine(_total == 0
-                    ? $"{what}: nothing was to be done"
-                    : $"{what}: {(unit == "bytes" ? Amount.Of(_done, unit) : _done.ToString(CultureInfo.InvariantCulture))} of {Amount.Of(_total, unit)} ({Amount.Of(rate, unit)}/s)");
+                var done = unit == "bytes" ? Amount.Of(_done, unit) : _done.ToString(CultureInfo.InvariantCulture);
+                console.WriteLine((_done, _total) switch
+                {
+                    (0, 0) => $"{what}: nothing was to be done",
+                    (_, 0) => $"{what}: {Amount.Of(_done, unit)} ({Amount.Of(rate, unit)}/s)",
+                    _ => $"{what}: {done} of {Amount.Of(_total, unit)} ({Amount.Of(rate, unit)}/s)",
+                });
             }
         }
     }

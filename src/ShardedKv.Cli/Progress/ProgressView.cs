@@ -6,7 +6,7 @@ internal abstract class ProgressView
 {
     public static ProgressView ForConsole() => Console.IsErrorRedirected ? new ProgressLines(Console.Error, TimeProvider.System) : new ProgressBars();
 
-    /// <param name="total">Of what the meter is given; 0: nothing to do.</param>
+    /// <param name="total">Of what the meter is given; 0: it is not known, or there is nothing to do.</param>
     /// <param name="unit">In the plural.</param>
     public abstract Task RunAsync(string what, long total, string unit, Func<IMeter, Task> work);
 }

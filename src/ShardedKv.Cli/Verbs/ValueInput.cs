@@ -51,7 +51,7 @@ internal sealed class ValueInput
             var bytes = await ReadAsync(input, cancellation).ConfigureAwait(false);
             if (bytes.Length > StoreLimits.ValueBytesCeiling)
             {
-                return new BegunValue(bytes, input, file is null ? null : new FileInfo(file));
+                return new BegunValue(bytes, input, file is not null && input.CanSeek ? new FileInfo(file) : null);
             }
 
             await input.DisposeAsync().ConfigureAwait(false);
@@ -84,7 +84,7 @@ internal sealed class ValueInput
 
 /// <summary>A value as it is read.</summary>
 /// <param name="Rest">What comes behind the bytes; null: nothing.</param>
-/// <param name="File">Where it comes from; null: no file.</param>
+/// <param name="File">Where it comes from; null: standard input or a pipe.</param>
 internal sealed record BegunValue(byte[] Bytes, Stream? Rest, FileInfo? File) : IAsyncDisposable
 {
     public ValueTask DisposeAsync() => Rest?.DisposeAsync() ?? default;

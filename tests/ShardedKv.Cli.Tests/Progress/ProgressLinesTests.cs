@@ -28,6 +28,19 @@ public sealed class ProgressLinesTests
     }
 
     [Fact]
+    public async Task Work_of_an_unknown_size_shows_what_was_done()
+    {
+        await new ProgressLines(_console, _clock).RunAsync("storing", 0, "rows", meter =>
+        {
+            _clock.Seconds = 1;
+            meter.Add(200);
+            return Task.CompletedTask;
+        });
+
+        Assert.Equal(["storing: 200 rows (200 rows/s)"], Lines());
+    }
+
+    [Fact]
     public async Task Work_that_fails_shows_no_end()
     {
         await Assert.ThrowsAsync<IOException>(() => new ProgressLines(_console, _clock).RunAsync(

@@ -32,6 +32,16 @@ public sealed class MessageTextTests
         Assert.InRange(error.Length, 1, 1000);
     }
 
+    [Theory, InlineData("2>&-"), InlineData("2>/dev/full")]
+    public async Task A_message_that_cannot_be_written_does_not_change_the_exit_code(string redirection)
+    {
+        await using var store = await StoreInProcess.StartAsync(1);
+        using var skv = new Skv();
+        skv.Environment["SKV_ADDRESS"] = $"{store.Address.Host}:{store.Address.Port}";
+
+        Assert.Equal((1, "", ""), await skv.BashAsync($"skv get absent {redirection}"));
+    }
+
     [Fact]
     public void Invisible_characters_are_escaped_and_other_text_stays() => Assert.Equal(
         @"'\x1b[2J\r\nskv:\t\u009b\u202e' ключ 😀 C:\dir",
