@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Core.Requests;
 
@@ -62,13 +61,13 @@ internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction)
     /// Resolve: the prepare may still be on its way, and must then do nothing.</summary>
     public bool IsAttempt { get; init; }
 
-    /// <summary>Commit: an encoded <see cref="StepResult"/> with what the other shards have found. The deciding shard
+    /// <summary>Commit: an encoded Sessions.StepResult with what the other shards have found. The deciding shard
     /// keeps it with its answer, for retries.</summary>
     public ReadOnlyMemory<byte> Found { get; init; }
 
     /// <summary>Set: a retry is recognized by the digest of the whole transaction, which all attempts share. It is sent
     /// in the session stamp, not in the step.</summary>
-    public RequestDigest? TransactionDigest { get; init; }
+    public Guid? TransactionDigest { get; init; }
 
     /// <summary>All keys that it compares, reads or writes.</summary>
     public IEnumerable<Key> PartKeys => If.Select(compare => compare.Key).Concat(Then.Concat(Else).Select(operation => operation.Key)).Distinct();

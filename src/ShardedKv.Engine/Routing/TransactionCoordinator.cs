@@ -126,7 +126,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         IsAttempt = true,
         Id = digest is null ? null : SessionStamp.StepId(name, (int)StepKind.Commit),
         Number = Transaction.Number,
-        TransactionDigest = digest,
+        TransactionDigest = digest?.Value,
     };
 
     private TransactionStep? Decided(StepResult commit)
