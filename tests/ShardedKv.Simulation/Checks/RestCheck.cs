@@ -1,7 +1,12 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Replicas;
+using ShardedKv.Raft;
+
 namespace ShardedKv.Simulation.Checks;
 
 /// <summary>A cluster that nobody disturbs and nobody asks keeps its leaders and its terms, commits nothing, and sends heartbeats with their
 /// answers or, where groups sleep, nothing at all: nothing keeps itself going.</summary>
+/// <remarks>The one exception: a group in which something will expire logs its time once a minute.</remarks>
 internal static class RestCheck
 {
     /// <summary>So long regions follow shards that nobody watches any more.</summary>
@@ -26,13 +31,21 @@ internal static class RestCheck
 
         // A late message may have left something to finish.
         new Settling(world).Run();
+        var settled = world.Time.Now;
         Pass(world);
+        var timeEntriesBefore = TimeEntries(world, settled).Sum();
         var (elections, terms, committed, packets) = (world.Checks.Elections, Terms(world), world.Checks.Committed, world.Network.Sent);
         Pass(world);
         Must(world.Checks.Elections == elections, $"{world.Checks.Elections - elections} leaders are elected");
         Must(Terms(world) == terms, $"terms rise by {Terms(world) - terms}");
-        Must(world.Checks.Committed == committed, $"{world.Checks.Committed - committed} entries are committed");
-        Must(world.Network.Sent - packets <= PacketsMax(world), $"{world.Network.Sent - packets} packets are sent, at most {PacketsMax(world)} are needed");
+        var timeEntries = TimeEntries(world, settled);
+        var others = world.Checks.Committed - committed - (timeEntries.Sum() - timeEntriesBefore);
+        Must(others == 0, $"{others} entries are committed");
+        Must(timeEntries.All(count => count <= 1), "a group logs its time more than once");
+
+        // An entry takes packets of its own, and wakes a group that sleeps.
+        var sent = world.Network.Sent - packets;
+        Must(sent <= PacketsMax(world) || timeEntries.Sum() > 0, $"{sent} packets are sent, at most {PacketsMax(world)} are needed");
 
         void Must(bool condition, string sentence)
         {
@@ -42,6 +55,15 @@ internal static class RestCheck
             }
         }
     }
+
+    /// <summary>For each group, how many entries since then carry nothing but the time.</summary>
+    private static List<int> TimeEntries(World world, TimeSpan since) =>
+    [
+        .. world.Operator.Keepers.Select(keeper => world.Checks.Log(keeper.Group).Entries.Count(committed =>
+            committed.At >= since && committed.Entry.Kind == EntryKind.Normal
+            && EntryBatchCodec.Decode(committed.Entry.Payload).Commands is [var only]
+            && only.Span.SequenceEqual(TimeKeeping.Command()))),
+    ];
 
     /// <summary>Long enough to fall asleep, and for followers that are ticked in their sleep to wake by themselves.</summary>
     private static TimeSpan Calm(World world) => TimeSpan.FromSeconds(world.Scenario.Raft.QuiesceAfterTicks > 0 ? 10 : 3);
