@@ -43,7 +43,10 @@ internal sealed class KeyReader(ReplicaContext context)
         }
 
         var (values, state) = (Values(reads), context.Disk.Store.Applied.Index);
-        AtOnceOrLater(TimeSpan.FromSeconds(2), () =>
+
+        // A process that stands still for seconds is a fault, and calm worlds have none.
+        var isCalm = context.World.Scenario.Mixed is { IsCalm: true };
+        AtOnceOrLater(isCalm ? TimeSpan.FromMilliseconds(50) : TimeSpan.FromSeconds(2), () =>
         {
             if (context.Replica.MayShow(reads))
             {
