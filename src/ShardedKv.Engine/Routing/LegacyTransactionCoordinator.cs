@@ -13,6 +13,10 @@ namespace ShardedKv.Core.Routing;
 internal sealed class LegacyTransactionCoordinator : TransactionGathering
 {
     private int prepared;
+    private bool isFirstAttempt = true;
+
+    /// <summary>A participant's refusal of the fencing token, while the deciding shard is asked about the id.</summary>
+    private KvReply? lockLost;
 
     /// <summary>Parts of an aborted attempt that are still being unlocked.</summary>
     private int releasing;
@@ -31,6 +35,25 @@ internal sealed class LegacyTransactionCoordinator : TransactionGathering
 
     protected override KvRequest? TakeBeforeDecision(int part, KvReply reply)
     {
+        if (lockLost is not null)
+        {
+            Result = reply switch
+            {
+                StepDone => lockLost,
+                Rejected { Reason: RejectReason.RequestIdReused } => UsedByNewerCoordinator(),
+                _ => Failure(reply, mayCommit: false),
+            };
+            return null;
+        }
+
+        if (reply is Rejected { Reason: RejectReason.LockLost } && Transaction.Id is not null && isFirstAttempt
+            && !IsDeciding)
+        {
+            lockLost = reply;
+            Settle(Participants.Take(prepared));
+            return AskWhetherIdIsUsed();
+        }
+
         if (reply is not StepDone done)
         {
             Fail(reply);
@@ -56,6 +79,11 @@ internal sealed class LegacyTransactionCoordinator : TransactionGathering
     private TransactionStep Next() => Named(
         IsDeciding ? Commit(Findings(Participants.Select(part => part.Result))) : Prepare(Parts[prepared]), Attempt);
 
+    /// <summary>A newer coordinator may have committed the transaction while its token was valid. It has then used the
+    /// id of this attempt's commit, which this attempt will never send.</summary>
+    private TransactionStep AskWhetherIdIsUsed() =>
+        Named(new TransactionStep(Decider.Key, StepKind.Commit, Attempt), Attempt) with { Kind = StepKind.Ask };
+
     private void Decided(StepResult commit)
     {
         var found = Findings(Parts.Select(part => part.Result));
@@ -80,7 +108,7 @@ internal sealed class LegacyTransactionCoordinator : TransactionGathering
 
     private TransactionStep NextAttempt()
     {
-        (Attempt, prepared) = (SessionStamp.StepId(Attempt, 0).Value, 0);
+        (Attempt, prepared, isFirstAttempt) = (SessionStamp.StepId(Attempt, 0).Value, 0, false);
         return Next();
     }
 

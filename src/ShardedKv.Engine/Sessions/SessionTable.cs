@@ -239,7 +239,8 @@ internal sealed class SessionTable(byte[] prefix)
     private static bool MayBeRetryOfAttempt(in RequestView request, KvReply kept) =>
         request.Kind == RequestKind.Transaction
         && TransactionCodec.Read(request.Value) is { Kind: StepKind.Commit, IsAttempt: false, Keys.Count: > 0 }
-        && kept is StepDone done && StepResult.Of(done).Attempt is not null;
+        && (kept is Rejected { Reason: RejectReason.LockLost }
+            || (kept is StepDone done && StepResult.Of(done).Attempt is not null));
 
     /// <summary>What a numbered session has answered up to there is known no more.</summary>
     private void Forget(SessionKey key, SessionReplies session, long sequence)
