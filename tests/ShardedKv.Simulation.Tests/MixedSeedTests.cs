@@ -26,6 +26,7 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     [Theory]
     [InlineData(10984, "a transaction's second attempt was never answered")]
     [InlineData(5368, "a transaction's retry was refused by a node that had not heard of the raised level")]
+    [InlineData(92013286, "the same happened to a transaction whose fencing token had been refused")]
     [InlineData(16, "a key that a transaction had prepared expired before it was applied")]
     public void A_seed_that_found_something_is_clean(int seed, string found)
     {

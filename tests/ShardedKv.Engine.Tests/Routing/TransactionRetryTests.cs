@@ -231,6 +231,32 @@ public sealed class TransactionRetryTests
         Assert.Equal(["1", "1", "1"], Texts(_bench.Do(new GetMany([.. Keys]))));
     }
 
+    /// <param name="commits">Else the token is refused from the start.</param>
+    [Theory, InlineData(false), InlineData(true)]
+    public void A_fenced_retry_through_such_a_node_gets_no_other_answer_than_at_first(bool commits)
+    {
+        _bench = new BankBench(regions: 2, level: FeatureLevels.TransactionParts);
+        _bench.RaiseLevel(regions: 1);
+        var fenced = Order with { Holding = Acquire("a") };
+        var committed = commits ? _bench.Do(fenced) : null;
+        _bench.Do(new ReleaseLock(Keys[2], LockHolder.FromText("a")));
+        if (commits)
+        {
+            _bench.Do(new Get(Keys[0]) { Holding = Acquire("b") });
+        }
+
+        var first = committed ?? Assert.IsType<Rejected>(_bench.Do(fenced));
+        _bench.Ask("again", fenced, region: 1);
+        _bench.Run(milliseconds: 200);
+
+        Assert.IsType<OutcomeUnknown>(_bench.AnswerTo("again"));
+        Assert.Equal(0, _bench.LockedKeys);
+        Assert.Equal(first, _bench.Do(fenced));
+
+        LockToken Acquire(string holder) => Assert.IsType<LockHeld>(
+            _bench.Do(new AcquireLock(Keys[2], LockHolder.FromText(holder), TimeSpan.FromMinutes(1)))).Token;
+    }
+
     [Fact]
     public void An_aborted_attempt_whose_claim_was_answered_last_is_tried_again()
     {
