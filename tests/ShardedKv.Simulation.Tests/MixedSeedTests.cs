@@ -27,6 +27,7 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     [InlineData(10984, "a transaction's second attempt was never answered")]
     [InlineData(5368, "a transaction's retry was refused by a node that had not heard of the raised level")]
     [InlineData(92013286, "the same happened to a transaction whose fencing token had been refused")]
+    [InlineData(93009840, "an aborted attempt was refused for an operation of the branch that did not apply")]
     [InlineData(16, "a key that a transaction had prepared expired before it was applied")]
     public void A_seed_that_found_something_is_clean(int seed, string found)
     {

@@ -12,8 +12,14 @@ namespace ShardedKv.Core.Routing;
 /// </remarks>
 internal sealed class LegacyTransactionCoordinator : TransactionGathering
 {
+    /// <summary>Derives the id of <see cref="AskWhetherAborted"/>. No kind of step has this number.</summary>
+    private const int AbortCheckStep = 100;
+
     private int prepared;
     private bool isFirstAttempt = true;
+
+    /// <summary>A participant's refusal of an operation, while the deciding shard is asked whether it holds.</summary>
+    private TransactionRefused? unconfirmed;
 
     /// <summary>A participant's refusal of the fencing token, while the deciding shard is asked about the id.</summary>
     private KvReply? lockLost;
@@ -65,11 +71,16 @@ internal sealed class LegacyTransactionCoordinator : TransactionGathering
             return --releasing == 0 ? NextAttempt() : null;
         }
 
+        if (unconfirmed is not null)
+        {
+            Aborted(StepResult.Of(done).Conflict is null ? null : unconfirmed);
+            return null;
+        }
+
         Parts[prepared].Result = StepResult.Of(done);
         if (IsDeciding)
         {
-            Decided(Decider.Result!);
-            return null;
+            return Decided(Decider.Result!);
         }
 
         prepared++;
@@ -84,14 +95,43 @@ internal sealed class LegacyTransactionCoordinator : TransactionGathering
     private TransactionStep AskWhetherIdIsUsed() =>
         Named(new TransactionStep(Decider.Key, StepKind.Commit, Attempt), Attempt) with { Kind = StepKind.Ask };
 
-    private void Decided(StepResult commit)
+    /// <summary>A commit gets the same answer when a participant's refusal stands and when the attempt had been aborted
+    /// before, without the deciding shard's comparisons. This step changes nothing and has comparisons that cannot both
+    /// hold, so its answer lacks a conflict only if the attempt had been aborted.</summary>
+    private TransactionStep AskWhetherAborted() => new(Decider.Key, StepKind.Commit, Attempt)
+    {
+        If = [new Compare(Decider.Key, new IfAbsent()), new Compare(Decider.Key, new IfPresent())],
+        Decision = Decision.Else,
+        ElseIsRefused = true,
+        Id = Transaction.Id is null ? null : SessionStamp.StepId(Attempt, AbortCheckStep),
+        Number = Transaction.Number,
+    };
+
+    private TransactionStep? Decided(StepResult commit)
     {
         var found = Findings(Parts.Select(part => part.Result));
         if (commit.Decision != Decision.Abort)
         {
             Committed(commit with { Conflict = found.Conflict });
         }
-        else if (RefusalIn(found) is { } refusal)
+        else if (commit is { Conflict: null, ThenRefused: null, ElseRefused: null } && RefusalIn(found) is { } refusal)
+        {
+            unconfirmed = refusal;
+            return AskWhetherAborted();
+        }
+        else
+        {
+            Aborted(RefusalIn(found));
+        }
+
+        return null;
+    }
+
+    /// <param name="refusal">Null: a participant had the attempt aborted, and another one follows.</param>
+    private void Aborted(TransactionRefused? refusal)
+    {
+        unconfirmed = null;
+        if (refusal is not null)
         {
             Result = refusal;
             Release(Participants);

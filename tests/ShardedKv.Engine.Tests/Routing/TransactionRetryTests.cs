@@ -257,6 +257,24 @@ public sealed class TransactionRetryTests
             _bench.Do(new AcquireLock(Keys[2], LockHolder.FromText(holder), TimeSpan.FromMinutes(1)))).Token;
     }
 
+    [Theory]
+    [InlineData(FeatureLevels.TransactionParts), InlineData(FeatureLevels.Known)]
+    public void An_aborted_attempt_is_not_refused_for_an_operation_of_the_branch_that_does_not_apply(int level)
+    {
+        _bench = new BankBench(level: level);
+        _bench.Do(new Put(Keys[0], "text"u8.ToArray()));
+        var guarded = Order with { If = [new Compare(Keys[2], new IfPresent())], Else = [new Get(Keys[0])] };
+        _bench.IsDelayed = request => request is TransactionStep { Kind: StepKind.Commit };
+        _bench.Ask("slow", guarded);
+        _bench.Run(milliseconds: 3_000);
+
+        _bench.IsDelayed = _ => false;
+        _bench.Run(milliseconds: 1_000);
+
+        Assert.Equal(["text"], Texts(Assert.IsType<TransactionDone>(_bench.AnswerTo("slow"))));
+        Assert.Equal(_bench.AnswerTo("slow"), _bench.Do(guarded));
+    }
+
     [Fact]
     public void An_aborted_attempt_whose_claim_was_answered_last_is_tried_again()
     {
