@@ -39,6 +39,10 @@ public sealed record WorkloadOptions(int Seed, string Prefix, Func<Key, ShardId>
     /// <summary>Whether some requests carry a fencing token that was never issued.</summary>
     public bool ForgesTokens { get; init; } = true;
 
+    /// <summary>Whether a client that has not held the lock uses the newest token of the others. A slow client sends
+    /// too few requests in a round to get a token of its own.</summary>
+    public bool SharesTokens { get; init; }
+
     /// <summary>Whether a transaction may have several conditions on one key.</summary>
     public bool ComparesKeysTwice { get; init; } = true;
 

@@ -141,6 +141,7 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
             DurationMax = TimeSpan.FromSeconds(5),
             Deadline = TimeSpan.FromSeconds(4),
             LargeBytes = Core.Keys.StoreLimits.ValueBytesCeiling + 1,
+            SharesTokens = true,
             ClockSlack = TimeSpan.FromMilliseconds(50),
             StalenessSlack = TimeSpan.FromMilliseconds(500),
         };

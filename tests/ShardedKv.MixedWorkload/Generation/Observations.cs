@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.MixedWorkload.Histories;
 
@@ -10,6 +11,10 @@ internal sealed class Observations
 {
     private readonly ConcurrentDictionary<Key, Revision> _revisions = [];
     private readonly ConcurrentDictionary<Key, string> _values = [];
+    private volatile LockHeld? _lastHeld;
+
+    /// <summary>The token in the last reply that granted or renewed the lock.</summary>
+    public LockToken? LastToken => _lastHeld?.Token;
 
     /// <summary>Never a revision that a later write could make.</summary>
     public Revision RevisionOf(Key key) => _revisions.GetValueOrDefault(key, new Revision(int.MaxValue));
@@ -18,6 +23,11 @@ internal sealed class Observations
 
     public void Learn(KvRequest request, KvReply whole)
     {
+        if (whole is LockHeld held)
+        {
+            _lastHeld = held;
+        }
+
         foreach (var (operation, reply) in Outcomes.Parts(request, whole))
         {
             if ((reply is Found found ? found.Revision : Outcomes.RevisionMade(reply)) is { Value: > 0 } revision)

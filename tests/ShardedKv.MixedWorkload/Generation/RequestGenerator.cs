@@ -177,7 +177,7 @@ internal sealed class RequestGenerator
     {
         0 when _options.ForgesTokens => new LockToken(_plan.Lock, _tokens.LastOrDefault().Number + ForgedTokenLead),
         1 when _options.ForgesTokens => new LockToken(Key.FromText($"{_options.Prefix}unused"), 1),
-        _ when _tokens.Count == 0 => null,
+        _ when _tokens.Count == 0 => _options.SharesTokens ? _seen.LastToken : null,
         < 4 => _random.Pick(_tokens),
         _ => _tokens[^1],
     };
