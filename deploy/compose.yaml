@@ -2,7 +2,7 @@
 name: skv
 
 x-node: &node
-  image: skv
+  image: skv:local
   # The image is built here, by n1. A registry's image of the same name would be a stranger's.
   pull_policy: never
   restart: unless-stopped
@@ -38,7 +38,7 @@ services:
     volumes: ["n3:/var/lib/skv"]
 
   prometheus:
-    image: prom/prometheus
+    image: prom/prometheus:v3.5.0
     command: ["--config.file=/etc/skv/prometheus.yaml", "--storage.tsdb.path=/prometheus"]
     restart: unless-stopped
     ports: ["127.0.0.1:9090:9090"]

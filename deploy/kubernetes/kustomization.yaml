@@ -1,13 +1,17 @@
-# kubectl apply -k deploy/kubernetes
+# kubectl apply --server-side -k deploy/kubernetes && deploy/kubernetes/rollout.sh
 resources: [skv.yaml]
 
-# A changed file makes another ConfigMap, and the pods are restarted one by one.
+# The number of nodes. Before you lower it, drain the pods with the highest numbers.
+replicas:
+  - { name: skv, count: 3 }
+
+# A changed file makes another ConfigMap, which rollout.sh brings to the pods.
 configMapGenerator:
   - name: skv
     files: [node.conf]
 
-# Where your cluster gets the image from.
+# Where your cluster gets the image from. Give every build a new tag: a pod that restarts must get the same program.
 images:
   - name: skv
     newName: registry.example/skv
-    newTag: latest
+    newTag: build-1

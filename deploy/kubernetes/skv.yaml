@@ -31,9 +31,11 @@ metadata:
   labels: { app.kubernetes.io/name: skv }
 spec:
   serviceName: skv-nodes
-  replicas: 3
-  # The first three start the cluster together: none is ready alone. Updates go one by one all the same.
+  # The number of pods is in kustomization.yaml. They start together, because none is ready without a majority.
   podManagementPolicy: Parallel
+  # Kubernetes' own rolling update would stop a pod while another is down, and so take the majority. rollout.sh replaces
+  # the pods instead. The null removes the default from a StatefulSet that had rolling updates.
+  updateStrategy: { type: OnDelete, rollingUpdate: null }
   selector:
     matchLabels: { app.kubernetes.io/name: skv }
   template:
@@ -106,7 +108,7 @@ spec:
         resources:
           requests: { storage: 20Gi }
 ---
-# Machines are emptied one at a time.
+# Neither rollout.sh nor the drain of a machine can stop a pod while another is not ready.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:

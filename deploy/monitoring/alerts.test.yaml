@@ -95,6 +95,19 @@ tests:
       - { eval_time: 5m, expr: *firing, exp_samples: [] }
       - { eval_time: 9m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvNodeDown"}', value: 1 }] }
 
+  - name: a pod is restarted, and later stays pending, so that it is no target
+    interval: 1m
+    input_series:
+      - *led
+      - { series: 'up{job="skv",pod="skv-2"}', values: '1x10 stale' }
+      - { series: 'shardedkv_peer_missing{node="skv-0",peer="skv-1"}', values: '0x20' }
+      - { series: 'shardedkv_peer_missing{node="skv-0",peer="skv-2"}', values: '0x3 1 0x5 1x10' }
+      - { series: 'shardedkv_peer_missing{node="skv-1",peer="skv-2"}', values: '0x3 1 0x5 1x10' }
+    promql_expr_test:
+      - { eval_time: 4m, expr: *firing, exp_samples: [] }
+      - { eval_time: 10m, expr: *firing, exp_samples: [] }
+      - { eval_time: 14m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvNodeMissing"}', value: 1 }] }
+
   - name: a node ends again and again
     interval: 1m
     input_series:

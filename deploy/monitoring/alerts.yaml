@@ -58,6 +58,18 @@ groups:
           description: >-
             Start the node; its log says why it ended. If its disk is lost, start it with an empty data directory, and if its machine is, on another one under its old name.
 
+      # A pod that is pending has no address, so Prometheus has no target for it and SkvNodeDown stays silent.
+      - alert: SkvNodeMissing
+        expr: count by (peer) (shardedkv_peer_missing > 0)
+        for: 2m
+        labels:
+          severity: critical
+        annotations:
+          summary: "{{ $value }} nodes cannot reach {{ $labels.peer }}."
+          description: >-
+            Start the node. If its pod is pending, `kubectl describe pod` says why; each pod needs a machine of its own.
+            If it is running, check the network between the nodes.
+
       - alert: SkvNodeRestarts
         expr: resets(shardedkv_log_batches_total[1h]) > 3
         for: 1m

@@ -1,0 +1,70 @@
+#!/usr/bin/env bash
+# Replaces the pods that have an old image or old settings, one at a time, and waits until the cluster is healthy.
+# Run it after kubectl apply. It can be interrupted and run again.
+#
+#   deploy/kubernetes/rollout.sh [KUBECTL OPTION]...    such as --namespace store
+#
+# SKV_WAIT_SECONDS (600) is how long it waits for each step, and SKV_POLL_SECONDS (2) how often it looks.
+set -euo pipefail
+
+options=("$@")
+wait_seconds=${SKV_WAIT_SECONDS:-600}
+kube() { kubectl ${options[@]+"${options[@]}"} "$@"; }
+
+# Unlike a deletion, an eviction is refused if it would break the disruption budget.
+evict() {
+  printf '{"apiVersion":"policy/v1","kind":"Eviction","metadata":{"name":"%s"}}' "$1" \
+    | kube create --raw "/api/v1/namespaces/$namespace/pods/$1/eviction" -f - 2>&1
+}
+
+# Sets old_ready and old_unready to a pod that has to be replaced, if there is one, and ready to the number of ready pods.
+look_at_pods() {
+  local pods name revision is_ready deleted
+  pods=$(kube get pods -l app.kubernetes.io/name=skv -o jsonpath='{range .items[*]}{.metadata.name},'\
+'{.metadata.labels.controller-revision-hash},{.status.conditions[?(@.type=="Ready")].status},'\
+'{.metadata.deletionTimestamp}{"\n"}{end}')
+  old_ready='' old_unready='' ready=0 total=0
+  while IFS=, read -r name revision is_ready deleted; do
+    [ -n "$name" ] || continue
+    total=$((total + 1))
+    if [ -n "$deleted" ]; then
+      continue
+    elif [ "$is_ready" = True ]; then
+      ready=$((ready + 1))
+      [ "$revision" = "$wanted" ] || old_ready=$name
+    else
+      [ "$revision" = "$wanted" ] || old_unready=$name
+    fi
+  done <<<"$pods"
+}
+
+deadline=$((SECONDS + wait_seconds))
+while true; do
+  state=$(kube get statefulset skv -o jsonpath='{.metadata.namespace},{.spec.replicas},{.metadata.generation},'\
+'{.status.observedGeneration},{.status.updateRevision}')
+  IFS=, read -r namespace replicas generation observed wanted <<<"$state"
+  look_at_pods
+
+  next=''
+  if [ "$observed" != "$generation" ]; then
+    reason="Kubernetes has not seen the change yet"
+  elif [ -n "$old_unready" ]; then
+    # It goes first, because the change may be what it needs to start.
+    next=$old_unready
+  elif [ "$ready" != "$replicas" ] || [ "$total" != "$replicas" ]; then
+    reason="$ready of $replicas pods are ready"
+  elif reason=$(kube exec skv-0 -- skv health 2>&1); then
+    [ -n "$old_ready" ] || { echo "$reason"; exit 0; }
+    next=$old_ready
+  fi
+
+  if [ -n "$next" ] && reason=$(evict "$next"); then
+    echo "Replacing $next."
+    deadline=$((SECONDS + wait_seconds))
+  elif [ "$SECONDS" -ge "$deadline" ]; then
+    echo "Gave up after $wait_seconds s: $reason" >&2
+    echo "Run this again once all pods are ready. 'kubectl delete pod' replaces a pod without these checks." >&2
+    exit 1
+  fi
+  sleep "${SKV_POLL_SECONDS:-2}"
+done
