@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Journals;
 
@@ -22,6 +23,7 @@ internal static class SqliteJournalFile
             using var connection = new SqliteConnection(connectionString);
             path = connection.DataSource;
             connection.Open();
+            CloseIfNew(connection.DataSource);
             KeepWal(connection);
             if (First(connection, "PRAGMA synchronous") is not >= Full)
             {
@@ -76,6 +78,15 @@ internal static class SqliteJournalFile
         {
             throw new DataDirectoryException(
                 DataDirectoryRefusal.Unwritable, path, failure.Message, "Check the disk, or let the node join anew with an empty directory", failure);
+        }
+    }
+
+    /// <summary>SQLite gives the WAL the mode of this file. An existing database may be the application's.</summary>
+    private static void CloseIfNew(string path)
+    {
+        if (path.Length > 0 && new FileInfo(path) is { Exists: true, Length: 0 })
+        {
+            PrivateFiles.CloseToOthers(path);
         }
     }
 

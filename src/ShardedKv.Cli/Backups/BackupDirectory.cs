@@ -48,7 +48,7 @@ internal sealed class BackupDirectory(string path)
         var unfinished = FileOf(name) + Durably.UnfinishedSuffix;
 
         // No buffer: what fails to be written fails here, and not when the stream is closed.
-        var stream = Disk(() => new FileStream(unfinished, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0));
+        var stream = Disk(() => PrivateFiles.Create(unfinished));
         await using (stream.ConfigureAwait(false))
         {
             await fill(new DiskStream(stream)).ConfigureAwait(false);

@@ -22,6 +22,7 @@ public sealed class DataDirectory : IDisposable
         this.heldLock = heldLock;
         manifest = DirectoryContents.Load(path, node);
         StoreDirectories.Align(path, manifest);
+        PrivateFiles.CloseContentsToOthers(path);
     }
 
     public string Path { get; }

@@ -1,4 +1,5 @@
 using System.Globalization;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Directories;
 
@@ -45,6 +46,8 @@ internal sealed class DirectoryLock : IDisposable
         {
             CheckThatItHolds(directory, lockPath);
             File.WriteAllText(holderPath, Environment.ProcessId.ToString(CultureInfo.InvariantCulture));
+            PrivateFiles.CloseToOthers(lockPath);
+            PrivateFiles.CloseToOthers(holderPath);
             return new DirectoryLock(file, holderPath);
         }
         catch

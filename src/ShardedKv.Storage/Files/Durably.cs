@@ -26,7 +26,7 @@ internal static class Durably
     public static void Replace(string path, ReadOnlySpan<byte> bytes)
     {
         var unfinished = path + UnfinishedSuffix;
-        using (var file = new FileStream(unfinished, FileMode.Create, FileAccess.Write, FileShare.None, bufferSize: 0))
+        using (var file = PrivateFiles.Create(unfinished))
         {
             file.Write(bytes);
             file.Flush(flushToDisk: true);
@@ -45,8 +45,19 @@ internal static class Durably
     }
 
     /// <summary>Creates what is missing of the path, each name synced in its parent.</summary>
-    /// <param name="isPrivate">If the last directory of the path is created here, only its owner can enter it.</param>
-    public static void CreateDirectory(string path, bool isPrivate = false)
+    /// <remarks>
+    /// Other users cannot enter the last directory of the path, if it is created here. The directories above it are
+    /// created as usual, because they may come to hold other things.
+    /// </remarks>
+    /// <param name="isPrivate">The owner's group cannot enter the last directory either.</param>
+    public static void CreateDirectory(string path, bool isPrivate = false) =>
+        CreateDirectory(path, isPrivate ? CreateForOwner : PrivateFiles.CreateDirectory);
+
+    private static void CreateForOwner(string path) => _ = OperatingSystem.IsWindows()
+        ? Directory.CreateDirectory(path)
+        : Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+
+    private static void CreateDirectory(string path, Action<string> create)
     {
         if (Directory.Exists(path))
         {
@@ -56,18 +67,10 @@ internal static class Durably
         var parent = Path.GetDirectoryName(path);
         if (parent is not null)
         {
-            CreateDirectory(parent);
+            CreateDirectory(parent, static above => Directory.CreateDirectory(above));
         }
 
-        if (isPrivate && !OperatingSystem.IsWindows())
-        {
-            Directory.CreateDirectory(path, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
-        }
-        else
-        {
-            Directory.CreateDirectory(path);
-        }
-
+        create(path);
         if (parent is not null)
         {
             SyncDirectory(parent);
@@ -92,7 +95,10 @@ internal static class Durably
         var descriptor = open(Encoding.UTF8.GetBytes(path + '\0'), 0);
         if (descriptor < 0)
         {
-            throw new IOException($"Cannot open the directory '{path}' to sync it: {Marshal.GetLastPInvokeErrorMessage()}");
+            // The number tells a shortage of descriptors from a sync that failed.
+            var error = Marshal.GetLastPInvokeError();
+            throw new IOException(
+                $"Cannot open the directory '{path}' to sync it: {Marshal.GetPInvokeErrorMessage(error)}", error);
         }
 
         if (OperatingSystem.IsMacOS())

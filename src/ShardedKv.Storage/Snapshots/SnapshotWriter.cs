@@ -2,6 +2,7 @@ using System.Security.Cryptography;
 using Microsoft.Win32.SafeHandles;
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Snapshots;
 
@@ -40,8 +41,8 @@ public sealed class SnapshotWriter : IDisposable
         SafeFileHandle? file = null;
         try
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            file = File.OpenHandle(path, FileMode.Create, FileAccess.ReadWrite, FileShare.Read);
+            PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
+            file = PrivateFiles.CreateHandle(path, FileMode.Create, FileShare.Read);
             using var writer = new SnapshotWriter(file, chunkBytes);
             var hash = writer.Copy(snapshot, stop);
             return new SnapshotFile(path, file, new SnapshotManifest(id, group, snapshot.Applied, chunkBytes, writer.bytes, hash));

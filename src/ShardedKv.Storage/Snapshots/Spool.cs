@@ -1,5 +1,6 @@
 using System.Threading.Channels;
 using Microsoft.Win32.SafeHandles;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Snapshots;
 
@@ -37,9 +38,9 @@ public sealed class Spool : IDisposable
     {
         try
         {
-            Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-            return new Spool(
-                path, File.OpenHandle(path, FileMode.Create, FileAccess.ReadWrite, FileShare.Read, FileOptions.DeleteOnClose), pieces, source);
+            PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
+            var file = PrivateFiles.CreateHandle(path, FileMode.Create, FileShare.Read, FileOptions.DeleteOnClose);
+            return new Spool(path, file, pieces, source);
         }
         catch (Exception failure)
         {
@@ -108,7 +109,7 @@ public sealed class Spool : IDisposable
                 }
             }
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             // Whatever it is, the reader waits for it.
             end = Named(path, failure);

@@ -22,6 +22,9 @@ internal static class UnfinishedStore
     {
         Delete(path);
         var connection = SqliteConnection.Create(PathOf(path));
+
+        // SQLite gives the WAL and its index the mode of this file.
+        PrivateFiles.CloseToOthers(PathOf(path));
         try
         {
             connection.ReservePageBytes(PageChecksum.ReservedBytes);

@@ -14,7 +14,7 @@ internal sealed class DiskLogFiles(string directory) : ILogFiles
 
     public ILogFile Create(string name, long bytes)
     {
-        var file = new DiskLogFile(File.OpenHandle(PathOf(name), FileMode.CreateNew, FileAccess.ReadWrite, Shared));
+        var file = new DiskLogFile(PrivateFiles.CreateHandle(PathOf(name), FileMode.CreateNew, Shared));
         try
         {
             file.SetLength(bytes);
