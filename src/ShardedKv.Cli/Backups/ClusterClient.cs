@@ -109,15 +109,19 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         _keys.Dispose();
     }
 
-    /// <summary>Begins with the leader of the shard's group, if it is known.</summary>
+    /// <summary>
+    /// Begins with the leader of the shard's group if the user gave its address. The address that a node announces may
+    /// not exist here, and any node passes the request on.
+    /// </summary>
     private async Task<T> AskAsync<T>(string what, int? shard, Func<Attempt, Task<Verdict<T>>> ask, CancellationToken cancellation)
     {
         var leader = shard is { } number ? _cluster.Nodes.LeaderOf(number) : null;
+        leader = options.Nodes.Select(NodeAddress.RootOf).FirstOrDefault(given => given == leader);
         var verdict = await _cluster.AskAsync(patience, attempt => TryAsync(ask, attempt), cancellation, leader).ConfigureAwait(false);
         return verdict is Verdict<T>.Settled settled
             ? settled.Value
             : throw new TransferException(
-                ExitCode.Unavailable, $"{what} cannot be had from any node for {patience.TotalSeconds} s; the last said: {verdict.Said}");
+                ExitCode.Unavailable, $"no node served {what} within {patience.TotalSeconds} s: {verdict.Said}");
     }
 
     /// <summary>What came is not whole: the connection was broken off, or a proxy's page came instead.</summary>

@@ -39,20 +39,22 @@ public abstract class ShardEndpointTests(Serving serving)
     }
 
     [Fact]
-    public async Task What_cannot_be_exported_here_is_answered_with_where_or_when()
+    public async Task A_relaying_node_is_told_where_or_when_to_ask_for_what_cannot_be_exported_here()
     {
         await using var served = await ServedDoor.StartAsync(serving);
         async Task<RawResponse> Ask(ExportAnswer answer)
         {
             served.Door.Export = shard => shard.Value == 7 ? answer : throw new InvalidOperationException();
-            return await served.AskAsync("GET /v1/shards/7/export HTTP/1.1\r\nHost: x\r\n\r\n");
+            return await served.AskAsync(
+                $"GET /v1/shards/7/export HTTP/1.1\r\nHost: x\r\n{ExportRelay.RelayedHeader}: 1\r\n\r\n");
         }
 
-        var elsewhere = await Ask(new ExportAnswer.Elsewhere("10.0.0.2:8080"));
-        Assert.Equal((307, $"http://10.0.0.2:8080{served.Prefix}/v1/shards/7/export"),
+        var other = served.Address.Authority;
+        var elsewhere = await Ask(new ExportAnswer.Elsewhere(other));
+        Assert.Equal((307, $"http://{other}{served.Prefix}/v1/shards/7/export"),
             (elsewhere.Status, elsewhere.Header("Location")));
-        var announced = await Ask(new ExportAnswer.Elsewhere("https://n2.example/kv/"));
-        Assert.Equal("https://n2.example/kv/v1/shards/7/export", announced.Header("Location"));
+        var announced = await Ask(new ExportAnswer.Elsewhere($"https://{other}/kv/"));
+        Assert.Equal($"https://{other}/kv/v1/shards/7/export", announced.Header("Location"));
         Assert.Equal((503, "1"), (await Ask(new ExportAnswer.Elsewhere(null)) is var unknown ? (unknown.Status, unknown.Header("Retry-After")) : default));
         Assert.Equal((503, "1"), (await Ask(new ExportAnswer.Later("why")) is var later ? (later.Status, later.Header("Retry-After")) : default));
         Assert.Equal(404, (await Ask(new ExportAnswer.NoSuchShard())).Status);

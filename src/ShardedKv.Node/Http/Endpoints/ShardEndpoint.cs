@@ -16,12 +16,15 @@ namespace ShardedKv.Node.Http.Endpoints;
 /// <remarks>An export waits for its client. Kestrel breaks off one that reads below its minimum rate.</remarks>
 internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
 {
-    /// <summary>At once on this node; each has a file as large as its shard, and pins its store's WAL while that is written.</summary>
+    /// <summary>
+    /// At once on this node, including those that it passes through. Each of its own has a file as large as its shard,
+    /// and pins its store's WAL while that is written.
+    /// </summary>
     public const int ExportsMax = 4;
 
-    private const string ExportMediaType = "application/octet-stream";
+    public const string ExportMediaType = "application/octet-stream";
 
-    private const int ReadBytes = 64 * 1024;
+    public const int ReadBytes = 64 * 1024;
 
     private static readonly Problem TooManyExports = new(
         503, "busy", "Busy", $"{ExportsMax} exports run on this node; nothing was done.")
@@ -81,14 +84,18 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
                 return;
             }
 
-            await exchange.ProblemAsync(answer switch
+            var refusal = answer switch
             {
                 ExportAnswer.NoSuchShard => NoSuchShard(shard),
                 ExportAnswer.Elsewhere { HttpAddress: { } address } => Elsewhere(shard, exchange.Mount?.AddressOf(address) ?? address),
                 ExportAnswer.Elsewhere => NobodyKnown,
                 ExportAnswer.Later later => ReplyProblems.NotServing(later.Reason),
                 _ => throw new InvalidOperationException("an answer that this endpoint does not know"),
-            }).ConfigureAwait(false);
+            };
+            if (refusal.Location is not { } url || !await ExportRelay.TryAsync(exchange, url).ConfigureAwait(false))
+            {
+                await exchange.ProblemAsync(refusal).ConfigureAwait(false);
+            }
         }
         finally
         {

@@ -172,7 +172,8 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
             await AskAsync(status, "POST", "/v1/controller/leave", """{"groups":[7]}""");
         }
 
-        foreach (var (answer, status) in new (ExportAnswer, int)[] { (new ExportAnswer.Elsewhere("127.0.0.1:8081"), 307), (new ExportAnswer.NoSuchShard(), 404), (new ExportAnswer.Later("it moves"), 503) })
+        var itself = _served.Address.Authority;
+        foreach (var (answer, status) in new (ExportAnswer, int)[] { (new ExportAnswer.Elsewhere(itself), 307), (new ExportAnswer.NoSuchShard(), 404), (new ExportAnswer.Later("it moves"), 503) })
         {
             door.Export = _ => answer;
             await AskAsync(status, "GET", "/v1/shards/7/export");
