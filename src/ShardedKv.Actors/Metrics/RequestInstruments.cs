@@ -50,7 +50,8 @@ internal sealed class RequestInstruments
         }
 
         var time = Stopwatch.GetElapsedTime(client.ArrivedAt);
-        _load.Answered(Second, shard, request.IsWrite, time.TotalMilliseconds);
+        var outcome = RequestWords.OutcomeOf(reply);
+        _load.Answered(Second, shard, request.IsWrite, time.TotalMilliseconds, RequestWords.IsFailure(outcome));
         if (_duration.Enabled)
         {
             _duration.Record(
@@ -59,7 +60,7 @@ internal sealed class RequestInstruments
                 {
                     { "kind", RequestWords.KindOf(request) },
                     { "door", client.Door == RequestDoor.Http ? "http" : "actor" },
-                    { "outcome", RequestWords.OutcomeOf(reply) },
+                    { "outcome", outcome },
                 });
         }
     }

@@ -17,7 +17,8 @@ internal sealed class RequestLoad
 
     /// <param name="second">Now, by any clock that only goes forward.</param>
     /// <param name="shard">Null: the request was none of one shard.</param>
-    public void Answered(long second, ShardId? shard, bool isWrite, double milliseconds)
+    /// <param name="hasFailed">As in <see cref="RequestWords.IsFailure"/>.</param>
+    public void Answered(long second, ShardId? shard, bool isWrite, double milliseconds, bool hasFailed = false)
     {
         lock (_gate)
         {
@@ -28,6 +29,7 @@ internal sealed class RequestLoad
             }
 
             now.All.Add(isWrite, milliseconds);
+            now.Failures += hasFailed ? 1 : 0;
             now.Times[LoadReport.PlaceOf(milliseconds)]++;
             if (shard is { } one)
             {
@@ -62,7 +64,10 @@ internal sealed class RequestLoad
             return new LoadReport(
                 all.Requests, all.Writes, Math.Round(all.Milliseconds, 3), [.. times[..(Array.FindLastIndex(times, count => count > 0) + 1)]],
                 [.. shards.OrderByDescending(shard => shard.Value.Requests).Take(ShardsMax)
-                    .Select(shard => new ShardLoadRow(shard.Key, shard.Value.Requests, shard.Value.Writes, Math.Round(shard.Value.Milliseconds, 3)))]);
+                    .Select(shard => new ShardLoadRow(shard.Key, shard.Value.Requests, shard.Value.Writes, Math.Round(shard.Value.Milliseconds, 3)))])
+            {
+                Failures = told.Sum(one => one.Failures),
+            };
         }
     }
 
@@ -73,6 +78,8 @@ internal sealed class RequestLoad
 
         public long At { get; private set; } = long.MinValue;
 
+        public long Failures { get; set; }
+
         public int[] Times { get; } = new int[LoadReport.TimesMax];
 
         public Dictionary<int, Tally> Shards { get; } = [];
@@ -81,6 +88,7 @@ internal sealed class RequestLoad
         {
             At = second;
             All = default;
+            Failures = 0;
             Array.Clear(Times);
             Shards.Clear();
         }

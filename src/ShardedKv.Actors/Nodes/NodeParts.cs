@@ -25,6 +25,7 @@ internal sealed class NodeParts : IDisposable
     private readonly PlacementFeed _placements;
     private readonly OwnLeaders _leaders;
     private readonly Rehearsal _rehearsal;
+    private readonly ClusterLog _clusterLog;
     private bool _hasComparedSettings;
 
     public NodeParts(IActorContext context, ITimerScheduler timers, NodeSpec spec)
@@ -45,6 +46,7 @@ internal sealed class NodeParts : IDisposable
         Replicas = new ReplicaHost(context, settings, directory, clock, region, Peers, timers, _log, spec.Meter);
         Availability = new Availability(region, spec.Fence, Entry.Entry, Peers, Replicas.Replicas, Status);
         _rehearsal = new Rehearsal(settings, _log);
+        _clusterLog = new ClusterLog(spec, Peers, _log);
         Stop = new NodeStop(Replicas, Connections, Availability, timers, spec.End);
     }
 
@@ -95,6 +97,7 @@ internal sealed class NodeParts : IDisposable
     public void See(PeerSeen seen)
     {
         Peers.Seen(seen.Peer, seen.Detour);
+        LookAtNodes();
         _placements.Hear(seen.Leads);
         Entry.See(seen.Peer);
         Availability.Look();
@@ -105,6 +108,7 @@ internal sealed class NodeParts : IDisposable
     public void Lose(NodeName node)
     {
         Peers.Lost(node);
+        LookAtNodes();
         Replicas.Disks.Hear(node, null);
         Entry.Lose(node);
         Status.Lost(node, Picture);
@@ -151,6 +155,8 @@ internal sealed class NodeParts : IDisposable
         Direct();
         Replicas.LookAround();
         _leaders.Tell(Replicas.Replicas.Leaders);
+        LookAtNodes();
+        _clusterLog.LookAtLeaders(Replicas.Replicas);
         Availability.Look();
         if (Meta is { } meta)
         {
@@ -228,6 +234,18 @@ internal sealed class NodeParts : IDisposable
     {
         Replicas.Dispose();
         _spec.Directory.Dispose();
+    }
+
+    private void LookAtNodes()
+    {
+        if (IsOpen)
+        {
+            _clusterLog.LookAtNodes(Meta);
+        }
+        else
+        {
+            _clusterLog.Leave();
+        }
     }
 
     private void CompareSettingsOnce(MetaState meta)

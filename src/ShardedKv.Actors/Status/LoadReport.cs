@@ -16,6 +16,9 @@ internal sealed record LoadReport(long Requests, long Writes, double Millisecond
     private const double FirstBound = 0.05;
     private const int PlacesADoubling = 4;
 
+    /// <summary>Of <see cref="Requests"/>; 0 in reports of programs that do not count them.</summary>
+    public long Failures { get; init; }
+
     public static int PlaceOf(double milliseconds) =>
         milliseconds <= FirstBound ? 0 : Math.Min(TimesMax - 1, (int)Math.Ceiling(Math.Log2(milliseconds / FirstBound) * PlacesADoubling));
 
@@ -37,7 +40,12 @@ internal sealed record LoadReport(long Requests, long Writes, double Millisecond
             times[place] += count;
         }
 
-        return Row(requests, nodes.Sum(node => node.Writes), nodes.Sum(node => node.Milliseconds)) with { P50Ms = Quantile(times, 0.5), P99Ms = Quantile(times, 0.99) };
+        return Row(requests, nodes.Sum(node => node.Writes), nodes.Sum(node => node.Milliseconds)) with
+        {
+            P50Ms = Quantile(times, 0.5),
+            P99Ms = Quantile(times, 0.99),
+            FailuresPerSecond = Round((double)nodes.Sum(node => node.Failures) / Seconds),
+        };
     }
 
     /// <returns>Each shard's that had some.</returns>

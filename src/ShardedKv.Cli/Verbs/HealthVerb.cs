@@ -38,7 +38,15 @@ internal static class HealthVerb
 
         // A drained node is of the cluster no more: that it is not ready is as it should be.
         var nodes = status.Nodes.Where(node => !node.IsDrained).ToArray();
-        var faults = await Task.WhenAll(nodes.Select(node => FaultAsync(cluster, node, patience, cancellation))).ConfigureAwait(false);
+        var answers = await Task.WhenAll(nodes.Select(node => AskAsync(cluster, node, patience, cancellation)))
+            .ConfigureAwait(false);
+
+        // The node that has just answered is not at the address that it announces, such as behind a port-forward. Then
+        // the other nodes' silence says nothing about them.
+        var isOutside = nodes.Zip(answers)
+            .Any(asked => asked is { First.Self: true, Second: NodeAnswer.Unreachable or NodeAnswer.Lost });
+        var faults = nodes.Zip(
+            answers, (node, answer) => FaultOf(node, isOutside && answer is not NodeAnswer.Answered ? null : answer));
         var (code, text) = Verdict(status, [.. faults.OfType<string>()], nodes.Length);
         await Output.TextAsync(text).ConfigureAwait(false);
         return (int)code;
@@ -55,25 +63,29 @@ internal static class HealthVerb
         string[] lines =
         [
             $"{word}: {Serving.Count(status)} of {status.Shards.Length} shards are served, {nodes - faults.Count} of {nodes} nodes are ready",
+            .. Outage.Lines(status),
             .. leaderless.Length > 0 ? [$"without a leader: {leaderless}"] : Array.Empty<string>(),
-            .. incomplete.Length > 0 ? [$"copies are missing, so empty no disk now: {incomplete}"] : Array.Empty<string>(),
+            .. incomplete.Length > 0 ? [$"do not wipe any node until the cluster is healthy: {incomplete}"] : Array.Empty<string>(),
             .. faults,
             .. status.Nodes.Where(node => node.Detour is not null).Select(node => $"{node.Name} {node.Detour}"),
         ];
         return (code, string.Join(Environment.NewLine, lines) + Environment.NewLine);
     }
 
-    /// <returns>Null: it is ready, or cannot be asked and the others know of no fault.</returns>
-    private static async Task<string?> FaultAsync(ClusterHttp cluster, NodeRow node, TimeSpan patience, CancellationToken cancellation)
-    {
-        if (node.HttpAddress is not { } text || !NodeAddress.TryParse(text, out var address) || !cluster.Nodes.MayAsk(address))
-        {
-            return !node.Reachable ? $"{node.Name}: not reached by the others"
-                : node.Fault is { } fault ? $"{node.Name}: {fault}"
-                : null;
-        }
+    /// <returns>Null: it has no address that may be asked.</returns>
+    private static async Task<NodeAnswer?> AskAsync(
+        ClusterHttp cluster, NodeRow node, TimeSpan patience, CancellationToken cancellation) =>
+        node.HttpAddress is { } text && NodeAddress.TryParse(text, out var address) && cluster.Nodes.MayAsk(address)
+            ? await cluster.Http.SendAsync(address, Ready, patience, cancellation).ConfigureAwait(false)
+            : null;
 
-        var answer = await cluster.Http.SendAsync(address, Ready, patience, cancellation).ConfigureAwait(false);
-        return answer is NodeAnswer.Answered { IsSuccess: true } ? null : $"{node.Name}: {answer.Words}";
-    }
+    /// <param name="answer">To the question whether it is ready; null if it cannot be asked from here.</param>
+    /// <returns>Null: it is ready, or cannot be asked and the others know of no fault.</returns>
+    private static string? FaultOf(NodeRow node, NodeAnswer? answer) => answer switch
+    {
+        NodeAnswer.Answered { IsSuccess: true } => null,
+        not null => $"{node.Name}: {answer.Words}",
+        _ when !node.Reachable => $"{node.Name}: not reached by the others",
+        _ => node.Fault is { } fault ? $"{node.Name}: {fault}" : null,
+    };
 }

@@ -11,6 +11,11 @@ internal static class StatusTable
     {
         var text = new StringBuilder();
         text.AppendLine($"cluster {status.Cluster?.ToString() ?? "not formed yet"}, configuration {status.ConfigurationNumber}{Underway(status)}");
+        foreach (var line in Outage.Lines(status))
+        {
+            text.AppendLine(line);
+        }
+
         text.AppendLine().Append(Nodes(status));
         text.AppendLine().Append(Groups(status));
 
@@ -21,7 +26,7 @@ internal static class StatusTable
         {
             var shards = status.Shards.Count(shard => shard.Group == group.Group);
             text.AppendLine(group.Group == 0
-                ? "  g0 has no leader: keys are served where their groups have one, and groups, shards and nodes cannot be changed"
+                ? "  g0 has no leader: groups, shards and nodes cannot be changed"
                 : $"  g{group.Group} has no leader: its {shards} {(shards == 1 ? "shard is" : "shards are")} not served");
         }
 

@@ -22,11 +22,17 @@ internal static class StatusVerb
 
     /// <param name="name">Also the member of the report that --json prints.</param>
     private static Command Part(string name, string description, Func<ClusterStatus, string> table) =>
-        Create(name, description, status => (table(status), ExitCode.Ok), body =>
+        Create(name, description, status => (table(Known(status, name)), ExitCode.Ok), body =>
         {
             using var report = JsonDocument.Parse(body);
             return report.RootElement.GetProperty(name).GetRawText() + Environment.NewLine;
         });
+
+    /// <summary>A node that has not joined yet reports no groups and shards, although there are some.</summary>
+    private static ClusterStatus Known(ClusterStatus status, string part) => part == "nodes" || !status.Shards.IsEmpty
+        ? status
+        : throw new UsageException(
+            $"The node does not know the cluster's {part} yet. 'skv health' says why.", ExitCode.Unavailable);
 
     private static Command Create(
         string name, string description, Func<ClusterStatus, (string Text, ExitCode Code)> table, Func<ReadOnlyMemory<byte>, string>? json)

@@ -10,4 +10,10 @@ public sealed record LoadRow(double RequestsPerSecond, double WritesPerSecond, d
 
     /// <summary>99 of 100 did.</summary>
     public double? P99Ms { get; init; }
+
+    /// <summary>
+    /// Of <see cref="RequestsPerSecond"/>, those that failed: the store was busy, full or unavailable, or the outcome
+    /// is unknown. Absent for a shard.
+    /// </summary>
+    public double? FailuresPerSecond { get; init; }
 }

@@ -2,12 +2,18 @@
 
 /** What the node, or the way to it, said instead of doing what was asked. */
 export class Problem extends Error {
-  /** @param {{title: string, detail: string, status?: number}} document As RFC 9457 has it; without a status when no answer came. */
+  /** @param {{title: string, detail: string, status?: number, type?: string}} document As RFC 9457 has it; without a status when no answer came. */
   constructor(document) {
     super(document.title);
     this.title = document.title;
     this.detail = document.detail;
     this.status = document.status ?? 0;
+    this.type = document.type;
+  }
+
+  /** The store says that there is no such key. A 404 of a proxy says nothing about the key. */
+  get isAbsent() {
+    return this.type === 'urn:sharded-kv:problem:not-found';
   }
 
   /** Sending the same again, with its Idempotency-Key, may bring an answer. */

@@ -4,6 +4,7 @@ import { newIdempotencyKey, write } from './api.js';
 import { cluster } from './cluster.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
+import { whyNoDrain } from './judge.js';
 import { goTo } from './route.js';
 import { counted, size } from './words.js';
 
@@ -42,7 +43,8 @@ const need = (list, what) => {
 
 const groups = () => cluster.status.groups.filter(group => group.group !== 0 && !group.isLeaving);
 const shardsOf = group => cluster.status.shards.filter(shard => shard.group === group.group);
-const bytesOf = shards => shards.reduce((sum, shard) => sum + (shard.bytes ?? 0), 0);
+const sizeOf = shards => shards.some(shard => shard.bytes == null) ? 'size unknown'
+  : size(shards.reduce((sum, shard) => sum + shard.bytes, 0));
 const chosen = (form, name) => Array.from(form.querySelectorAll(`input[name="${name}"]:checked`), input => input.value);
 const box = (name, value, ...words) => h('label', null, h('input', { type: 'checkbox', name, value }), words);
 const warning = (...words) => h('p', { class: 'caution' }, h('strong', null, '! '), words);
@@ -84,7 +86,7 @@ export function askToJoin() {
 export function askToLeave() {
   open('leave', 'Remove groups', 'Remove', [
     h('fieldset', null, h('legend', null, 'Which?'),
-      groups().map(group => box('group', group.group, `g${group.group}: ${counted(shardsOf(group).length, 'shard')}, ${size(bytesOf(shardsOf(group)))}`))),
+      groups().map(group => box('group', group.group, `g${group.group}: ${counted(shardsOf(group).length, 'shard')}, ${sizeOf(shardsOf(group))}`))),
     h('p', null, 'The other groups get their shards; then these groups are dissolved. No data is lost.'),
     warning('The others need room for it on their disks, and copying takes disk and network from clients.'),
   ], form => ({ groups: need(chosen(form, 'group'), 'one group at least').map(Number) }));
@@ -92,10 +94,12 @@ export function askToLeave() {
 
 export function askToDrain() {
   const nodes = cluster.status.nodes.filter(node => !node.isDraining && !node.isDrained);
+  const obstacle = whyNoDrain(cluster.status, nodes.every(node => node.reachable) ? 1 : 0);
   open('drain', 'Drain nodes', 'Drain', [
+    obstacle && warning(obstacle),
     h('fieldset', null, h('legend', null, 'Which?'),
       nodes.map(node => box('node', node.name, `${node.name}: ${counted(node.replicas, 'copy', 'copies')}${node.reachable ? '' : ', does not answer'}${node.self ? ', serves this page' : ''}`))),
-    h('p', null, 'Other nodes get their copies of the data. Then these nodes are none of the cluster\'s any more and can be stopped.'),
+    h('p', null, 'Other nodes get their copies of the data. These nodes then leave the cluster and can be stopped.'),
     warning('This is not undone by a click: to bring a node back, stop it, empty its data directory and start it. Enough nodes for the copies of each group have to stay.'),
   ], form => ({ nodes: need(chosen(form, 'node'), 'one node at least') }));
 }

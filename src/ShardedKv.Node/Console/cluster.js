@@ -7,10 +7,10 @@ const pollMs = 700;
 const patienceMs = 900;
 const historyMax = 170;
 
-/** @typedef {{requestsPerSecond: number, writesPerSecond: number, meanMs?: number, p50Ms?: number, p99Ms?: number}} Load */
+/** @typedef {{requestsPerSecond: number, writesPerSecond: number, failuresPerSecond?: number, meanMs?: number, p50Ms?: number, p99Ms?: number}} Load */
 
 /** Without requests there is no load in a report. @type {Load} */
-const idle = { requestsPerSecond: 0, writesPerSecond: 0 };
+const idle = { requestsPerSecond: 0, writesPerSecond: 0, failuresPerSecond: 0 };
 
 export const cluster = {
   /** @type {any} As `GET /v1/status` has it; null before the first answer. */

@@ -1,24 +1,80 @@
 /** Conclusions from a status report; `skv health` and `skv move --wait` draw the same. */
 
-import { counted, some } from './words.js';
+import { counted, listed, some } from './words.js';
 
 /** Requests to a shard that is on its way between groups wait for a moment; without a leader they fail. */
 export const isServed = (status, shard) =>
   shard.state !== 'Unknown' && status.groups.some(group => group.group === shard.group && group.leaderNode);
 
+const membersOf = status => status.nodes.filter(node => !node.isDrained);
+const downIn = status => membersOf(status).filter(node => !node.reachable).map(node => node.name);
+
+/** @param {string[]} down */
+const hasMajorities = (status, down) => status.groups.every(group =>
+  2 * group.replicas.filter(replica => !down.includes(replica.node)).length > group.replicas.length);
+
+/** @returns {string | null} Such as "2 of 3 nodes are down. Start n2 or n3."; null if no node is down. */
+export function outageOf(status) {
+  const down = downIn(status);
+  if (down.length === 0) {
+    return null;
+  }
+
+  // Where a majority is lost, the nodes that would each bring it back alone.
+  const enough = hasMajorities(status, down) ? []
+    : down.filter(one => hasMajorities(status, down.filter(other => other !== one)));
+  const start = enough.length > 0 ? listed(enough, 'or') : listed(down, 'and');
+  return `${down.length} of ${membersOf(status).length} nodes ${down.length === 1 ? 'is' : 'are'} down. Start ${start}.`;
+}
+
+/** @returns {string | null} Why groups, shards and nodes cannot be changed now; null if they can. */
+export const whyNoChange = status => status.groups.some(group => group.group === 0 && group.leaderNode) ? null
+  : 'The meta group g0 has no leader, so groups, shards and nodes cannot be changed.';
+
+/**
+ * @param {number} leaving How many of the nodes that answer are to be drained.
+ * @returns {string | null} Why a drain cannot work now; null if it can.
+ */
+export function whyNoDrain(status, leaving) {
+  const replicas = Math.max(0, ...status.groups.map(group => group.replicas.filter(one => !one.isLeaving).length));
+  const staying = membersOf(status).filter(node => node.reachable && !node.isDraining).length - leaving;
+  if (!hasMajorities(status, downIn(status)) || status.groups.some(group => !group.leaderNode)) {
+    return 'No node can be drained until every group has a leader.';
+  }
+
+  return staying >= replicas ? null
+    : `No node can be drained: a group has ${counted(replicas, 'copy', 'copies')}, and each needs a node of its own. `
+      + 'Add a node first.';
+}
+
+function adviceFor(status, node) {
+  const copies = node.replicas ? ` It has ${counted(node.replicas, 'copy', 'copies')} of data.` : '';
+  const drain = whyNoDrain(status, 0) ? '' : ' Drain it if it will not come back.';
+  return `${node.name} does not answer.${copies} If it is running, check the network.${drain}`;
+}
+
+function leaderlessIn(status) {
+  const groups = status.groups.filter(group => group.group !== 0 && !group.leaderNode).map(group => group.group);
+  const shards = counted(status.shards.filter(shard => groups.includes(shard.group)).length, 'shard');
+  const names = some(groups.map(group => `g${group}`));
+  return [
+    groups.length > 0 && `${names} ${groups.length === 1 ? 'has' : 'have'} no leader: ${shards} cannot be read or written.`,
+    status.groups.length > 0 && whyNoChange(status),
+  ].filter(Boolean);
+}
+
 /** @returns {{level: 'ok' | 'warning' | 'failure', word: string, sentence: string, reasons: string[]}} */
 export function healthOf(status) {
   const served = status.shards.filter(shard => isServed(status, shard)).length;
-  const nodes = status.nodes.filter(node => !node.isDrained);
+  const nodes = membersOf(status);
   const reasons = [
-    ...nodes.filter(node => !node.reachable).map(node =>
-      `${node.name} does not answer${node.replicas ? `, and ${counted(node.replicas, 'copy', 'copies')} of data with it` : ''}. Restart it, or drain it if it will not come back.`),
+    ...nodes.filter(node => !node.reachable).map(node => adviceFor(status, node)),
     ...nodes.filter(node => node.reachable && isSilent(status, node)).map(node => `${node.name} gave no figures in time. If that goes on, look at its log and its load.`),
     ...nodes.filter(node => node.fault).map(node => `${node.name}: ${node.fault}`),
     ...nodes.filter(node => node.detour).map(node => `${node.name} ${node.detour}`),
-    ...status.groups.filter(group => !group.leaderNode).map(group => group.group === 0
-      ? 'The meta group g0 has no leader: keys are served, but groups, shards and nodes cannot be changed.'
-      : `g${group.group} has no leader: its ${counted(status.shards.filter(shard => shard.group === group.group).length, 'shard')} cannot be read or written.`),
+    ...nodes.filter(node => node.isDiskFull).map(node => `The disk of ${node.name} is full. Delete keys or make room.`),
+    ...nodes.filter(node => node.certificateWarning).map(node => `${node.name}: ${node.certificateWarning}`),
+    ...leaderlessIn(status),
     ...status.groups.filter(group => group.leaderNode).flatMap(group => {
       // A copy that is only moved is not missing: the old one stays until the new one has everything.
       const wanted = group.replicas.filter(replica => !replica.isLeaving);
@@ -29,8 +85,11 @@ export function healthOf(status) {
     }),
   ];
   const sentence = `${served} of ${counted(status.shards.length, 'shard')} served, ${nodes.filter(node => node.reachable).length} of ${counted(nodes.length, 'node')} answering`;
-  return status.shards.length === 0 ? { level: 'warning', word: 'Starting', sentence: 'The cluster has no shards yet', reasons }
+  const full = status.groups.filter(group => group.refusesWrites).map(group => `g${group.group}`);
+  const refusal = `Disks are full, so writes to ${some(full)} are refused. Reads and deletes work`;
+  return status.shards.length === 0 ? { level: 'warning', word: 'Starting', sentence: 'This node does not know the shards yet', reasons }
     : served < status.shards.length ? { level: 'failure', word: 'Unavailable', sentence, reasons }
+    : full.length > 0 ? { level: 'failure', word: 'Writes refused', sentence: refusal, reasons }
     : reasons.length > 0 ? { level: 'warning', word: 'Degraded', sentence, reasons }
     : { level: 'ok', word: 'Healthy', sentence, reasons };
 }
@@ -44,7 +103,8 @@ function isSilent(status, node) {
 }
 
 const whatIsWith = replica => replica.role === 'learner' ? `${replica.node} is still being sent the data`
-  : `${replica.node} has stopped after a failed write, see its log`;
+  : replica.role === 'fetching' ? `${replica.node} is fetching the data again`
+  : `the copy on ${replica.node} has stopped, see its log`;
 
 /** Shards that are copied, are not served yet, or lie where they were before as well. @returns {Set<number>} */
 export const movingIn = status => new Set([

@@ -73,7 +73,7 @@ async function load(key) {
     key.problem = null;
   } catch (problem) {
     key.problem = problem;
-    if (problem.status === 404) {
+    if (problem.isAbsent) {
       key.value = null;
     }
   }
@@ -91,7 +91,8 @@ function draw(key) {
     h('div', { key: 'head', class: 'title' },
       h('h2', { tabindex: '-1' }, lineOf(from64(key.key64))),
       h('a', { href: key.around.close }, 'Close')),
-    problem?.status === 404 ? h('p', { key: 'gone' }, 'There is no such key, or no more.') : problem && problemOf(problem),
+    problem?.isAbsent ? h('p', { key: 'gone' }, 'There is no such key, or no more.') : problem && problemOf(problem),
+    value && problem && h('p', { key: 'old', class: 'hint' }, 'This is the value as it was last read. It may have changed.'),
     !value && !problem && h('p', { key: 'loading' }, 'Loading …'),
     value && h('p', { key: 'facts', class: 'facts' },
       h('span', null, `Revision ${value.revision}`), ' ',
@@ -187,7 +188,7 @@ function askToDelete(key) {
   const { revision } = key.value;
   openDialog({
     title: 'Delete this key?',
-    content: [h('p', { class: 'name' }, lineOf(from64(key.key64))), h('p', null, 'Its value cannot be had back.')],
+    content: [h('p', { class: 'name' }, lineOf(from64(key.key64))), h('p', null, 'This cannot be undone.')],
     action: 'Delete',
     isGrave: true,
     act: async () => {

@@ -21,7 +21,7 @@ const previewLetters = 120;
 let list = listOf(null, '');
 
 function listOf(prefix, contains) {
-  return { prefix, contains, rows: [], next: null, looked: 0, isBusy: false, problem: null, prefixes: [] };
+  return { prefix, contains, rows: [], next: null, looked: 0, isBusy: false, problem: null, prefixes: [], lacksPrefixes: false };
 }
 
 /** @param {Element} target @param {URLSearchParams} query */
@@ -93,13 +93,16 @@ function draw(target, query) {
 function prefixesOf() {
   const above = list.prefix.replace(/[/:]$/, '').match(/^.*[/:]/s)?.[0] ?? '';
   const link = (prefix, words) => h('li', null, h('a', { href: `#keys?${new URLSearchParams({ prefix })}` }, words));
-  return (list.prefix || list.prefixes.length > 0) && !list.contains && h('ul', { key: 'prefixes', class: 'prefixes', 'aria-label': 'Prefixes' },
-    list.prefix && link(above, above ? `Up to ${above}` : 'All keys'), list.prefixes.map(prefix => link(prefix, prefix)));
+  const hasItems = list.prefix || list.prefixes.length > 0 || list.lacksPrefixes;
+  return hasItems && !list.contains && h('ul', { key: 'prefixes', class: 'prefixes', 'aria-label': 'Prefixes' },
+    list.prefix && link(above, above ? `Up to ${above}` : 'All keys'), list.prefixes.map(prefix => link(prefix, prefix)),
+    list.lacksPrefixes && h('li', { class: 'hint' }, 'The prefixes could not be read.'));
 }
 
 /** Prefixes are a help: without them the keys are shown all the same. */
 async function lookAhead(to) {
-  to.prefixes = to.contains ? [] : await prefixesBelow(to.prefix).catch(() => []);
+  const prefixes = to.contains ? [] : await prefixesBelow(to.prefix).catch(() => null);
+  [to.prefixes, to.lacksPrefixes] = [prefixes ?? [], prefixes === null];
   redraw();
 }
 
@@ -114,14 +117,22 @@ function rowsOf(open) {
 function endOf() {
   const found = counted(list.rows.length, 'key');
   const words = list.isBusy ? list.contains ? `Looking … ${found} found among ${counted(list.looked, 'key')}` : 'Loading …'
+    : list.problem ? list.rows.length > 0 ? `${found} so far. The list is incomplete.` : 'The keys could not be read.'
     : list.rows.length === 0 && !list.next ? list.prefix || list.contains ? 'No such key.' : 'The store is empty. Begin with "New key…".'
     : list.contains ? `${found} found among ${list.next ? 'the first ' : ''}${counted(list.looked, 'key')}.`
     : list.next ? `${found} so far.` : `${found}.`;
   return [
     list.problem && problemOf(list.problem),
     h('p', { key: 'end', role: 'status' }, words, ' '),
-    !list.isBusy && (list.next || list.problem) && h('p', { key: 'more' }, h('button', { type: 'button', onclick: () => more(list) }, list.problem ? 'Try again' : list.contains ? 'Look further' : 'Show more')),
+    !list.isBusy && (list.next || list.problem) && h('p', { key: 'more' }, h('button', { type: 'button', onclick: goOn }, list.problem ? 'Try again' : list.contains ? 'Look further' : 'Show more')),
   ];
+}
+
+function goOn() {
+  more(list);
+  if (list.lacksPrefixes) {
+    lookAhead(list);
+  }
 }
 
 /** @param {typeof list} to A listing that is replaced meanwhile gets its rows in vain. */

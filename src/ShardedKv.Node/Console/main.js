@@ -2,7 +2,7 @@
 
 import { begin, cluster, watch } from './cluster.js';
 import { h, show } from './dom.js';
-import { healthOf } from './judge.js';
+import { healthOf, outageOf } from './judge.js';
 import { showKeys } from './keys.js';
 import { showOperations } from './operations.js';
 import { consoleOf, showOverview } from './overview.js';
@@ -42,7 +42,7 @@ function drawView() {
   if (cluster.status || !view.isOfStatus) {
     view.draw(content, query);
   } else {
-    show(content, h('p', null, 'Asking the node …'));
+    show(content, h('p', null, cluster.problem ? 'The node has not reported yet.' : 'Asking the node …'));
   }
 }
 
@@ -58,6 +58,16 @@ function drawNode() {
     ? [signOf('failure'), ' No answer']
     : health && h('a', { href: '#overview' }, signOf(health.level), ` ${health.word}`));
   drawConnection(self);
+  drawOutage(cluster.problem ? null : health);
+}
+
+/** Above every view, while a node is down or the cluster does not serve all keys. */
+function drawOutage(health) {
+  const outage = health && outageOf(cluster.status);
+  const hasFailed = health?.level === 'failure';
+  show(document.getElementById('outage'), (outage || hasFailed) && h('div', { class: hasFailed ? 'problem' : 'caution' },
+    h('strong', null, outage ?? `${health.word}.`),
+    hasFailed && ` ${health.sentence}.`));
 }
 
 function drawConnection(self) {

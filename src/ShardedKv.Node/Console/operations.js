@@ -5,7 +5,7 @@ import { askToDrain, askToJoin, askToLeave, askToMove, lastAsked } from './chang
 import { cluster } from './cluster.js';
 import { problemOf } from './dialog.js';
 import { h, show } from './dom.js';
-import { missingFor } from './judge.js';
+import { missingFor, whyNoChange } from './judge.js';
 import { movesOf } from './moves.js';
 import { signOf } from './signs.js';
 import { counted, some } from './words.js';
@@ -29,16 +29,20 @@ export function showOperations(target) {
   }
 
   const { status } = cluster;
+  const obstacle = whyNoChange(status);
   const last = operations?.find(operation => operation.operation === lastAsked);
   show(target,
     h('h1', { key: 'title' }, 'Operations'),
-    h('ul', { key: 'kinds', class: 'kinds' }, kinds.map(([title, purpose, act]) => h('li', null, h('button', { type: 'button', onclick: act }, title), h('span', null, purpose)))),
+    obstacle && h('p', { key: 'obstacle', class: 'caution' }, obstacle),
+    h('ul', { key: 'kinds', class: 'kinds' }, kinds.map(([title, purpose, act]) =>
+      h('li', null, h('button', { type: 'button', onclick: act, disabled: obstacle !== null }, title), h('span', null, purpose)))),
     h('div', { key: 'last', role: 'status' }, last && h('p', { class: 'news' }, wordsOf(last), ': ', stateOf(status, last))),
     movesOf(status),
     h('section', { key: 'operations', 'aria-labelledby': 'operations' },
       h('h2', { id: 'operations' }, 'Recent'),
       problem && problemOf(problem),
-      operations?.length === 0 && h('p', null, 'Nothing yet.'),
+      !problem && !operations && h('p', null, 'Loading …'),
+      !problem && operations?.length === 0 && h('p', null, 'Nothing yet.'),
       operations?.length > 0 && h('div', { class: 'scroll' }, h('table', null,
         h('thead', null, h('tr', null, h('th', null, 'What'), h('th', null, 'State'))),
         h('tbody', null, operations.map(operation => h('tr', { key: operation.operation },

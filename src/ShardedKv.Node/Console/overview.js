@@ -32,6 +32,7 @@ function loadOf(load) {
   const figures = [
     ['Requests', 'requestsPerSecond', figure, ' /s'],
     ['Writes', 'writesPerSecond', figure, ' /s'],
+    ['Failures', 'failuresPerSecond', figure, ' /s'],
     ['Latency, median', 'p50Ms', duration, ''],
     ['Latency, p99', 'p99Ms', duration, ''],
   ];
@@ -61,7 +62,8 @@ function nodesOf(status) {
 const stateOf = node => node.isDrained ? [signOf('ok'), ' drained, can be stopped']
   : !node.reachable ? [signOf('failure'), ' no answer']
   : node.isDraining ? [signOf('busy'), ` draining, ${counted(node.replicas, 'copy', 'copies')} left`]
-  : node.fault || node.detour ? [signOf('warning'), ' see above']
+  : node.isDiskFull ? [signOf('warning'), ' disk full']
+  : node.fault || node.detour || node.certificateWarning ? [signOf('warning'), ' see above']
   : [signOf('ok'), ' answers'];
 
 /** Under the path that this page has here. @returns {Node | string} */
@@ -74,7 +76,8 @@ function groupsOf(status) {
   return h('section', { key: 'groups', 'aria-labelledby': 'groups' },
     h('h2', { id: 'groups' }, 'Groups'),
     h('p', { class: 'hint' }, 'Each group keeps its shards on several nodes, which agree on every write. One leads. g0 keeps the map of shards.'),
-    h('div', { class: 'scroll' }, h('table', null,
+    status.groups.length === 0 ? h('p', { key: 'unknown' }, 'This node does not know the groups yet.')
+    : h('div', { class: 'scroll' }, h('table', null,
       h('thead', null, h('tr', null, h('th', null, 'Group'), h('th', null, 'Leader'), h('th', null, 'Copies on'), h('th', { class: 'number' }, 'Shards'))),
       h('tbody', null, status.groups.map(group => h('tr', { key: group.group },
         h('th', { scope: 'row' }, `g${group.group}`),
@@ -97,7 +100,7 @@ function rankOf(status, title, unit, field, words) {
   const shards = status.shards.filter(shard => shard.load?.[field] > 0).sort((a, b) => b.load[field] - a.load[field]).slice(0, shardsMax);
   return h('section', { key: field, 'aria-labelledby': field },
     h('h2', { id: field }, title),
-    shards.length === 0 ? h('p', { key: 'idle', class: 'hint' }, 'No requests in the last 5 seconds.') : h('table', null,
+    shards.length === 0 ? h('p', { key: 'idle', class: 'hint' }, 'No shard answered a request in the last 5 seconds.') : h('table', null,
       h('thead', null, h('tr', null, h('th', null, 'Shard'), h('th', null, 'Group'), h('th', { class: 'number' }, unit))),
       h('tbody', null, Array.from({ length: shardsMax }, (_, index) => shards[index]).map(shard => h('tr', null,
         h('th', { scope: 'row' }, shard ? `s${shard.shard}` : unknown),

@@ -46,6 +46,7 @@ export function showShards(target, query) {
         h('option', { value: '' }, 'all'),
         status.groups.filter(each => each.group !== 0).map(each => h('option', { value: each.group, selected: each === group }, `g${each.group}`))))),
     movesOf(status),
+    status.shards.length === 0 && h('p', { key: 'unknown' }, 'This node does not know the shards yet.'),
     h('div', { key: 'shards', class: 'scroll' }, h('table', { id: 'shards' },
       h('thead', null, h('tr', null,
         columns.map(column => h('th', { class: column.class, 'aria-sort': column === sort ? column === columns[0] || column === columns[1] ? 'ascending' : 'descending' : null },
@@ -87,6 +88,7 @@ function ordered(target, sort, shards, text) {
 
 function stateOf(status, shard) {
   const [level, words] = !isServed(status, shard) ? ['failure', 'not served']
+    : status.groups.some(group => group.group === shard.group && group.refusesWrites) ? ['failure', 'writes refused']
     : shard.copy ? ['busy', `moving to g${shard.copy.to}`]
     : shard.state !== 'Serving' ? ['busy', 'changing hands']
     : ['ok', 'served'];

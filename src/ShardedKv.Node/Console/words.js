@@ -35,3 +35,7 @@ export function span(ms) {
 
 /** @param {string[]} names @param {number} [max] */
 export const some = (names, max = 6) => names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} more` : '');
+
+/** @param {string[]} names @param {'and' | 'or'} conjunction */
+export const listed = (names, conjunction) =>
+  names.length === 1 ? names[0] : `${names.slice(0, -1).join(', ')} ${conjunction} ${names.at(-1)}`;

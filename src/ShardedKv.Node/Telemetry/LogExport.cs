@@ -8,11 +8,13 @@ namespace ShardedKv.Node.Telemetry;
 /// <summary>Gives what the actor system logs to loggers as well.</summary>
 internal sealed class LogExport(ILoggerFactory loggers) : UntypedActor
 {
+    private readonly RemotingNoise _noise = new(TimeProvider.System);
+
     protected override void PreStart() => Context.System.EventStream.Subscribe(Self, typeof(LogEvent));
 
     protected override void OnReceive(object message)
     {
-        if (message is LogEvent entry)
+        if (message is LogEvent entry && _noise.Keeps(entry))
         {
             var (logger, level) = (loggers.CreateLogger(entry.LogClass.FullName ?? entry.LogSource), LevelOf(entry));
             if (logger.IsEnabled(level))

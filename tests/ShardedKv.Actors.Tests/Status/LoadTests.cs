@@ -17,13 +17,14 @@ public sealed class LoadTests
                 one.Answered(second, new ShardId(7), isWrite: request < 33, milliseconds: 1);
             }
 
-            other.Answered(second, null, isWrite: false, milliseconds: 400);
+            other.Answered(second, null, isWrite: false, milliseconds: 400, hasFailed: true);
         }
 
         IReadOnlyList<LoadReport> nodes = [one.Report(108), other.Report(108)];
 
         var all = LoadReport.RowOf(nodes)!;
         Assert.Equal((100, 33, 4.99), (all.RequestsPerSecond, all.WritesPerSecond, all.MeanMs));
+        Assert.Equal(1, all.FailuresPerSecond);
         Assert.InRange(all.P50Ms!.Value, 0.85, 1.15);
         Assert.InRange(all.P99Ms!.Value, 0.85, 1.15);
         Assert.InRange(LoadReport.RowOf([nodes[1]])!.P50Ms!.Value, 340, 460);

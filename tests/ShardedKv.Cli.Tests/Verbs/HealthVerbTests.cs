@@ -35,7 +35,7 @@ public class HealthVerbTests
         var goes = new ReplicaRow(6, "n3", "follower", 2, 7, 6) { IsLeaving = true };
 
         Assert.Equal(
-            (ExitCode.Failed, "degraded: 2 of 2 shards are served, 4 of 4 nodes are ready\ncopies are missing, so empty no disk now: g1 has 2 of 3 copies\n"),
+            (ExitCode.Failed, "degraded: 2 of 2 shards are served, 4 of 4 nodes are ready\ndo not wipe any node until the cluster is healthy: g1 has 2 of 3 copies\n"),
             HealthVerb.Verdict(With(first, second, goes with { Role = null }, comes), [], 4));
         Assert.Equal(
             (ExitCode.Ok, "healthy: 2 of 2 shards are served, 4 of 4 nodes are ready\n"), HealthVerb.Verdict(With(first, second, goes, comes), [], 4));

@@ -1,0 +1,67 @@
+using System.Diagnostics.Metrics;
+using Akka.Actor;
+using Akka.Event;
+using ShardedKv.Actors.Metrics;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Nodes;
+
+namespace ShardedKv.Actors.Nodes;
+
+/// <summary>Reports missing nodes to the log and the metrics, and changes of leaders to the log.</summary>
+internal sealed class ClusterLog
+{
+    private readonly NodeSpec _spec;
+    private readonly PeerTable _peers;
+    private readonly ILoggingAdapter _log;
+    private readonly ClusterChanges _changes;
+
+    // The meter reads it from other threads.
+    private volatile Dictionary<NodeName, bool> _isUp = [];
+
+    public ClusterLog(NodeSpec spec, PeerTable peers, ILoggingAdapter log)
+    {
+        (_spec, _peers, _log) = (spec, peers, log);
+        _changes = new ClusterChanges(spec.Settings.Peer.SilenceMax);
+        var node = NodeMeter.TagOf(spec.Meter.Meter);
+        spec.Meter.Meter.CreateObservableGauge(
+            "shardedkv.peer.missing",
+            () => _isUp.Select(peer => new Measurement<int>(peer.Value ? 0 : 1, new("peer", peer.Key.Value), node)),
+            "{node}",
+            "1 while this node is not connected to that other node of the cluster; else 0");
+    }
+
+    /// <summary>Call when a link comes up or goes down, and on each tick.</summary>
+    /// <param name="meta">Null before the cluster is formed: then the node expects those in its settings.</param>
+    public void LookAtNodes(MetaState? meta)
+    {
+        var members = meta?.Nodes.Keys ?? _spec.Settings.BootstrapNodes.Select(first => first.Name);
+        _isUp = members.Where(node => node != _spec.Settings.Node).ToDictionary(node => node, IsUp);
+        Write(_changes.LookAtNodes(_isUp, _spec.Clock.Now));
+    }
+
+    /// <summary>Call on each tick.</summary>
+    public void LookAtLeaders(LocalReplicas<IActorRef> replicas)
+    {
+        // A replica that is down, joins or leaves knows no leader even if its group has one.
+        var leaders = replicas.All
+            .Where(replica => replica is { IsWhole: true, Counts: true, Report: not null })
+            .ToDictionary(replica => replica.Group, replica => IsReached(replica.Leader) ? replica.Leader : null);
+        Write(_changes.LookAtLeaders(leaders, _spec.Clock.Now));
+    }
+
+    /// <summary>This node has left the cluster, so it misses nobody.</summary>
+    public void Leave() => _isUp = [];
+
+    private bool IsReached(NodeName? leader) => leader is { } node && (node == _spec.Settings.Node || IsUp(node));
+
+    private bool IsUp(NodeName node) => _peers.LinkThatIsUp(node) is not null;
+
+    private void Write(IReadOnlyList<ClusterChanges.Line> lines)
+    {
+        foreach (var line in lines)
+        {
+            _log.Log(line.IsWarning ? LogLevel.WarningLevel : LogLevel.InfoLevel, null, "{0}", line.Text);
+        }
+    }
+}

@@ -1,0 +1,29 @@
+using ShardedKv.Actors.Status;
+
+namespace ShardedKv.Cli.Verbs;
+
+/// <summary>Says which nodes are down, and which of them to start. The console's judge.js says the same.</summary>
+internal static class Outage
+{
+    /// <returns>Such as "2 of 3 nodes are down. Start n2 or n3."; nothing if no node is down.</returns>
+    public static IEnumerable<string> Lines(ClusterStatus status)
+    {
+        var nodes = status.Nodes.Where(node => !node.IsDrained).ToArray();
+        var down = nodes.Where(node => !node.Reachable).Select(node => node.Name).ToArray();
+        if (down.Length == 0)
+        {
+            return [];
+        }
+
+        // Where a majority is lost, the nodes that would each bring it back alone.
+        var enough = HasMajorities(status, down) ? [] : down.Where(one => HasMajorities(status, down.Except([one])));
+        var start = enough.Any() ? Listed([.. enough], "or") : Listed(down, "and");
+        return [$"{down.Length} of {nodes.Length} nodes {(down.Length == 1 ? "is" : "are")} down. Start {start}."];
+    }
+
+    private static bool HasMajorities(ClusterStatus status, IEnumerable<string> down) => status.Groups.All(group =>
+        2 * group.Replicas.Count(replica => !down.Contains(replica.Node)) > group.Replicas.Length);
+
+    private static string Listed(string[] names, string conjunction) =>
+        names.Length == 1 ? names[0] : $"{string.Join(", ", names[..^1])} {conjunction} {names[^1]}";
+}

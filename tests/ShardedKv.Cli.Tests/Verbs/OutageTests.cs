@@ -1,0 +1,44 @@
+using ShardedKv.Actors.Status;
+using ShardedKv.Cli.Tests.Operations;
+using ShardedKv.Cli.Verbs;
+using ShardedKv.Testing.Servers;
+
+namespace ShardedKv.Cli.Tests.Verbs;
+
+public class OutageTests
+{
+    /// <param name="groups">The numbers of each group's nodes, of five.</param>
+    [Theory]
+    [InlineData("123 345", "", null)]
+    [InlineData("123 345", "3", "1 of 5 nodes is down. Start n3.")]
+    [InlineData("123 345", "14", "2 of 5 nodes are down. Start n1 and n4.")]
+    [InlineData("123 345", "23", "2 of 5 nodes are down. Start n2 or n3.")]
+    [InlineData("123 345", "234", "3 of 5 nodes are down. Start n3.")]
+    [InlineData("123 145", "2345", "4 of 5 nodes are down. Start n2, n3, n4 and n5.")]
+    public void The_advice_names_nodes_that_bring_every_majority_back(string groups, string down, string? advice)
+    {
+        var status = Statuses.Settled with
+        {
+            Nodes = [.. "12345".Select(n => new NodeRow($"n{n}", null, null, !down.Contains(n), n == '1'))],
+            Groups =
+            [
+                .. groups.Split(' ').Select(nodes => Statuses.Settled.Groups[1] with
+                {
+                    Replicas = [.. nodes.Select(n => new ReplicaRow(n, $"n{n}", null, null, null, null))],
+                }),
+            ],
+        };
+
+        Assert.Equal(advice, Outage.Lines(status).SingleOrDefault());
+    }
+
+    [Theory]
+    [InlineData("groups"), InlineData("shards"), InlineData("shards --json")]
+    public async Task A_node_that_knows_no_cluster_yet_gives_an_error_and_no_empty_list(string words)
+    {
+        await using var node = await ControllerInProcess.StartAsync();
+        node.Status = _ => ClusterStatus.Unknown;
+
+        Assert.Equal(4, await CommandLine.RunAsync([.. words.Split(' '), "-a", node.HttpAddress]));
+    }
+}

@@ -1,0 +1,87 @@
+using System.Text.Json.Nodes;
+using System.Text.RegularExpressions;
+using Microsoft.Playwright;
+using static Microsoft.Playwright.Assertions;
+
+namespace ShardedKv.Console.Tests;
+
+/// <summary>What the console shows when something is wrong.</summary>
+public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<ConsoleCluster>
+{
+    [SkippableFact]
+    public async Task With_two_of_three_nodes_down_every_view_says_so_and_none_shows_an_empty_result()
+    {
+        await using var overview = await console.OpenAsync("n1");
+        await console.PutAsync("cart/1", "book");
+
+        // Paused, because skv up would start killed nodes again.
+        int[] others = [console.Cluster.NodeProcessId("n2"), console.Cluster.NodeProcessId("n3")];
+        Array.ForEach(others, process => Signals.Send(process, Signals.Stop));
+        try
+        {
+            await Expect(overview.Main).ToContainTextAsync("0 of 8 shards served");
+            await using var keys = await console.OpenAsync("n1", "#keys?prefix=cart/");
+            await using var operations = await console.OpenAsync("n1", "#operations");
+            foreach (var page in new[] { overview, keys, operations })
+            {
+                await Expect(page.Page.GetByRole(AriaRole.Alert))
+                    .ToContainTextAsync("2 of 3 nodes are down. Start n2 or n3.");
+            }
+
+            await Expect(overview.Main).Not.ToContainTextAsync(WrongAdvice());
+            await Expect(operations.Button("Drain nodes…")).ToBeDisabledAsync();
+            await Expect(overview.Main).ToContainTextAsync(Failures());
+            await Expect(keys.Main).ToContainTextAsync("The keys could not be read.");
+            await Expect(keys.Main).Not.ToContainTextAsync("No such key");
+        }
+        finally
+        {
+            Array.ForEach(others, process => Signals.Send(process, Signals.Continue));
+        }
+
+        await Expect(overview.Page.GetByRole(AriaRole.Alert)).ToBeEmptyAsync();
+    }
+
+    [SkippableFact]
+    public async Task An_error_of_a_proxy_is_not_taken_for_an_absent_key_or_an_empty_store()
+    {
+        await using var page = await console.OpenAsync("n1");
+        await page.Page.RouteAsync("**/v1/kv?*", route => route.FulfillAsync(new() { Status = 404, Body = "Not here" }));
+
+        await page.Page.GotoAsync($"{page.Node}console/#keys?key=cart/1");
+
+        await Expect(page.Field("Open key")).ToContainTextAsync("The answer is 404");
+        await Expect(page.Main).ToContainTextAsync("The keys could not be read.");
+        await Expect(page.Main).ToContainTextAsync("The prefixes could not be read.");
+        await Expect(page.Main).Not.ToContainTextAsync(EmptyResult());
+    }
+
+    [SkippableFact]
+    public async Task A_full_disk_and_an_expiring_certificate_are_shown()
+    {
+        await using var page = await console.OpenAsync("n1");
+        await page.Page.RouteAsync("**/v1/status*", async route =>
+        {
+            var answer = await route.FetchAsync();
+            var status = JsonNode.Parse(await answer.TextAsync())!;
+            status["nodes"]![1]!["isDiskFull"] = true;
+            status["nodes"]![2]!["certificateWarning"] = "the certificate expires in 2 days";
+            status["groups"]![1]!["refusesWrites"] = true;
+            await route.FulfillAsync(new() { Response = answer, Body = status.ToJsonString() });
+        });
+
+        await Expect(page.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("writes to g1 are refused");
+        await Expect(page.Main).ToContainTextAsync("The disk of n2 is full.");
+        await Expect(page.Main).ToContainTextAsync("n3: the certificate expires in 2 days");
+        await page.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
+    }
+
+    [GeneratedRegex("keys are served|drain", RegexOptions.IgnoreCase)]
+    private static partial Regex WrongAdvice();
+
+    [GeneratedRegex(@"Failures[0.]*[1-9]")]
+    private static partial Regex Failures();
+
+    [GeneratedRegex("no such key|is empty", RegexOptions.IgnoreCase)]
+    private static partial Regex EmptyResult();
+}
