@@ -36,6 +36,7 @@ public sealed class ShardedKvExtension : IExtension
 
     private readonly IActorRef _node;
     private readonly SharedPlacement _placement = new();
+    private readonly NodeCondition _condition = new();
     private readonly Lazy<Task> _stopped;
 
     internal ShardedKvExtension(ExtendedActorSystem system)
@@ -46,6 +47,7 @@ public sealed class ShardedKvExtension : IExtension
         }
 
         Settings = ShardedKvSettings.From(DecidedSettings.Of(system));
+        Preloading.Run(Settings.Journal);
         var directory = DataDirectory.Open(Settings.DataDirectory, Settings.Node);
         NodeMeter? made = null;
         LinkDoor? door = null;
@@ -60,7 +62,7 @@ public sealed class ShardedKvExtension : IExtension
             var settings = Settings;
             var opened = door = LinkDoor.Open(system, settings, () => clock.Now.Milliseconds);
             var end = new NodeEnd();
-            var placement = _placement;
+            var (placement, condition) = (_placement, _condition);
             var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
             var region = system.SystemActorOf(
                 Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, meter.Requests, fence)).OnRequestThreads(), RegionActor.ActorName);
@@ -71,10 +73,10 @@ public sealed class ShardedKvExtension : IExtension
                 ? system.SystemActorOf(GatheringActor.Of(gathering, settings.Node, directory, clock, region, end, first => Start(settings.With(first))), GatheringActor.ActorName)
                 : Start(settings);
             Ended = EndAsync(_node, end, door);
-            _ = new ObjectCleaning(Store, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
+            _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
 
             IActorRef Start(ShardedKvSettings with) => system.SystemActorOf(
-                Props.Create(() => new NodeActor(new NodeSpec(with, directory, clock, region, fence, meter, end, opened, placement))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
+                Props.Create(() => new NodeActor(new NodeSpec(with, directory, clock, region, fence, meter, end, opened, placement, condition))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
         }
         catch
         {
@@ -118,6 +120,12 @@ public sealed class ShardedKvExtension : IExtension
     /// does not begin again in it: an application that is of no use without it ends then.
     /// </summary>
     public Task<string> Ended { get; }
+
+    /// <summary>Why only a restart of the process can help this node; null: nothing calls for one.</summary>
+    internal string? RestartReason => Ended.IsCompletedSuccessfully ? Ended.Result : _condition.RestartReason;
+
+    /// <summary>Completes when a process that runs only this node should end, so that it is started again.</summary>
+    internal Task<string> EndedOrGaveUp => Task.WhenAny(Ended, _condition.GaveUp).Unwrap();
 
     internal ShardedKvSettings Settings { get; }
 

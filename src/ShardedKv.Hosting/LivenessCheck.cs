@@ -4,11 +4,18 @@ using ShardedKv.Actors;
 
 namespace ShardedKv.Hosting;
 
-/// <summary>Whether waiting can still help: a node that has ended does not begin again in its process.</summary>
+/// <summary>Fails when only a restart of the process can help: the node has ended, or a replica cannot come back.
+/// </summary>
 internal sealed class LivenessCheck : IAkkaHealthCheck
 {
-    public async Task<HealthCheckResult> CheckHealthAsync(AkkaHealthCheckContext context, CancellationToken cancellationToken = default) =>
-        context.ActorRegistry.TryGet<ShardedKvRegion>(out _) && ShardedKvExtension.Get(context.ActorSystem).Ended is { IsCompleted: true } ended
-            ? new(context.Registration?.FailureStatus ?? HealthStatus.Unhealthy, $"{await ended.ConfigureAwait(false)}; restart the process")
-            : HealthCheckResult.Healthy();
+    public Task<HealthCheckResult> CheckHealthAsync(
+        AkkaHealthCheckContext context, CancellationToken cancellationToken = default)
+    {
+        var reason = context.ActorRegistry.TryGet<ShardedKvRegion>(out _)
+            ? ShardedKvExtension.Get(context.ActorSystem).RestartReason
+            : null;
+        var failed = context.Registration?.FailureStatus ?? HealthStatus.Unhealthy;
+        return Task.FromResult(
+            reason is null ? HealthCheckResult.Healthy() : new(failed, $"{reason}; restart the process"));
+    }
 }

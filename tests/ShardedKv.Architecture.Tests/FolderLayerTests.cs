@@ -8,7 +8,7 @@ public sealed class FolderLayerTests
 {
     private static readonly Dictionary<string, string[][]> Layers = new(StringComparer.Ordinal)
     {
-        ["ShardedKv.Core"] = [["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Status"], ["Operations"]],
+        ["ShardedKv.Core"] = [["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Status"], ["Operations"]],
         ["ShardedKv.Engine"] =
         [
             ["Store"], ["Integrity"], ["Formats"], ["Sessions"], ["Backups"], ["Groups", "HandOff"],

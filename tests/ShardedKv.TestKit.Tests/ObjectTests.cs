@@ -335,10 +335,45 @@ public sealed class ObjectTests
         Assert.StartsWith("Part 1 of the object is damaged", (await Assert.ThrowsAsync<ObjectException>(ReadAsync)).Message, StringComparison.Ordinal);
     }
 
-    private async Task<int> CleanAsync(TimeSpan later)
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public async Task On_full_disks_the_parts_of_a_deleted_value_go_within_seconds(bool wasGivenUpBefore)
+    {
+        await _store.PutObjectAsync(Key.FromText("other"), new MemoryStream(Bytes(2 * Part)));
+        var others = await StoredAsync();
+        await _store.PutObjectAsync(Name, new MemoryStream(Bytes(3 * Part)));
+        await _store.AskAsync(new Delete(Name));
+        if (wasGivenUpBefore)
+        {
+            Assert.Equal(0, await CleanAsync(TimeSpan.Zero));
+        }
+
+        Assert.Equal(0, await CleanAsync(TimeSpan.Zero, CleaningPace.Urgent));
+        Assert.Equal(0, await CleanAsync(TimeSpan.FromSeconds(2), CleaningPace.Urgent));
+        Assert.Equal(1, await CleanAsync(TimeSpan.FromSeconds(2), CleaningPace.Urgent));
+        Assert.Equal(others, await StoredAsync());
+    }
+
+    [Fact]
+    public async Task An_unfinished_upload_goes_only_as_the_last_resort_and_after_its_uploader_can_have_ended()
+    {
+        var place = await UploadPlace.FindAsync(new ObjectRequests(_store), Name, "named", default);
+        await place.TryTakeAsync(default);
+        await place.Parts.TryAddAsync(0, ObjectPart.Seal(Bytes(Part)), mayBeThere: false, default);
+
+        Assert.Equal(0, await CleanAsync(TimeSpan.FromMinutes(9), CleaningPace.Urgent));
+        Assert.False(await place.IsGivenUpAsync(default));
+        Assert.Equal(0, await CleanAsync(TimeSpan.Zero, CleaningPace.LastResort));
+        Assert.True(await place.IsGivenUpAsync(default));
+        Assert.Equal(0, await CleanAsync(TimeSpan.FromMinutes(5), CleaningPace.LastResort));
+        Assert.Equal(1, await CleanAsync(TimeSpan.FromMinutes(2), CleaningPace.LastResort));
+        Assert.Equal(0, await StoredAsync());
+    }
+
+    private async Task<int> CleanAsync(TimeSpan later, CleaningPace pace = CleaningPace.Normal)
     {
         _time.Add(later);
-        return await ObjectCleaner.RunAsync(_store, default);
+        return await ObjectCleaner.RunAsync(_store, default, pace);
     }
 
     private async Task<long> StoredAsync() => ((Scanned)await _store.AskAsync(new Scan(ReservedKeys.Range) { Content = ScanContent.Count })).Count;

@@ -5,6 +5,9 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
+using ShardedKv.Actors.Replicas;
+using ShardedKv.Core.Failures;
+using ShardedKv.Core.Life;
 using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Journals;
@@ -18,7 +21,10 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
     private readonly Config _config;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private EventSerializer? _serializer;
-    private SegmentedLog? _events;
+    private readonly Lock _opening = new();
+    private volatile SegmentedLog? _events;
+    private ExtendedActorSystem _system = null!;
+    private string _name = "";
     private string _directory = "";
     private Exception? _failure;
 
@@ -35,8 +41,11 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
 
     /// <inheritdoc />
     /// <remarks>After the writes before it, also those of the actor's last incarnation.</remarks>
-    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken) =>
-        Events.HighestAsync(persistenceId);
+    public override Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr, CancellationToken cancellationToken)
+    {
+        ReopenAfterShortage();
+        return Events.HighestAsync(persistenceId);
+    }
 
     [Obsolete("Use the overload with a cancellation token."), EditorBrowsable(EditorBrowsableState.Never)]
     public Task<long> ReadHighestSequenceNrAsync(string persistenceId, long fromSequenceNr) =>
@@ -61,32 +70,17 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
     protected override void PreStart()
     {
         base.PreStart();
-        try
-        {
-            var settings = SegmentedLogSettings.Read(_config, Self.Path.Name);
-            _serializer = new EventSerializer((ExtendedActorSystem)Context.System, settings.Serializer);
-            _events = SegmentedLog.Open(settings.Directory, settings.Options);
-            _directory = settings.Directory;
-            OpenLogs.Add(_directory, _events);
-            if (_events.CutBytes > 0)
-            {
-                _log.Info("The log in {0} ended in {1} bytes of a write that was cut short and never acknowledged", settings.Directory, _events.CutBytes);
-            }
-        }
-        catch (Exception failure) when (failure is LogException or Settings.SettingsException)
-        {
-            _failure = failure;
-            _log.Error(failure, "The journal did not start and fails everything: {0}", failure.Message);
-        }
+        (_system, _name) = ((ExtendedActorSystem)Context.System, Self.Path.Name);
+        Open();
     }
 
     /// <inheritdoc />
     protected override void PostStop()
     {
-        if (_events is not null)
+        lock (_opening)
         {
-            OpenLogs.Remove(_directory, _events);
-            _events.Dispose();
+            Close();
+            _failure = new ObjectDisposedException(nameof(SegmentedLogJournal));
         }
 
         base.PostStop();
@@ -121,6 +115,62 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
         }
 
         return false;
+    }
+
+    private void Open()
+    {
+        try
+        {
+            var settings = SegmentedLogSettings.Read(_config, _name);
+            _serializer = new EventSerializer(_system, settings.Serializer);
+            var events = SegmentedLog.Open(settings.Directory, settings.Options);
+            (_events, _directory, _failure) = (events, settings.Directory, null);
+            OpenLogs.Add(_directory, events);
+            if (events.CutBytes > 0)
+            {
+                _log.Info(
+                    "The log in {0} ended in {1} bytes of a write that was cut short and never acknowledged",
+                    _directory,
+                    events.CutBytes);
+            }
+        }
+        catch (Exception failure) when (ResourceShortage.IsCauseOf(failure))
+        {
+            _failure = failure;
+            _log.Error("The journal cannot be opened now: {0}", ResourceShortage.Describe(failure));
+        }
+        catch (Exception failure) when (failure is LogException or Settings.SettingsException)
+        {
+            _failure = failure;
+            _log.Error(failure, "The journal did not start and fails everything: {0}", failure.Message);
+        }
+    }
+
+    private void Close()
+    {
+        if (_events is { } events)
+        {
+            _events = null;
+            OpenLogs.Remove(_directory, events);
+            events.Dispose();
+        }
+    }
+
+    /// <summary>Every recovery asks for the highest sequence number first, so the actors' own pauses between their
+    /// restarts are the back-off. Opening reads the files anew, as after a crash.</summary>
+    private void ReopenAfterShortage()
+    {
+        lock (_opening)
+        {
+            var failure = _events is { } events ? events.Status.Failure : _failure;
+            if (failure is not null && JournalFailures.EndOf(failure) == LifeEnd.ResourceShortage)
+            {
+                _log.Warning("The journal is opened again after this failure: {0}", ResourceShortage.Describe(failure));
+                _failure = failure;
+                Close();
+                Open();
+            }
+        }
     }
 
     /// <summary>For tests: what is beneath the journal.</summary>

@@ -30,6 +30,9 @@ internal sealed class Availability(IActorRef region, SharedFence fence, ClusterE
         region.Tell(new StopAccepting(Stopped));
     }
 
+    /// <summary>For a region that has forgotten whether it takes requests.</summary>
+    public void TellAgain() => region.Tell(new StopAccepting(_isClosed ? Stopped : _refusal));
+
     /// <summary>The cluster, or who of it is there, has changed.</summary>
     public void Look()
     {

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Replicas;
@@ -13,8 +14,17 @@ using ShardedKv.Raft;
 namespace ShardedKv.Actors.Nodes;
 
 /// <summary>What is known of the nodes' disks: looks at this node's own, and keeps what the others say of theirs. Replicas and other nodes hear of it.</summary>
+/// <param name="logDirectory">Of the segmented log; null: the journal is another.</param>
 internal sealed class DiskMonitor(
-    string path, ShardedKvSettings settings, NodeClock clock, LocalReplicas<IActorRef> replicas, PeerTable peers, NodeMeter meter, ILoggingAdapter log)
+    string path,
+    string? logDirectory,
+    ShardedKvSettings settings,
+    NodeClock clock,
+    LocalReplicas<IActorRef> replicas,
+    PeerTable peers,
+    NodeMeter meter,
+    NodeCondition condition,
+    ILoggingAdapter log)
 {
     // Without a write for this long a slow disk may be quick again, and its node is tried with a leadership.
     private static readonly TimeSpan WriteTimeKept = TimeSpan.FromSeconds(30);
@@ -51,8 +61,17 @@ internal sealed class DiskMonitor(
             }
         }
 
-        Hear(settings.Node, DiskReport.Of(_watch.Shortage is null, WriteTime()) with { IsStopping = _isStopping });
+        // Said again with each look: the log may have been opened anew since the last one.
+        if (logDirectory is not null && (_watch.SavesSpace || Known.SavesSpace))
+        {
+            OpenLogs.Of(logDirectory)?.SaveSpace(_watch.SavesSpace);
+        }
+
+        var own = DiskReport.Of(_watch.Shortage is null, WriteTime());
+        Hear(settings.Node, own with { IsStopping = _isStopping, Reserve = _watch.Reserve });
         peers.TellAll(new DiskIs(Own));
+        condition.RefusesWrites = Known.Reports.Values.Any(disk => !disk.HasRoom)
+            && replicas.All.Any(replica => replica.LacksRoom(Known.Reports));
     }
 
     /// <param name="disk">Null: the node cannot be heard.</param>
@@ -60,9 +79,9 @@ internal sealed class DiskMonitor(
     {
         var before = Known.Reports;
         var reports = disk is { } report ? before.SetItem(node, report) : before.Remove(node);
-        if (!ReferenceEquals(reports, before))
+        if (!ReferenceEquals(reports, before) || Known.SavesSpace != _watch.SavesSpace)
         {
-            Known = new NodeDisks(reports);
+            Known = new NodeDisks(reports) { SavesSpace = _watch.SavesSpace };
             foreach (var replica in replicas.Actors)
             {
                 replica.Tell(Known);

@@ -2,6 +2,7 @@ using Akka.Event;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Failures;
 using ShardedKv.Core.Meta;
 using ShardedKv.Storage;
 
@@ -12,10 +13,23 @@ namespace ShardedKv.Actors.Nodes;
 /// <param name="copied">As <see cref="NodeIsCopied"/>.</param>
 internal sealed class EntryWork(ClusterEntry entry, DataDirectory directory, PeerTable peers, ILoggingAdapter log, Action<BootstrapRecord> entered, Action copied)
 {
+    // A shortage kept it from being saved. The effects behind it wait until it is.
+    private BootstrapRecord? _unsaved;
+
     /// <summary>To be looked at; what happens is told to this object.</summary>
     public ClusterEntry Entry => entry;
 
     public void Begin() => CarryOut();
+
+    /// <summary>Called on each tick of the node.</summary>
+    public void Tick()
+    {
+        if (_unsaved is { } record)
+        {
+            Save(record);
+            CarryOut();
+        }
+    }
 
     public void See(PeerIdentity peer)
     {
@@ -45,15 +59,31 @@ internal sealed class EntryWork(ClusterEntry entry, DataDirectory directory, Pee
         return isToBeFollowed;
     }
 
+    private void Save(BootstrapRecord record)
+    {
+        try
+        {
+            directory.SaveBootstrap(record);
+        }
+        catch (Exception failure) when (ResourceShortage.IsCauseOf(failure))
+        {
+            _unsaved = record;
+            log.Error("The cluster's record is not saved yet, and is tried again: {0}", ResourceShortage.Describe(failure));
+            return;
+        }
+
+        _unsaved = null;
+        entry.Persisted(record);
+    }
+
     private void CarryOut()
     {
-        while (entry.TryNextEffect(out var effect))
+        while (_unsaved is null && entry.TryNextEffect(out var effect))
         {
             switch (effect)
             {
                 case PersistBootstrap persist:
-                    directory.SaveBootstrap(persist.Record);
-                    entry.Persisted(persist.Record);
+                    Save(persist.Record);
                     break;
                 case SendBootstrap send:
                     peers.Tell(send.To, new PeerMessage(send.To, PeerMessageKind.Bootstrap, BootstrapCodec.Encode(send.Record)));

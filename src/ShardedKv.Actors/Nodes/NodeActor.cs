@@ -5,6 +5,7 @@ using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Scrubs;
+using ShardedKv.Core.Failures;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
@@ -28,11 +29,13 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
     public ITimerScheduler Timers { get; set; } = null!;
 
     // What has a core with state is stopped and looked at, never restarted over the same journal: the two would disagree about what was sent and promised.
-    protected override SupervisorStrategy SupervisorStrategy() => Akka.Actor.SupervisorStrategy.StoppingStrategy;
+    protected override SupervisorStrategy SupervisorStrategy() =>
+        new ReportingStrategy((child, failure) => Self.Tell(new ChildFailed(child, failure)));
 
     protected override void PreStart()
     {
         _node = new NodeParts(Context, Timers, spec);
+        Context.System.EventStream.Subscribe(Self, typeof(RegionRestarted));
         _node.Begin(Self);
         Timers.StartPeriodicTimer(NodeDue.LookAround, NodeDue.LookAround, LookInterval);
         _node.Replicas.Disks.Look();
@@ -47,6 +50,11 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
         try
         {
             return base.AroundReceive(receive, message);
+        }
+        catch (Exception failure) when (ChangesNothing(message) && ResourceShortage.IsCauseOf(failure))
+        {
+            _log.Warning("A {0} was not answered: {1}", message.GetType().Name, ResourceShortage.Describe(failure));
+            return true;
         }
         catch (Exception failure)
         {
@@ -130,6 +138,12 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case ReplicaStopped stopped:
                 _node.Replicas.Take(stopped);
                 break;
+            case ChildFailed failed:
+                _node.Take(failed);
+                break;
+            case RegionRestarted:
+                _node.TellRegionAll();
+                break;
             case RestartDue due:
                 _node.Replicas.Take(due);
                 break;
@@ -159,6 +173,11 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 break;
         }
     }
+
+    // After any other message that was cut short, the node's state is not known, and only a restart helps.
+    private static bool ChangesNothing(object message) => message
+        is StatusQuery or StatusCollector.Due or HealthQuery or MetaQuery or ExportQuery
+        or PeerMessage { Kind: PeerMessageKind.StatusQuery or PeerMessageKind.StatusAnswer };
 
     private void EndWhenEmpty()
     {

@@ -25,6 +25,12 @@ internal sealed record NodeDowned : IDeadLetterSuppression
 /// <summary>To the node actor: what a replica here says of itself.</summary>
 internal sealed record ReplicaReported(ReplicaReport Report) : IDeadLetterSuppression;
 
+/// <summary>The node actor to itself: a child has thrown, and is being stopped.</summary>
+internal sealed record ChildFailed(IActorRef Child, Exception Failure) : IDeadLetterSuppression;
+
+/// <summary>On the event stream: the region has failed and begun again, without anything that it was told.</summary>
+internal sealed record RegionRestarted;
+
 /// <summary>The node actor to itself: a replica may begin another life.</summary>
 internal sealed record RestartDue(GroupId Group);
 

@@ -43,7 +43,7 @@ internal sealed class NodeParts : IDisposable
         _leaders = new OwnLeaders(settings.Node, Peers, _placements);
         Cluster = new ClusterWork(record, settings, directory, Peers, clock, _log, group => Replicas!.Replicas.Find(group)?.Actor, Keep);
         Status = new StatusCollector(settings.Node, Peers, timers, _log);
-        Replicas = new ReplicaHost(context, settings, directory, clock, region, Peers, timers, _log, spec.Meter);
+        Replicas = new ReplicaHost(context, settings, directory, clock, region, Peers, timers, _log, spec.Meter, spec.Condition);
         Availability = new Availability(region, spec.Fence, Entry.Entry, Peers, Replicas.Replicas, Status);
         _rehearsal = new Rehearsal(settings, _log);
         _clusterLog = new ClusterLog(spec, Peers, _log);
@@ -151,6 +151,7 @@ internal sealed class NodeParts : IDisposable
             return;
         }
 
+        Entry.Tick();
         Cluster.Tick(MetaReplica);
         Direct();
         Replicas.LookAround();
@@ -201,6 +202,22 @@ internal sealed class NodeParts : IDisposable
         }
 
         Stop.Look();
+    }
+
+    /// <summary>A replica's end follows with Terminated.</summary>
+    public void Take(ChildFailed failed) => Replicas.Take(failed);
+
+    /// <summary>For a region that has begun again.</summary>
+    public void TellRegionAll()
+    {
+        _spec.Region.Tell(new PeerLinks(Peers.Links));
+        _spec.Region.Tell(Replicas.Hosted());
+        if (Meta is { } meta)
+        {
+            _spec.Region.Tell(meta);
+        }
+
+        Availability.TellAgain();
     }
 
     /// <summary>Does what the cluster lacks, where g0 is led here.</summary>

@@ -14,5 +14,7 @@ namespace ShardedKv.Actors.Nodes;
 /// <param name="End">Written when the node ends.</param>
 /// <param name="Door">Where other nodes connect; null: nowhere.</param>
 /// <param name="Placement">Written by the node, read by the application.</param>
+/// <param name="Condition">Written by the node, read by health checks and by the cleaning of large values.</param>
 internal sealed record NodeSpec(
-    ShardedKvSettings Settings, DataDirectory Directory, NodeClock Clock, IActorRef Region, SharedFence Fence, NodeMeter Meter, NodeEnd End, LinkDoor? Door, SharedPlacement Placement);
+    ShardedKvSettings Settings, DataDirectory Directory, NodeClock Clock, IActorRef Region, SharedFence Fence, NodeMeter Meter, NodeEnd End, LinkDoor? Door, SharedPlacement Placement,
+    NodeCondition Condition);

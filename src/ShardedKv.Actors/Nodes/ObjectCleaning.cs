@@ -1,31 +1,39 @@
 using Akka.Event;
+using ShardedKv.Core.Failures;
+using ShardedKv.Core.Nodes;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Nodes;
 
 /// <summary>Has one node of the cluster at a time delete what large values have left, now and then.</summary>
-internal sealed class ObjectCleaning(IKvStore store, ILoggingAdapter log)
+internal sealed class ObjectCleaning(IKvStore store, NodeCondition condition, NodeClock clock, ILoggingAdapter log)
 {
-    private static readonly TimeSpan Interval = TimeSpan.FromMinutes(10);
+    private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
 
     /// <param name="ended">The node's end.</param>
     public async Task RunAsync(Task ended)
     {
-        while (await Task.WhenAny(ended, Task.Delay(Interval)).ConfigureAwait(false) != ended)
+        var schedule = new CleaningSchedule(clock.Now);
+        while (await Task.WhenAny(ended, Task.Delay(LookInterval)).ConfigureAwait(false) != ended)
         {
             try
             {
-                await CleanAsync().ConfigureAwait(false);
+                if (schedule.Next(condition.RefusesWrites, clock.Now) is { } pace)
+                {
+                    await CleanAsync(pace).ConfigureAwait(false);
+                }
             }
-            catch (Exception failure) when (failure is LockException or OperationCanceledException or ObjectDisposedException)
+            catch (Exception failure) when (
+                failure is LockException or OperationCanceledException or ObjectDisposedException
+                || ResourceShortage.IsCauseOf(failure))
             {
                 log.Debug("Parts of large values are not looked after now: {0}", failure.Message);
             }
         }
     }
 
-    private async Task CleanAsync()
+    private async Task CleanAsync(CleaningPace pace)
     {
         // Where there are no objects, no group is woken by this.
         var any = new Scan(ObjectKeys.Records) { Content = ScanContent.Keys, Limit = 1, Tier = ReadTier.Eventual };
@@ -37,7 +45,7 @@ internal sealed class ObjectCleaning(IKvStore store, ILoggingAdapter log)
 
         await using (held.ConfigureAwait(false))
         {
-            if (await ObjectCleaner.RunAsync(store, held.Lost).ConfigureAwait(false) is > 0 and var deleted)
+            if (await ObjectCleaner.RunAsync(store, held.Lost, pace).ConfigureAwait(false) is > 0 and var deleted)
             {
                 log.Info("The parts of {0} large values that no key has any more are deleted", deleted);
             }

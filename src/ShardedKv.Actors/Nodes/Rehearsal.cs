@@ -23,7 +23,15 @@ internal sealed class Rehearsal(ShardedKvSettings settings, ILoggingAdapter log)
         if (!_hasBegun && !cluster.Configurations.IsEmpty)
         {
             _hasBegun = true;
-            _ = Task.Factory.StartNew(() => Run(cluster), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            try
+            {
+                new Thread(() => Run(cluster)) { IsBackground = true, Name = "sharded-kv.rehearsal" }.Start();
+            }
+            catch (OutOfMemoryException)
+            {
+                // No thread can be started now. The node does not need the rehearsal to work.
+                _hasBegun = false;
+            }
         }
     }
 

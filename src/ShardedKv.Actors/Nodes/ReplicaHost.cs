@@ -34,10 +34,11 @@ internal sealed class ReplicaHost : IDisposable
     private readonly ScrubRounds _scrubs;
     private readonly NodeReplicas<IActorRef> _node;
     private readonly ReplicaStarter _starter;
+    private readonly LivenessWatch _liveness;
 
     public ReplicaHost(
         IActorContext context, ShardedKvSettings settings, DataDirectory directory, NodeClock clock, IActorRef region, PeerTable peers, ITimerScheduler timers, ILoggingAdapter log,
-        NodeMeter meter)
+        NodeMeter meter, NodeCondition condition)
     {
         (_context, _settings, _clock, _region, _peers, _timers, _log, _meter) = (context, settings, clock, region, peers, timers, log, meter);
         _records = new ReplicaRecords(directory, settings.Journal, log);
@@ -46,7 +47,10 @@ internal sealed class ReplicaHost : IDisposable
         _node = new NodeReplicas<IActorRef>(
             settings.Node, directory.Incarnation, _records, UnsyncedJournal.IsMarked(directory.Path), hasServer: settings.Journal == JournalKind.PostgreSql);
         _starter = new ReplicaStarter(context, settings, _records, clock, region, peers, meter);
-        Disks = new DiskMonitor(directory.Path, settings, clock, Replicas, peers, meter, log);
+        _liveness = new LivenessWatch(
+            LivenessSettings.Read(new SettingsReader(DecidedSettings.Of(context.System), "sharded-kv")), condition, log);
+        var logDirectory = Journals.NodeJournal.LogDirectory((ExtendedActorSystem)context.System, settings.Journal);
+        Disks = new DiskMonitor(directory.Path, logDirectory, settings, clock, Replicas, peers, meter, condition, log);
     }
 
     public LocalReplicas<IActorRef> Replicas => _node.Replicas;
@@ -88,6 +92,15 @@ internal sealed class ReplicaHost : IDisposable
     }
 
     public void Take(ReplicaStopped stopped) => _node.Stopped(stopped);
+
+    /// <summary>Passes over an actor that is no replica.</summary>
+    public void Take(ChildFailed failed)
+    {
+        if (Replicas.All.FirstOrDefault(replica => failed.Child.Equals(replica.Actor)) is { } replica)
+        {
+            _node.Stopped(StoreFailures.Thrown(replica.Group, replica.Replica, failed.Failure));
+        }
+    }
 
     /// <summary>Starts a replica again that is down.</summary>
     public void Take(RestartDue due)
@@ -134,6 +147,7 @@ internal sealed class ReplicaHost : IDisposable
         Scrub();
         _node.Tick();
         CarryOut();
+        _liveness.Look(_clock.Now);
     }
 
     /// <returns>False: the message is none for replicas.</returns>
@@ -157,6 +171,11 @@ internal sealed class ReplicaHost : IDisposable
     {
         if (_node.Ended(actor) is { } group)
         {
+            if (Replicas.Find(group) is { Stopped: { } stopped } replica)
+            {
+                _liveness.Rules.Ended(stopped, hadCaughtUp: replica.Report is { IsLevel: true }, _clock.Now);
+            }
+
             _states.Forget(group);
             _scrubs.Ended(group, isComplete: false);
             CarryOut();
@@ -222,6 +241,7 @@ internal sealed class ReplicaHost : IDisposable
                     if (_records.TryRemove(remove.Group, remove.Replica))
                     {
                         _meter.Forget(remove.Group);
+                        _liveness.Rules.Forget(remove.Group);
                         _log.Info("Group {0}: {1} is removed from this node", remove.Group, remove.Replica);
                         _node.Removed();
                     }

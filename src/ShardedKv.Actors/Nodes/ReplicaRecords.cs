@@ -1,5 +1,6 @@
 using Akka.Event;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Core.Failures;
 using ShardedKv.Core.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
@@ -27,7 +28,7 @@ internal sealed class ReplicaRecords(DataDirectory directory, JournalKind journa
             directory.AddReplica(record.Known);
             return true;
         }
-        catch (DataDirectoryException refused) when (record.MayWait)
+        catch (DataDirectoryException refused) when (record.MayWait || ResourceShortage.IsCauseOf(refused))
         {
             log.Error("Group {0}: {1} cannot begin on this node yet, and is tried again: {2}", record.Hosted.Group, record.Hosted.Replica, refused.Message);
             return false;

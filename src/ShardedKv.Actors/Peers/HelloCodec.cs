@@ -27,6 +27,7 @@ internal static class HelloCodec
         FirstAddress = hello.First?.Address ?? "",
         FirstIncarnation = hello.First is { } first ? ByteString.CopyFrom(first.Incarnation.Value.ToByteArray()) : ByteString.Empty,
         DiskIsFull = !hello.Disk.HasRoom,
+        DiskReserve = (uint)hello.Disk.Reserve,
         JournalWriteMs = (uint)hello.Disk.WriteTime.TotalMilliseconds,
         IsStopping = hello.Disk.IsStopping,
         IsClient = hello.Identity.IsClient,
@@ -60,7 +61,11 @@ internal static class HelloCodec
             hello.KnownLink)
         {
             First = hello.FirstIncarnation.IsEmpty ? null : new NameClaim(new IncarnationId(new Guid(hello.FirstIncarnation.Span)), hello.FirstAddress),
-            Disk = new DiskReport(!hello.DiskIsFull, TimeSpan.FromMilliseconds(hello.JournalWriteMs)) { IsStopping = hello.IsStopping },
+            Disk = new DiskReport(!hello.DiskIsFull, TimeSpan.FromMilliseconds(hello.JournalWriteMs))
+            {
+                IsStopping = hello.IsStopping,
+                Reserve = (ReserveLevel)Math.Min(hello.DiskReserve, (uint)ReserveLevel.Spent),
+            },
             Leads = hello.LedGroups.Count == 0 ? []
                 : [.. hello.LedGroups.Zip(hello.LedTerms, (group, term) => new GroupLeader(new GroupId((int)group), new Term((long)term), new NodeName(hello.Node)))],
             QuarantinedUid = hello.QuarantinedUid.Count > 0 ? hello.QuarantinedUid[0] : null,

@@ -6,6 +6,7 @@ using ShardedKv.Actors.Integrity;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Threads;
+using ShardedKv.Core.Failures;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
@@ -80,7 +81,7 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         {
             // Thrown on, it would end the replica before the store's own news of it: as a fault of the program, which stays down.
             _isOver = true;
-            replica.Tell(new StoreEvent.Failed(StoreFailures.EndOf(refused), refused.Message));
+            replica.Tell(new StoreEvent.Failed(StoreFailures.EndOf(refused), ResourceShortage.Describe(refused)));
             return;
         }
 

@@ -1,6 +1,7 @@
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Failures;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
@@ -22,6 +23,7 @@ internal sealed class GroupStore : IDisposable
     private readonly OrderedStoreOptions _options;
     private readonly Action<StoreEvent> _told;
     private volatile StoreGeneration _now;
+    private volatile bool _savesSpace;
     private Task _ending = Task.CompletedTask;
 
     /// <param name="path">The file that the store began with; a swap gives it another.</param>
@@ -61,6 +63,16 @@ internal sealed class GroupStore : IDisposable
 
     /// <summary>Number 0 for the meta group.</summary>
     public ConfigNumber ConfigurationAt => _now.Shards?.ConfigurationAt ?? new ConfigNumber(0);
+
+    /// <summary>As <see cref="SqliteOrderedStore.SaveSpace"/>, also for stores that take this one's place.</summary>
+    public void SaveSpace(bool isOn)
+    {
+        if (isOn != _savesSpace)
+        {
+            _savesSpace = isOn;
+            _now.Store.SaveSpace(isOn);
+        }
+    }
 
     /// <summary>From any thread.</summary>
     public HeldStore Hold() => Hold(isLong: false);
@@ -131,7 +143,7 @@ internal sealed class GroupStore : IDisposable
             next = OpenStaged(snapshot, staged);
             Files.SwitchTo(staged);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             next?.Dispose();
             if (Files.IsUncertain)
@@ -145,6 +157,7 @@ internal sealed class GroupStore : IDisposable
 
         var before = _now;
         _now = next;
+        next.Store.SaveSpace(_savesSpace);
         _ending = EndAsync(before);
         return new StoreEvent.Swapped(snapshot.Id);
     }
@@ -173,7 +186,8 @@ internal sealed class GroupStore : IDisposable
     {
         var opened = new StoreGeneration(_group, path, _options);
         opened.Store.DurableAdvanced += position => Tell(opened, new StoreEvent.Durable(position.Index));
-        opened.Store.Failed += failure => Tell(opened, new StoreEvent.Failed(StoreFailures.EndOf(failure), failure.Message));
+        opened.Store.Failed += failure =>
+            Tell(opened, new StoreEvent.Failed(StoreFailures.EndOf(failure), ResourceShortage.Describe(failure)));
         return opened;
     }
 

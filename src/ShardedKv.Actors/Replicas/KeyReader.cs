@@ -75,7 +75,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         {
             removal = store.FindExpired(look.Now, look.KeysMax);
         }
-        catch (Exception failed) when (failed is not OutOfMemoryException)
+        catch (Exception failed)
         {
             log.Error(failed, "Group {0}: looking for expired keys failed", spec.Group);
         }
@@ -93,7 +93,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
                 spec.Region.Tell(transaction, ActorRefs.Nobody);
             }
         }
-        catch (Exception failed) when (failed is not OutOfMemoryException)
+        catch (Exception failed)
         {
             log.Error(failed, "Group {0}: looking for unfinished transactions failed", spec.Group);
         }
@@ -117,7 +117,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         {
             return store.Read(reads);
         }
-        catch (Exception failed) when (failed is not OutOfMemoryException)
+        catch (Exception failed)
         {
             log.Error(failed, "Group {0}: reading the store failed", spec.Group);
             return [.. reads.Reads.Select(_ => new Unavailable($"reading the store failed: {failed.Message}"))];

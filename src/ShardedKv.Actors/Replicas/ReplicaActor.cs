@@ -7,6 +7,7 @@ using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Threads;
+using ShardedKv.Core.Failures;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Nodes;
 using ShardedKv.Core.Replicas;
@@ -108,6 +109,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case NodeDisks disks:
                 _replica.DisksAre(disks.Reports);
+                _opened.Store.SaveSpace(disks.SavesSpace);
                 break;
             case ConfirmExport export:
                 _replica.Read(new ExportRead(export, _spec, _opened.Store, Sender));
@@ -142,19 +144,20 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     protected override void OnPersistFailure(Exception cause, object @event, long sequenceNr)
     {
-        EndLife(JournalFailures.EndOf(cause), $"the journal failed to write event {sequenceNr}: {cause.Message}");
+        EndLife(JournalFailures.EndOf(cause), $"the journal failed to write event {sequenceNr}: {ResourceShortage.Describe(cause)}");
         if (!JournalFailures.IsRefusal(cause))
         {
             base.OnPersistFailure(cause, @event, sequenceNr);
         }
     }
 
-    protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) =>
-        EndLife(LifeEnd.Broken, $"the journal rejected event {sequenceNr}: {cause.Message}");
+    protected override void OnPersistRejected(Exception cause, object @event, long sequenceNr) => EndLife(
+        ResourceShortage.IsCauseOf(cause) ? LifeEnd.ResourceShortage : LifeEnd.Broken,
+        $"the journal rejected event {sequenceNr}: {ResourceShortage.Describe(cause)}");
 
     protected override void OnRecoveryFailure(Exception reason, object? message = null)
     {
-        Stop(JournalFailures.EndOf(reason), $"its journal cannot be read: {reason.Message}");
+        Stop(JournalFailures.EndOf(reason), $"its journal cannot be read: {ResourceShortage.Describe(reason)}");
         if (!JournalFailures.IsRefusal(reason))
         {
             base.OnRecoveryFailure(reason, message);

@@ -37,6 +37,9 @@ internal sealed record HandLeadershipTo(ReplicaId To);
 /// <param name="Reports">Of the nodes that can be heard, this one included.</param>
 internal sealed record NodeDisks(ImmutableDictionary<NodeName, DiskReport> Reports) : IDeadLetterSuppression
 {
+    /// <summary>This node's own disk is running out of room, as in <see cref="Core.Nodes.DiskWatch"/>.</summary>
+    public bool SavesSpace { get; init; }
+
     /// <param name="replicas">Of one group.</param>
     public GroupDisks Of(ImmutableSortedDictionary<ReplicaId, NodeName> replicas) => GroupDisks.Of(replicas, Reports);
 }

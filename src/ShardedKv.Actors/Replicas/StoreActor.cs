@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Threads;
+using ShardedKv.Core.Failures;
 using ShardedKv.Core.Life;
 
 namespace ShardedKv.Actors.Replicas;
@@ -28,9 +29,9 @@ internal sealed class StoreActor(ReplicaSpec spec, IActorRef replica, IActorRef 
             store = _store = new GroupStore(spec.Group, spec.StorePath, spec.Settings.Store, news => to.Tell(news));
             state = store.State;
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
-            replica.Tell(new StoreNotOpened(StoreFailures.EndOf(failure), failure.Message));
+            replica.Tell(new StoreNotOpened(StoreFailures.EndOf(failure), ResourceShortage.Describe(failure)));
             return;
         }
 

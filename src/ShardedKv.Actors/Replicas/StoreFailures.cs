@@ -1,5 +1,9 @@
+using ShardedKv.Core.Failures;
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
+using ShardedKv.Core.Nodes;
+using ShardedKv.Raft;
 using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Replicas;
@@ -11,7 +15,19 @@ internal static class StoreFailures
     {
         StoreException { Failure: StoreFailure.Corrupt } => LifeEnd.StoreDamaged,
         StoreException { Failure: StoreFailure.UnknownFormat } or CoreFormatException => LifeEnd.StoreUnknown,
+        _ when ResourceShortage.IsCauseOf(cause) => LifeEnd.ResourceShortage,
         StoreException { Failure: StoreFailure.DiskFull or StoreFailure.InputOutput or StoreFailure.Inaccessible or StoreFailure.InUse } => LifeEnd.StoreRefused,
         _ => LifeEnd.Broken,
     };
+
+    /// <summary>The end of a replica whose actor, or an actor that works for it, has thrown.</summary>
+    public static ReplicaStopped Thrown(GroupId group, ReplicaId replica, Exception thrown)
+    {
+        var cause = thrown is Akka.Actor.ActorInitializationException { InnerException: { } inner } ? inner : thrown;
+        var end = EndOf(cause);
+        return new ReplicaStopped(group, replica, end, ResourceShortage.Describe(cause))
+        {
+            IsUnexpected = end == LifeEnd.Broken && cause.GetBaseException() is not InvariantException,
+        };
+    }
 }

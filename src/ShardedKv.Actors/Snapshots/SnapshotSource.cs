@@ -90,7 +90,7 @@ internal sealed class SnapshotSource(
             using var held = hold();
             return new Written(id, SnapshotWriter.Write(held.Snapshot, id, group, pathOf(id), settings.ChunkBytes, stop), null);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             // Whatever it is, the life waits for an answer.
             return new Written(id, null, failure.Message);

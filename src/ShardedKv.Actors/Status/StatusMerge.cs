@@ -29,6 +29,7 @@ internal static class StatusMerge
                 Replicas = meta?.Placements.Values.Sum(placement => placement.Replicas.Count(replica => replica.Node == n.Node)) ?? 0,
                 IsDraining = meta?.Draining().Contains(n.Node) ?? false,
                 IsDrained = meta is not null && !meta.Nodes.ContainsKey(n.Node) && meta.Drained.Any(drained => drained.Name == n.Node),
+                IsDiskFull = report?.RefusesWrites ?? false,
                 Fault = report?.Fault,
                 Detour = report?.Detour,
                 Load = report?.Load is { } load ? LoadReport.RowOf([load]) : null,
@@ -73,7 +74,19 @@ internal static class StatusMerge
         {
             Configuration = newest?.Configuration,
             Frozen = newest is null ? [] : [.. newest.Frozen.Distinct().Order()],
+            RefusesWrites = placement.Group != MetaState.MetaGroup && LacksRoom(placement, members, reports),
         };
+    }
+
+    // As the leader judges it: a node that does not answer has no room to offer.
+    private static bool LacksRoom(
+        Placement placement, MembersRow? members, IReadOnlyDictionary<NodeName, NodeReport> reports)
+    {
+        var areFull = placement.Replicas
+            .Where(placed => members?.Learners.Contains(placed.Replica.Value) != true)
+            .Select(placed => reports.GetValueOrDefault(placed.Node)?.RefusesWrites)
+            .ToList();
+        return areFull.Contains(true) && areFull.Count(isFull => isFull == false) <= areFull.Count / 2;
     }
 
     // Without a term it has read nothing of its journal, and its zeros are no figures.

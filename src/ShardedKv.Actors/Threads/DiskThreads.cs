@@ -30,7 +30,7 @@ internal static class DiskThreads
         {
             // The store was closed meanwhile, and its replica with it.
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             log.Error(failure, "Work beside a replica failed: {0}", failure.Message);
         }

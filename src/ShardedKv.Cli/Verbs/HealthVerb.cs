@@ -16,7 +16,8 @@ internal static class HealthVerb
         var timeout = SharedOptions.Timeout("How long to wait for an answer of the cluster, and then of each node.", "5s");
         var command = new Command(
             "health",
-            "Tell whether the cluster serves. Exit codes: 0 every shard is served, every node is ready and every copy is whole; 1 every shard is served, and a node or a copy is missing; "
+            "Tell whether the cluster serves. Exit codes: 0 every shard is served, every node is ready and every copy is whole; 1 every shard is served, and a node or a copy is missing, "
+            + "or a disk is full; "
             + "4 a shard is not served, or no node answers.");
         connection.AddTo(command);
         command.Options.Add(timeout);
@@ -57,8 +58,9 @@ internal static class HealthVerb
     {
         var leaderless = string.Join(", ", Serving.Leaderless(status));
         var incomplete = string.Join(", ", Serving.Incomplete(status));
+        var full = Serving.FullDisks(status).ToArray();
         var (code, word) = !Serving.IsWhole(status) ? (ExitCode.Unavailable, "unavailable")
-            : faults.Count > 0 || leaderless.Length > 0 || incomplete.Length > 0 ? (ExitCode.Failed, "degraded")
+            : full.Length > 0 || faults.Count > 0 || leaderless.Length > 0 || incomplete.Length > 0 ? (ExitCode.Failed, "degraded")
             : (ExitCode.Ok, "healthy");
         string[] lines =
         [
@@ -66,6 +68,7 @@ internal static class HealthVerb
             .. Outage.Lines(status),
             .. leaderless.Length > 0 ? [$"without a leader: {leaderless}"] : Array.Empty<string>(),
             .. incomplete.Length > 0 ? [$"do not wipe any node until the cluster is healthy: {incomplete}"] : Array.Empty<string>(),
+            .. full,
             .. faults,
             .. status.Nodes.Where(node => node.Detour is not null).Select(node => $"{node.Name} {node.Detour}"),
         ];

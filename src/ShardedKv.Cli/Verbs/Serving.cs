@@ -23,6 +23,21 @@ internal static class Serving
         where whole < wanted
         select $"g{@group.Group} has {whole} of {wanted} copies";
 
+    /// <summary>Lines that name the nodes whose disks are full, and the groups that refuse writes because of them.
+    /// </summary>
+    public static IEnumerable<string> FullDisks(ClusterStatus status)
+    {
+        if (status.Groups.Where(group => group.RefusesWrites).Select(group => $"g{group.Group}").ToList() is [_, ..] groups)
+        {
+            yield return $"writes are refused by {string.Join(", ", groups)}: delete keys or add disk space";
+        }
+
+        if (status.Nodes.Where(node => node is { IsDiskFull: true, IsDrained: false }).ToList() is [_, ..] nodes)
+        {
+            yield return $"the disk is full on {string.Join(", ", nodes.Select(node => node.Name))}";
+        }
+    }
+
     /// <summary>In the order of their numbers.</summary>
     public static IEnumerable<string> Leaderless(ClusterStatus status) =>
         status.Groups.Where(group => group.LeaderNode is null).Select(group => $"g{group.Group}");

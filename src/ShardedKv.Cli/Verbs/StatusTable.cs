@@ -30,6 +30,11 @@ internal static class StatusTable
                 : $"  g{group.Group} has no leader: its {shards} {(shards == 1 ? "shard is" : "shards are")} not served");
         }
 
+        foreach (var line in Serving.FullDisks(status))
+        {
+            text.AppendLine($"  {line}");
+        }
+
         foreach (var shard in unsettled)
         {
             text.AppendLine($"  s{shard.Shard} [{shard.First}, {shard.End}) g{shard.Group}: {shard.State}{(Copy(shard) is { Length: > 0 } copy ? ", " + copy : "")}");
@@ -49,7 +54,8 @@ internal static class StatusTable
         foreach (var node in status.Nodes)
         {
             text.AppendLine($"{node.Name,-12}{node.HttpAddress ?? "-",-24}{node.RemotingAddress ?? "-",-24}"
-                + $"{(node.Reachable ? "yes" : "no")}{Going(node)}{(node.Fault is { } fault ? $", {fault}" : "")}{(node.Detour is { } detour ? $", {detour}" : "")}{(node.Self ? ", answered this" : "")}");
+                + $"{(node.Reachable ? "yes" : "no")}{Going(node)}{(node.IsDiskFull ? ", disk full" : "")}"
+                + $"{(node.Fault is { } fault ? $", {fault}" : "")}{(node.Detour is { } detour ? $", {detour}" : "")}{(node.Self ? ", answered this" : "")}");
         }
 
         return text.ToString();

@@ -8,20 +8,37 @@ namespace ShardedKv.Core.Objects;
 /// <summary>Deletes the parts of objects that no key has any more, and of uploads that nobody goes on with.</summary>
 /// <remarks>Whether a key has an object is asked of the key. So it does not matter how it was lost: deleted, replaced, expired, or restored from a backup. First the object is given up, which is
 /// noted in its record, and fails where the key has changed since; whoever still uploads it finds the note. An hour later, which is for those who still read it, the parts are deleted, unless the key has the
-/// object after all: a restore may bring the record before the key.</remarks>
+/// object after all: a restore may bring the record before the key.
+/// On full disks the hour is cut short (<see cref="CleaningPace"/>).</remarks>
 internal static class ObjectCleaner
 {
+    private const int UrgentAtOnce = 8;
+
     private static readonly TimeSpan ForReaders = TimeSpan.FromHours(1);
+    private static readonly TimeSpan ForReadersWhenUrgent = TimeSpan.FromSeconds(3);
+
+    // Longer than an upload may take between its last look at the record and the write of its key.
+    private static readonly TimeSpan ForUploader = TimeSpan.FromMinutes(6);
+
+    // The value of an object's "alive" row when its wait is not to be shortened again. Other such rows are empty.
+    private static readonly byte[] Shortened = [1];
+
+    /// <summary>Whether a put of this key and value is one of the small notes by which the cleaner gives an object up.
+    /// </summary>
+    public static bool IsNote(Key key, ReadOnlyMemory<byte> value) =>
+        (ObjectKeys.IsRecord(key) && ObjectRecord.Decode(value) is { IsGivenUp: true })
+        || (ObjectKeys.IsAlive(key) && value.Span.SequenceEqual(Shortened));
 
     /// <summary>Looks at all objects once. What cannot be asked is left for the next time.</summary>
     /// <returns>How many were deleted.</returns>
-    public static async Task<int> RunAsync(IKvStore store, CancellationToken cancellation)
+    public static async Task<int> RunAsync(
+        IKvStore store, CancellationToken cancellation, CleaningPace pace = CleaningPace.Normal)
     {
         var deleted = 0;
         var scan = new Scan(ObjectKeys.Records);
         while (await store.AskAsync(scan, null, cancellation).ConfigureAwait(false) is Scanned part)
         {
-            deleted += part.Rows.IsEmpty ? 0 : await LookAsync(store, part.Rows, cancellation).ConfigureAwait(false);
+            deleted += await LookAsync(store, part.Rows, pace, cancellation).ConfigureAwait(false);
             if (part.Next is null)
             {
                 break;
@@ -33,7 +50,8 @@ internal static class ObjectCleaner
         return deleted;
     }
 
-    private static async Task<int> LookAsync(IKvStore store, ImmutableArray<ScannedRow> rows, CancellationToken cancellation)
+    private static async Task<int> LookAsync(
+        IKvStore store, ImmutableArray<ScannedRow> rows, CleaningPace pace, CancellationToken cancellation)
     {
         var records = rows.Select(row => (Id: ObjectKeys.IdOf(row.Key), row.Value, Record: ObjectRecord.Decode(row.Value))).Where(row => row.Record is not null).ToArray();
         if (await GetAsync(records.Select(record => ObjectKeys.Alive(record.Id))).ConfigureAwait(false) is not { } alive
@@ -43,33 +61,12 @@ internal static class ObjectCleaner
         }
 
         var deleted = 0;
-        foreach (var (place, (id, value, record)) in records.Index())
+        var seen = records.Select((row, at) => new Seen(row.Id, row.Value, row.Record!.Value, alive[at], owners[at]));
+        foreach (var some in seen.Chunk(pace == CleaningPace.Normal ? 1 : UrgentAtOnce))
         {
-            if (alive[place] is not NotFound)
-            {
-                continue;
-            }
-
-            // An answer for many has no room for many large values.
-            var owner = owners[place] is Rejected ? await store.AskAsync(new Get(record!.Value.Owner), null, cancellation).ConfigureAwait(false) : owners[place];
-            if (owner is not (Found or NotFound))
-            {
-                continue;
-            }
-
-            switch (record!.Value.IsGivenUp, IsUsed: owner is Found found && ObjectHead.Of(found.Value)?.Id == id)
-            {
-                case (IsGivenUp: false, IsUsed: false):
-                    await GiveUpAsync(store, id, value, record.Value, owner as Found, cancellation).ConfigureAwait(false);
-                    break;
-                case (IsGivenUp: true, IsUsed: false):
-                    deleted += await DeleteAsync(store, id, cancellation).ConfigureAwait(false) ? 1 : 0;
-                    break;
-                case (IsGivenUp: true, IsUsed: true):
-                    var live = (record.Value with { IsGivenUp = false }).Encode();
-                    await store.AskAsync(new CompareAndSet(ObjectKeys.Record(id), new IfValue(value), live), null, cancellation).ConfigureAwait(false);
-                    break;
-            }
+            var areGone = await Task.WhenAll(some.Select(one => StepAsync(store, one, pace, cancellation)))
+                .ConfigureAwait(false);
+            deleted += areGone.Count(isGone => isGone);
         }
 
         return deleted;
@@ -79,20 +76,69 @@ internal static class ObjectCleaner
             : null;
     }
 
-    /// <param name="found">What the key has instead; null: it is absent.</param>
-    private static Task<KvReply> GiveUpAsync(IKvStore store, Guid id, ReadOnlyMemory<byte> value, ObjectRecord record, Found? found, CancellationToken cancellation) => store.AskAsync(
-        new Transaction(
-            [
-                new Compare(ObjectKeys.Record(id), new IfValue(value)),
-                new Compare(record.Owner, found is null ? new IfAbsent() : new IfRevision(found.Revision)),
+    /// <returns>True: the object is deleted.</returns>
+    private static async Task<bool> StepAsync(
+        IKvStore store, Seen seen, CleaningPace pace, CancellationToken cancellation)
+    {
+        if (WaitOf(seen, pace) is not { } wait)
+        {
+            return false;
+        }
 
-                // An upload under the same name may have begun since the cleaner looked.
-                new Compare(ObjectKeys.Alive(id), new IfAbsent()),
-            ],
-            [new Put(ObjectKeys.Record(id), (record with { IsGivenUp = true }).Encode()), new Put(ObjectKeys.Alive(id), default) { ExpiresAfter = ForReaders }],
-            []),
-        null,
-        cancellation);
+        // An answer for many has no room for many large values.
+        var owner = seen.Owner is Rejected
+            ? await store.AskAsync(new Get(seen.Record.Owner), null, cancellation).ConfigureAwait(false)
+            : seen.Owner;
+        if (owner is not (Found or NotFound))
+        {
+            return false;
+        }
+
+        var isUsed = owner is Found found && ObjectHead.Of(found.Value)?.Id == seen.Id;
+        switch (IsDue: seen is { Record.IsGivenUp: true, Alive: NotFound }, isUsed)
+        {
+            case (IsDue: false, isUsed: false):
+                var giveUp = GiveUp(seen, owner as Found, wait);
+                await store.AskAsync(giveUp, null, cancellation).ConfigureAwait(false);
+                return false;
+            case (IsDue: true, isUsed: false):
+                return await DeleteAsync(store, seen.Id, cancellation).ConfigureAwait(false);
+            case (IsDue: true, isUsed: true):
+                var live = (seen.Record with { IsGivenUp = false }).Encode();
+                var keep = new CompareAndSet(ObjectKeys.Record(seen.Id), new IfValue(seen.Value), live);
+                await store.AskAsync(keep, null, cancellation).ConfigureAwait(false);
+                return false;
+            default:
+                return false;
+        }
+    }
+
+    /// <returns>How long the parts stay if the object is given up now; null: the object is left alone.</returns>
+    private static TimeSpan? WaitOf(Seen seen, CleaningPace pace) => (seen.Alive, pace) switch
+    {
+        (NotFound, CleaningPace.Normal) => ForReaders,
+        (NotFound, _) => ForReadersWhenUrgent,
+        (Found { Value.IsEmpty: true }, not CleaningPace.Normal) when seen.Record.IsGivenUp => ForReadersWhenUrgent,
+        (Found { Value.IsEmpty: true }, CleaningPace.LastResort) => ForUploader,
+        _ => null,
+    };
+
+    /// <param name="found">What the key has instead; null: it is absent.</param>
+    private static Transaction GiveUp(Seen seen, Found? found, TimeSpan wait) => new(
+        [
+            new Compare(ObjectKeys.Record(seen.Id), new IfValue(seen.Value)),
+            new Compare(seen.Record.Owner, IfStill(found)),
+
+            // An upload under the same name may have begun since the cleaner looked.
+            new Compare(ObjectKeys.Alive(seen.Id), IfStill(seen.Alive as Found)),
+        ],
+        [
+            new Put(ObjectKeys.Record(seen.Id), (seen.Record with { IsGivenUp = true }).Encode()),
+            new Put(ObjectKeys.Alive(seen.Id), wait == ForReaders ? default : Shortened.AsMemory()) { ExpiresAfter = wait },
+        ],
+        []);
+
+    private static Condition IfStill(Found? found) => found is null ? new IfAbsent() : new IfRevision(found.Revision);
 
     private static async Task<bool> DeleteAsync(IKvStore store, Guid id, CancellationToken cancellation)
     {
@@ -118,4 +164,7 @@ internal static class ObjectCleaner
             }
         }
     }
+
+    /// <summary>An object's record, as bytes and decoded, with its "alive" row and its key as they were read.</summary>
+    private sealed record Seen(Guid Id, ReadOnlyMemory<byte> Value, ObjectRecord Record, KvReply Alive, KvReply Owner);
 }

@@ -43,6 +43,8 @@ internal static class ObjectKeys
 
     public static bool IsRecord(Key key) => Is(RecordKind, 0, key);
 
+    public static bool IsAlive(Key key) => Is(AliveKind, 0, key);
+
     /// <param name="row">A record or a part.</param>
     public static Guid IdOf(Key row) => new(row.Span.Slice(ReservedKeys.Prefix.Length + 1, 16), bigEndian: true);
 

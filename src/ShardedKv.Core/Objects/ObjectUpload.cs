@@ -27,6 +27,27 @@ internal sealed class ObjectUpload(ObjectRequests store, Key key, ObjectPut with
         }
 
         var place = await BeginAsync(cancellation).ConfigureAwait(false);
+        try
+        {
+            return await SendPartsAsync(place, content, first, next, (buffer, other), cancellation).ConfigureAwait(false);
+        }
+        catch (ObjectException failure) when (with.Upload is null && failure.Reply is ReadOnly)
+        {
+            // Nobody can continue an upload without a name, and its parts may be what has filled the disks.
+            await place.EndAsync().ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private async Task<KvReply> SendPartsAsync(
+        UploadPlace place,
+        Stream content,
+        ReadOnlyMemory<byte> first,
+        ReadOnlyMemory<byte> next,
+        (byte[] First, byte[] Next) buffers,
+        CancellationToken cancellation)
+    {
+        var (buffer, other) = buffers;
         var (there, end) = with.Upload is null ? default : await place.Parts.CountAsync(cancellation).ConfigureAwait(false);
         await TakeOverAsync(place.Parts, there, cancellation).ConfigureAwait(false);
         using var parts = new PartWriter(place, end, with.Progress);
@@ -97,7 +118,7 @@ internal sealed class ObjectUpload(ObjectRequests store, Key key, ObjectPut with
         }
 
         // A named upload that was refused keeps its parts, so that it can be tried again without sending them.
-        if (reply is Done || (with.Upload is null && reply is ConditionFailed or Rejected))
+        if (reply is Done || (with.Upload is null && reply is ConditionFailed or Rejected or ReadOnly))
         {
             await place.EndAsync().ConfigureAwait(false);
         }

@@ -21,4 +21,7 @@ public sealed record GroupRow(
 
     /// <summary>The group gets no shard any more, and goes once it holds none.</summary>
     public bool IsLeaving { get; init; }
+
+    /// <summary>No majority of its nodes has room on disk, so it takes only writes that free space.</summary>
+    public bool RefusesWrites { get; init; }
 }

@@ -22,6 +22,9 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// asked.</summary>
     public string? Detour { get; init; }
 
+    /// <summary>Its disk has less room than <c>sharded-kv.disk.free-bytes-min</c>.</summary>
+    public bool IsDiskFull { get; init; }
+
     /// <summary>What clients ask this node. Absent: nothing, or it is not known.</summary>
     public LoadRow? Load { get; init; }
 }

@@ -103,7 +103,10 @@ public static class FeatureLevels
     /// <summary>A condition on a value compares with the content of a value that is stored in parts.</summary>
     internal const int ContentConditions = 30;
 
+    /// <summary>A group whose disks are full drops old changes that it keeps for watchers.</summary>
+    internal const int TrimmedChanges = 31;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = ContentConditions;
+    public const int Known = TrimmedChanges;
 #pragma warning restore RS0016
 }

@@ -19,8 +19,12 @@ internal sealed class ChangeRows(byte[] prefix, KeptChanges? kept)
 
     private const int RowBytesMax = 128 * 1024;
 
+    // A newer half below this is not worth a watcher's place, and stays the newer half when changes are trimmed.
+    private const int TrimmedBytesMin = 64 * 1024;
+
     private readonly List<ShardChange> added = [];
     private Revision last;
+    private Revision? trimmedAt;
 
     /// <summary>Null: nobody has watched the shard lately.</summary>
     public KeptChanges? Kept { get; private set; } = kept;
@@ -59,6 +63,10 @@ internal sealed class ChangeRows(byte[] prefix, KeptChanges? kept)
         }
     }
 
+    /// <summary>At the entry's end the older half goes, and the newer half becomes the older one.</summary>
+    /// <param name="newest">The shard's revision.</param>
+    public void Trim(Revision newest) => trimmedAt = newest;
+
     /// <summary>All rows of the generation are dropped.</summary>
     public void Clear()
     {
@@ -76,11 +84,33 @@ internal sealed class ChangeRows(byte[] prefix, KeptChanges? kept)
             batch.DeleteRange(prefix, StoreKeys.EndOf(prefix));
         }
 
-        if (added.Count == 0)
+        if (added.Count > 0)
         {
-            return;
+            Write(batch);
         }
 
+        if (Kept is { Bytes: >= HalfBytesMax })
+        {
+            DropOlderHalf(last.Next(), batch);
+        }
+        else if (Kept is not null && trimmedAt is { } newest)
+        {
+            DropOlderHalf(Kept.Bytes >= TrimmedBytesMin ? newest.Next() : null, batch);
+        }
+
+        trimmedAt = null;
+    }
+
+    /// <param name="newer">Where the newer half begins from now on; null: where it did.</param>
+    private void DropOlderHalf(Revision? newer, StoreBatch batch)
+    {
+        // Rows of this entry are of the newer half: a batch cannot write into a range that it deletes.
+        batch.DeleteRange(prefix, StoreKeys.Changes(prefix, Kept!.Newer));
+        Kept = newer is { } from ? Kept with { Newer = from, Bytes = 0 } : Kept;
+    }
+
+    private void Write(StoreBatch batch)
+    {
         var changes = CollectionsMarshal.AsSpan(added);
         var first = new Revision(last.Value - changes.Length + 1);
         var bytes = Kept!.Bytes;
@@ -101,11 +131,5 @@ internal sealed class ChangeRows(byte[] prefix, KeptChanges? kept)
 
         added.Clear();
         Kept = Kept with { Bytes = bytes };
-        if (bytes >= HalfBytesMax)
-        {
-            // Rows of this entry are of the newer half: a batch cannot write into a range that it deletes.
-            batch.DeleteRange(prefix, StoreKeys.Changes(prefix, Kept.Newer));
-            Kept = Kept with { Newer = last.Next(), Bytes = 0 };
-        }
     }
 }

@@ -13,6 +13,7 @@ internal enum GroupCommandKind
     HandOff,
     RemoveExpired,
     KeepChanges,
+    TrimChanges,
 }
 
 /// <summary>One command of a data group's log as it is read; a write without an object.</summary>
@@ -82,6 +83,10 @@ internal readonly struct GroupCommand
                     case KeepChanges.Field when level >= FeatureLevels.Watches:
                         other = KeepChanges.Decode(reader.ReadBytes(type));
                         kind = GroupCommandKind.KeepChanges;
+                        break;
+                    case TrimChanges.Field when level >= FeatureLevels.TrimmedChanges:
+                        reader.Skip(type);
+                        kind = GroupCommandKind.TrimChanges;
                         break;
                     default:
                         reader.Skip(type);

@@ -329,6 +329,7 @@ public sealed class ShardGroupMachine : IGroupMachine
             GroupCommandKind.HandOff => HandOffRules.Apply(command.HandOff!, state, index, scope),
             GroupCommandKind.RemoveExpired => ExpiryRules.Apply(command.Expired!, state, scope),
             GroupCommandKind.KeepChanges => ShardWatch.Keep(command.Keep!, state),
+            GroupCommandKind.TrimChanges => TrimChanges.Apply(state),
             _ => throw new InvariantException("the family of group commands is closed"),
         };
     }

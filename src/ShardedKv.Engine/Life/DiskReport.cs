@@ -14,6 +14,9 @@ public readonly record struct DiskReport(bool HasRoom, TimeSpan WriteTime)
     /// <summary>The node is about to stop: its groups are better led elsewhere, whatever the disks are like. It takes writes as before.</summary>
     public bool IsStopping { get; init; }
 
+    /// <summary>Matters only while the disk has no room.</summary>
+    internal ReserveLevel Reserve { get; init; }
+
     /// <summary>Also of a disk that nothing is known of.</summary>
     public static DiskReport Fine { get; } = new(true, TimeSpan.Zero);
 

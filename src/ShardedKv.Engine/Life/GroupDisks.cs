@@ -22,6 +22,11 @@ public sealed class GroupDisks(ImmutableDictionary<ReplicaId, DiskReport> report
     /// helps with no entry: taken for one with room, it would have a full disk written to its last byte, where votes need some.</summary>
     public bool HaveRoom(Membership members) => members.IsQuorum(replica => reports.TryGetValue(replica, out var report) && report.HasRoom);
 
+    /// <summary>A majority has at least so much of its reserve left, or no disk is known to have less.</summary>
+    internal bool HaveReserve(Membership members, ReserveLevel level) =>
+        reports.Values.All(report => report.Reserve <= level)
+        || members.IsQuorum(replica => reports.TryGetValue(replica, out var report) && report.Reserve <= level);
+
     /// <summary>A majority writes much better than this replica: the group is better led by one of them. Where nodes share a disk, nobody is held up by another.</summary>
     public bool HoldsUp(ReplicaId replica, Membership members) => members.IsQuorum(other => IsBetter(other, replica));
 

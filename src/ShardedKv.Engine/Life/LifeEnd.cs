@@ -29,4 +29,7 @@ public enum LifeEnd
 
     /// <summary>The store's rows are of a format that this program does not know, or another group's: nothing says that they are damaged.</summary>
     StoreUnknown = 9,
+
+    /// <summary>The process lacked file descriptors, memory or threads. What is on the disk is intact.</summary>
+    ResourceShortage = 10,
 }

@@ -12,6 +12,9 @@ public abstract record Restart
     /// <summary>Where a server keeps the journal.</summary>
     public static readonly TimeSpan ServerPauseMax = TimeSpan.FromSeconds(5);
 
+    // A shortage can end at any moment, and an attempt that meets it again fails early and cheaply.
+    internal static readonly TimeSpan ShortagePauseMax = TimeSpan.FromSeconds(4);
+
     private Restart()
     {
     }
@@ -23,6 +26,8 @@ public abstract record Restart
     {
         // It is away for all groups at once and back at any moment, and to ask whether it is takes a connection only.
         LifeEnd.JournalRefused when hasServer => new Later(PauseOf(tries, ServerPauseMax)),
+
+        LifeEnd.ResourceShortage => new Later(PauseOf(tries, ShortagePauseMax)),
 
         // A disk that is full or had one bad moment. Each life reads back what is there before it takes part.
         LifeEnd.JournalRefused or LifeEnd.StoreRefused => new Later(PauseOf(tries, PauseMax)),

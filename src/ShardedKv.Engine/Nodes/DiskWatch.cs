@@ -1,3 +1,5 @@
+using ShardedKv.Core.Life;
+
 namespace ShardedKv.Core.Nodes;
 
 /// <summary>Whether the data directory's disk has room for writes. Pure. Clients are to write elsewhere while there is some left, which keeps the groups
@@ -5,6 +7,16 @@ namespace ShardedKv.Core.Nodes;
 /// <param name="freeBytesMin">0: it always has.</param>
 internal sealed class DiskWatch(string node, string path, long freeBytesMin)
 {
+    // More than the journal and the stores keep for reuse on most nodes.
+    private const long SavingMarginBytes = 256L << 20;
+
+    /// <summary>How much of the reserve is left.</summary>
+    public ReserveLevel Reserve { get; private set; }
+
+    /// <summary>Journal and stores are to give back all the space that they can. This begins well before the reserve
+    /// is reached, so that writes are refused only when data fills the disk.</summary>
+    public bool SavesSpace { get; private set; }
+
     /// <summary>What is missing, and the remedy; null: nothing.</summary>
     public string? Shortage { get; private set; }
 
@@ -17,6 +29,11 @@ internal sealed class DiskWatch(string node, string path, long freeBytesMin)
             return false;
         }
 
+        SavesSpace = free < freeBytesMin + (SavesSpace ? 2 * SavingMarginBytes : SavingMarginBytes)
+            || free < freeBytesMin + (freeBytesMin / 2);
+        Reserve = free < freeBytesMin / 32 ? ReserveLevel.Spent
+            : free < freeBytesMin / 4 ? ReserveLevel.Low
+            : ReserveLevel.Ample;
         var wasShort = Shortage is not null;
 
         // A quarter more than what began it: a disk that is being filled and tidied does not make leaders flicker.

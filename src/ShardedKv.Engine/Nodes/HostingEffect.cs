@@ -14,7 +14,8 @@ internal abstract record HostingEffect
 
     /// <summary>Make the replica's record durable, and its directory; then tell <see cref="NodeReplicas{TActor}.Recorded"/>.</summary>
     /// <param name="Known">The same with the members that it was recorded with before, if it was.</param>
-    /// <param name="MayWait">What the disk refuses is tried again. False: nobody would, and the node cannot go on.</param>
+    /// <param name="MayWait">What the disk refuses is tried again. False: the node cannot go on, unless
+    /// the cause is a passing shortage of resources.</param>
     public sealed record Record(
         HostedReplica Hosted, HostedReplica Known, ImmutableSortedDictionary<ReplicaId, NodeName> Nodes, bool CampaignsFirst, bool MayWait) : HostingEffect;
 

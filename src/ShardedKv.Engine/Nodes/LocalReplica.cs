@@ -77,6 +77,11 @@ internal sealed class LocalReplica<TActor>(HostedReplica hosted, ImmutableSorted
         isPlaced = placement.Find(hosted.Replica) is { IsLeaving: false };
     }
 
+    /// <summary>The group refuses writes: a voter's disk is full, and no majority has room.</summary>
+    public bool LacksRoom(ImmutableDictionary<NodeName, DiskReport> disks) =>
+        Members is { } members && GroupDisks.Of(Nodes, disks) is var group && !group.HaveRoom(members)
+        && members.Voters.Any(group.IsFull);
+
     /// <summary>The group is led here, or by nobody that is known, and another node would lead it better by the word of a majority.</summary>
     public bool IsHandingOver(ImmutableDictionary<NodeName, DiskReport> disks) =>
         (Leads || Leader is null) && Members is { } members && GroupDisks.Of(Nodes, disks).HoldsUp(hosted.Replica, members);

@@ -24,6 +24,7 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
     private readonly Queue<HostingEffect> effects = [];
     private readonly Queue<Placement> placed = [];
     private MetaState? meta;
+    private BootstrapRecord? entered;
     private bool isStopping;
 
     /// <summary>The replicas that the node hosts now.</summary>
@@ -35,6 +36,7 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
     /// <summary>The node is in the cluster of this record: it hosts its replica of g0, if it founds it.</summary>
     public void Enter(BootstrapRecord record)
     {
+        entered = record;
         if (record.Find(self) is { } own && own.Incarnation == incarnation)
         {
             Host(
@@ -57,7 +59,15 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
     }
 
     /// <summary>Now and then: what the disk or a journal has refused is tried again.</summary>
-    public void Tick() => Tidy();
+    public void Tick()
+    {
+        if (meta is null && entered is not null)
+        {
+            Enter(entered);
+        }
+
+        Tidy();
+    }
 
     /// <summary>The disk has done <see cref="HostingEffect.Record"/>. Not told when it has refused.</summary>
     public void Recorded(HostingEffect.Record done)

@@ -27,7 +27,7 @@ internal sealed class ClientRequests<TOrigin>
 
     public void Write(TOrigin origin, ReadOnlyMemory<byte> command)
     {
-        if (nodes.Refusal is { } refusal)
+        if (nodes.RefusalOf(command) is { } refusal)
         {
             Refuse(origin, refusal);
         }

@@ -18,6 +18,19 @@ internal sealed class GroupNodes(ReplicaLife life)
     /// <summary>What clients that write are told. Null: their writes are accepted, or another replica leads and has to say.</summary>
     public ReadOnly? Refusal { get; private set; }
 
+    /// <returns><see cref="Refusal"/>, unless the write may use the disks' reserve.</returns>
+    public ReadOnly? RefusalOf(ReadOnlyMemory<byte> command)
+    {
+        if (Refusal is null || ReserveRules.TakenDownTo(command) is not { } level)
+        {
+            return Refusal;
+        }
+
+        return Disks.HaveReserve(life.Status.Membership, level)
+            ? null
+            : new ReadOnly($"too little is left of the disks' reserve even for this request; {Refusal.Reason}");
+    }
+
     /// <summary>Null: not known.</summary>
     public NodeName? NodeOf(ReplicaId? replica) => replica is { } known && nodes.TryGetValue(known, out var node) ? node : null;
 

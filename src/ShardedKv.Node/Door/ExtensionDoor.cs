@@ -13,7 +13,7 @@ using ShardedKv.Node.Metrics;
 namespace ShardedKv.Node.Door;
 
 /// <summary>The door of this process's actor system.</summary>
-internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, IDisposable
+internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, IReportsLiveness, IDisposable
 {
     private readonly MeterCollector _metrics = new(extension.Meter);
 
@@ -83,6 +83,9 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, 
 
     /// <inheritdoc />
     public byte[] Metrics() => PrometheusText.Write(_metrics.Collect());
+
+    /// <inheritdoc />
+    public string? RestartReason => extension.RestartReason;
 
     public void Dispose() => _metrics.Dispose();
 }

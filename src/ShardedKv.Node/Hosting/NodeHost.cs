@@ -47,7 +47,9 @@ public sealed class NodeHost
 
     /// <summary>Ends when the node does, by <see cref="StopAsync"/> or by itself, with the reason in words. Call <see cref="StopAsync"/> then: what is
     /// left of the process serves nobody.</summary>
-    public Task<string> Ended => _extension.Ended;
+    /// <remarks>Also ends when the node has failed its liveness check for <c>sharded-kv.liveness.exit-after</c>.
+    /// </remarks>
+    public Task<string> Ended => field ??= _extension.EndedOrGaveUp;
 
     /// <summary>Returns when the listener listens; the node may not be ready to serve yet (<c>/healthz/ready</c>).</summary>
     /// <exception cref="PortInUseException">The HTTP or the remoting port is taken.</exception>

@@ -28,7 +28,16 @@ public static class WithdrawnStore
             return null;
         }
 
-        return ChecksummedText.TryOpen(File.ReadAllBytes(path), out var reason) ? reason.TrimEnd('\n') : $"{path} fails its checksum";
+        try
+        {
+            return ChecksummedText.TryOpen(File.ReadAllBytes(path), out var reason)
+                ? reason.TrimEnd('\n')
+                : $"{path} fails its checksum";
+        }
+        catch (IOException failure)
+        {
+            return $"{path} cannot be read: {failure.Message}";
+        }
     }
 
     /// <summary>Another store is in its place, durably. A crash before leaves the mark, and the store is fetched once more.</summary>

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Failures;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage;
@@ -54,6 +55,12 @@ public sealed class LogException : Exception
         LogException already => already,
         _ when FullDisk.IsMeantBy(cause) => new LogException(
             LogFailure.DiskFull, path, "the disk is full, the write was not stored", "Make room; writes go on by themselves", cause),
+        _ when ResourceShortage.IsCauseOf(cause) => new LogException(
+            LogFailure.InputOutput,
+            path,
+            $"the write was not stored: {cause.Message}",
+            "Writes go on by themselves once the shortage is over",
+            cause),
         _ => new LogException(
             LogFailure.InputOutput, path, $"the disk failed, the write was not stored: {cause.Message}", "Check the disk", cause),
     };

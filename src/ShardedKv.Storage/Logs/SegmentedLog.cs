@@ -37,9 +37,17 @@ public sealed class SegmentedLog : IDisposable
         CutBytes = recovered.CutBytes;
         readers = new SemaphoreSlim(options.ReadersMax);
         writer = new LogWriter(files, options, recovered);
-        if (hasThread)
+        try
         {
-            writer.Start();
+            if (hasThread)
+            {
+                writer.Start();
+            }
+        }
+        catch
+        {
+            writer.Dispose();
+            throw;
         }
     }
 
@@ -150,6 +158,10 @@ public sealed class SegmentedLog : IDisposable
 
         writer.Add(new AppendItem(writes, bytes, done));
     }
+
+    /// <summary>Tells the log whether its disk is running out of room. While it is, new segments are small, and the
+    /// space of deleted events is given back much sooner. A log whose queue is full ignores the call.</summary>
+    public void SaveSpace(bool isOn) => writer.Add(new SaveSpaceItem(isOn));
 
     /// <summary>Deletes events up to the sequence number; the highest sequence number stays known.</summary>
     public Task DeleteAsync(string persistenceId, long upTo) => Run(new DeleteItem(persistenceId, upTo));

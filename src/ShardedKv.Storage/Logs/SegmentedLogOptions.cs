@@ -36,6 +36,9 @@ public sealed record SegmentedLogOptions
     /// <summary>Room that is left to deletions, so that a full disk can be relieved of segments.</summary>
     internal int DeletionReserve => (int)Math.Min(4096, SegmentBytes / 16);
 
+    /// <summary>The size of new segments while the disk is running out of room.</summary>
+    internal long SmallSegmentBytes => Math.Max(SegmentBytesMin, SegmentBytes / 16);
+
     /// <exception cref="ArgumentOutOfRangeException">Names the option.</exception>
     internal void Check()
     {

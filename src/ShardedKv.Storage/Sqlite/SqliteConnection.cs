@@ -14,6 +14,9 @@ internal sealed class SqliteConnection : IDisposable
     {
         Batteries_V2.Init();
         StoreVfs.Register();
+
+        // Binds the function now. When it is first needed, the process may have no descriptor left to do that.
+        _ = NativeSqlite.sqlite3_system_errno(0);
     }
 
     private SqliteConnection(string path, sqlite3 handle)
@@ -130,7 +133,7 @@ internal sealed class SqliteConnection : IDisposable
             // Misuse is reported by the code alone; the connection then still holds the error before it.
             var extended = raw.sqlite3_extended_errcode(handle);
             throw (extended & 0xff) == (code & 0xff)
-                ? SqliteFailures.Of(Path, extended, raw.sqlite3_errmsg(handle).utf8_to_string())
+                ? SqliteFailures.Of(Path, extended, raw.sqlite3_errmsg(handle).utf8_to_string(), SystemErrorOf(handle))
                 : SqliteFailures.Of(Path, code, raw.sqlite3_errstr(code).utf8_to_string());
         }
     }
@@ -152,15 +155,31 @@ internal sealed class SqliteConnection : IDisposable
         if (code != raw.SQLITE_OK)
         {
             var detail = handle.IsInvalid ? "cannot open" : raw.sqlite3_errmsg(handle).utf8_to_string();
+            var systemError = handle.IsInvalid ? 0 : SystemErrorOf(handle);
             handle.Dispose();
-            throw SqliteFailures.Of(path, code, detail);
+            throw SqliteFailures.Of(path, code, detail, systemError);
         }
 
         var connection = new SqliteConnection(path, handle);
 
-        // On macOS a plain sync leaves the drive's cache as it is. Without effect elsewhere.
-        connection.Execute("PRAGMA fullfsync = ON");
-        connection.Execute("PRAGMA checkpoint_fullfsync = ON");
-        return connection;
+        try
+        {
+            // On macOS a plain sync leaves the drive's cache as it is. Without effect elsewhere.
+            connection.Execute("PRAGMA fullfsync = ON");
+            connection.Execute("PRAGMA checkpoint_fullfsync = ON");
+            return connection;
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
+    }
+
+    private static int SystemErrorOf(sqlite3 handle)
+    {
+        var error = NativeSqlite.sqlite3_system_errno(handle.DangerousGetHandle());
+        GC.KeepAlive(handle);
+        return error;
     }
 }

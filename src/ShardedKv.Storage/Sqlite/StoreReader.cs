@@ -40,15 +40,23 @@ internal sealed class StoreReader : IDisposable
     public StoreReader(string path)
     {
         connection = SqliteConnection.OpenReader(path);
-        connection.Execute("PRAGMA wal_autocheckpoint = 0");
-        begin = connection.Prepare("BEGIN");
-        end = connection.Prepare("COMMIT");
-        applied = connection.Prepare(PositionRow.Select);
-        deleted = connection.Prepare(DeletedRangeRows.Select);
-        sample = connection.Prepare(SizeSample.Sum);
-        point = connection.Prepare("SELECT value FROM kv WHERE key = ?1");
-        pageFrom = connection.Prepare("SELECT key, value FROM kv WHERE key >= ?1 AND key < ?2 ORDER BY key");
-        pageAfter = connection.Prepare("SELECT key, value FROM kv WHERE key > ?1 AND key < ?2 ORDER BY key");
+        try
+        {
+            connection.Execute("PRAGMA wal_autocheckpoint = 0");
+            begin = connection.Prepare("BEGIN");
+            end = connection.Prepare("COMMIT");
+            applied = connection.Prepare(PositionRow.Select);
+            deleted = connection.Prepare(DeletedRangeRows.Select);
+            sample = connection.Prepare(SizeSample.Sum);
+            point = connection.Prepare("SELECT value FROM kv WHERE key = ?1");
+            pageFrom = connection.Prepare("SELECT key, value FROM kv WHERE key >= ?1 AND key < ?2 ORDER BY key");
+            pageAfter = connection.Prepare("SELECT key, value FROM kv WHERE key > ?1 AND key < ?2 ORDER BY key");
+        }
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
     }
 
     /// <summary>Pins the newest commit and returns its position.</summary>

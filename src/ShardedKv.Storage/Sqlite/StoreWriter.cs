@@ -103,10 +103,10 @@ internal sealed class StoreWriter : IDisposable
 
     /// <summary>Gives some free pages back to the file, which shrinks at the next checkpoint.</summary>
     /// <returns>Whether there was anything to do.</returns>
-    public bool VacuumStep()
+    public bool VacuumStep(bool savesSpace)
     {
         var pages = VacuumSchedule.NextStep(
-            connection.Number("PRAGMA page_count"), connection.Number("PRAGMA freelist_count"), vacuumUnderWay);
+            connection.Number("PRAGMA page_count"), connection.Number("PRAGMA freelist_count"), vacuumUnderWay, savesSpace);
         vacuumUnderWay = pages > 0;
         if (vacuumUnderWay)
         {
@@ -124,6 +124,9 @@ internal sealed class StoreWriter : IDisposable
 
     /// <returns>Whether all of the WAL is in the file now, so that it starts again once no reader is in it.</returns>
     public bool Checkpoint() => connection.Checkpoint(truncate: false);
+
+    /// <returns>False: a reader is still in the WAL, which keeps its length.</returns>
+    public bool TruncateWal() => connection.Checkpoint(truncate: true);
 
     public void Dispose() => connection.Dispose();
 }

@@ -12,10 +12,11 @@ internal static class VacuumSchedule
 
     /// <summary>Begins above 1/32 of the file, ends at half of that.</summary>
     /// <param name="underWay">A step has been made, and the end is not reached yet.</param>
+    /// <param name="savesSpace">The disk is running out of room: no free page is kept.</param>
     /// <returns>Pages that the next step frees; 0 when enough is free.</returns>
-    public static int NextStep(long pages, long freePages, bool underWay)
+    public static int NextStep(long pages, long freePages, bool underWay, bool savesSpace = false)
     {
-        var bound = Math.Max(KeptPagesMin, pages / 32);
+        var bound = savesSpace ? 0 : Math.Max(KeptPagesMin, pages / 32);
         var kept = bound / 2;
         return freePages > (underWay ? kept : bound) ? (int)Math.Min(freePages - kept, StepPagesMax) : 0;
     }

@@ -19,6 +19,24 @@ internal sealed class BaseViews(string path, int readersMax, StoreMemory memory,
     public BaseView Open()
     {
         var readers = new StoreReader[readersMax];
+        try
+        {
+            return Open(readers);
+        }
+        catch
+        {
+            // A reader that stayed in its transaction would keep the file from ever being opened again.
+            foreach (var reader in readers.Where(reader => reader is not null))
+            {
+                Close(reader);
+            }
+
+            throw;
+        }
+    }
+
+    private BaseView Open(StoreReader[] readers)
+    {
         var applied = default(LogPosition);
         for (var i = 0; i < readers.Length; i++)
         {

@@ -9,6 +9,7 @@ namespace ShardedKv.Storage.Stores;
 internal sealed class MemtableQueue
 {
     private readonly object gate = new();
+    private readonly string path;
     private readonly OrderedStoreOptions options;
     private readonly FlushWaiters waiting = new();
     private readonly StoreMemory memory;
@@ -18,10 +19,16 @@ internal sealed class MemtableQueue
     private long activeSince;
     private bool flushAsked;
     private bool trimAsked;
+    private bool tidyAsked;
+    private bool savesSpace;
     private bool closing;
 
-    public MemtableQueue(OrderedStoreOptions options, StoreMemory memory, BaseView view)
+    // Set without allocating, in case there is not even memory to record the failure.
+    private bool isTorn;
+
+    public MemtableQueue(string path, OrderedStoreOptions options, StoreMemory memory, BaseView view)
     {
+        this.path = path;
         this.options = options;
         this.memory = memory;
         account = memory.Enter(Ask(() => flushAsked = true), Ask(() => trimAsked = true));
@@ -33,6 +40,31 @@ internal sealed class MemtableQueue
     public StoreException? Failure => Volatile.Read(ref failure);
 
     public bool IsClosing => Volatile.Read(ref closing);
+
+    /// <summary>As in <see cref="SqliteOrderedStore.SaveSpace"/>.</summary>
+    public bool SavesSpace => Volatile.Read(ref savesSpace);
+
+    public void SaveSpace(bool isOn)
+    {
+        lock (gate)
+        {
+            tidyAsked |= isOn && !savesSpace;
+            Volatile.Write(ref savesSpace, isOn);
+            Monitor.PulseAll(gate);
+        }
+    }
+
+    /// <summary>Blocks for a while, or until there is something to flush.</summary>
+    public void Pause(TimeSpan time)
+    {
+        lock (gate)
+        {
+            if (!closing && !flushAsked && state.FrozenCount == 0)
+            {
+                Monitor.Wait(gate, time);
+            }
+        }
+    }
 
     /// <summary>Adds to the active table. Blocks while it is full and <see cref="OrderedStoreOptions.FrozenMax"/> tables wait, or while the
     /// node's memtables are at their bound.</summary>
@@ -62,7 +94,7 @@ internal sealed class MemtableQueue
             }
 
             var before = state.Active.Bytes;
-            state.Active.Add(batch);
+            AddWhole(batch);
             account.Added(state.Active.Bytes - before);
 
             // While the disk is busy large values gather, too: a slow one would otherwise have a sync for every few of them.
@@ -86,7 +118,7 @@ internal sealed class MemtableQueue
             table = null;
             while (true)
             {
-                if (failure is { Failure: not StoreFailure.DiskFull })
+                if (isTorn || failure is { Failure: not StoreFailure.DiskFull })
                 {
                     return false;
                 }
@@ -110,8 +142,10 @@ internal sealed class MemtableQueue
                     return false;
                 }
 
-                if (!waits || trimAsked || failure is not null)
+                if (!waits || trimAsked || tidyAsked || failure is not null)
                 {
+                    // A trim goes first, and must not use up the wish to tidy.
+                    tidyAsked &= trimAsked;
                     return true;
                 }
 
@@ -279,6 +313,24 @@ internal sealed class MemtableQueue
             Monitor.PulseAll(gate);
         }
     };
+
+    // A table that holds a part of a batch must never reach the file: after a restart the batch's entry would be
+    // applied on top of that part.
+    private void AddWhole(StoreBatch batch)
+    {
+        try
+        {
+            state.Active.Add(batch);
+            options.AfterAdd?.Invoke();
+        }
+        catch (OutOfMemoryException shortage)
+        {
+            isTorn = true;
+            var reason = new StoreException(StoreFailure.Unexpected, path, "A write was cut short", shortage);
+            Fail(reason);
+            throw reason;
+        }
+    }
 
     private bool TryFreeze()
     {

@@ -52,6 +52,9 @@ public sealed record OrderedStoreOptions
     /// <summary>For tests: called at each step, on the thread that takes it.</summary>
     internal Action<FlushStep>? Probe { get; init; }
 
+    /// <summary>For tests: called as the last step of adding a batch to the memtable.</summary>
+    internal Action? AfterAdd { get; init; }
+
     internal void Check()
     {
         ArgumentOutOfRangeException.ThrowIfNegativeOrZero(MemtableBytesMax);

@@ -39,19 +39,19 @@ public sealed class SqliteOrderedStore : IOrderedStore
             }
 
             var view = views.Open();
-            queue = new MemtableQueue(options, memory, view);
+            queue = new MemtableQueue(path, options, memory, view);
             flusher = new StoreFlusher(path, options, writer, views, queue, memory, view.Applied, position => DurableAdvanced?.Invoke(position), Fail);
+            flusher.Start();
         }
         catch
         {
+            queue?.Leave();
             writer.TryMarkClosed();
             views.Dispose();
             writer.Dispose();
             memory.Closed();
             throw;
         }
-
-        flusher.Start();
     }
 
     /// <summary>The new durable position, in rising order, on the flusher's thread, before FlushAsync completes: do not block in it.</summary>
@@ -106,6 +106,10 @@ public sealed class SqliteOrderedStore : IOrderedStore
     /// <exception cref="StoreException">The store has failed, or is read-only.</exception>
     /// <exception cref="ArgumentException">The batch's position does not rise.</exception>
     public void Write(StoreBatch batch) => queue.Add(batch);
+
+    /// <summary>Tells the store whether its disk is running out of room. While it is, the store gives every free page
+    /// back to the file system and empties its WAL after each flush, which makes writes slower.</summary>
+    public void SaveSpace(bool isOn) => queue.SaveSpace(isOn);
 
     /// <inheritdoc/>
     /// <exception cref="StoreException">What says so was damaged, or cannot be read.</exception>

@@ -20,7 +20,11 @@ internal sealed class StoreFlusher(
     Action<LogPosition> advanced,
     Action<StoreException> fail)
 {
+    // While space is saved: the WALs of all stores together must fit into the disk's reserve.
+    private const long SavingWalBytesMax = 1024 * 1024;
+
     private static readonly TimeSpan RetiredWaitMax = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan TruncateRetryPause = TimeSpan.FromMilliseconds(500);
 
     private PublishedPosition durable = new(applied);
     private long flushes;
@@ -163,7 +167,7 @@ internal sealed class StoreFlusher(
             return true;
         }
 
-        if (writer.VacuumStep())
+        if (writer.VacuumStep(queue.SavesSpace))
         {
             tidied = true;
             queue.Exchange(views.Open()).Leave();
@@ -180,12 +184,31 @@ internal sealed class StoreFlusher(
             options.Probe?.Invoke(FlushStep.Tidy);
         }
 
+        if (queue.SavesSpace && !TryEmptyWal())
+        {
+            queue.Pause(TruncateRetryPause);
+            return true;
+        }
+
         return false;
+    }
+
+    // Otherwise the WAL keeps its length until the next write, which may not come on a full disk.
+    private bool TryEmptyWal()
+    {
+        if (StoreFile.WalBytes(path) == 0)
+        {
+            return true;
+        }
+
+        Checkpoint();
+        return writer.TruncateWal();
     }
 
     private void CheckpointWhenDue()
     {
-        if (StoreFile.WalBytes(path) >= options.WalBytesMax)
+        var bytesMax = queue.SavesSpace ? Math.Min(SavingWalBytesMax, options.WalBytesMax) : options.WalBytesMax;
+        if (StoreFile.WalBytes(path) >= bytesMax)
         {
             Checkpoint();
         }

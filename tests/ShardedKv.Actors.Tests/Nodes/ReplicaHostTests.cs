@@ -79,7 +79,8 @@ public sealed class ReplicaHostTests : IDisposable
             var clock = new NodeClock(TimeProvider.System);
             var meter = new NodeMeter("n1", _settings.Store.Memory!, () => null);
             _host = new ReplicaHost(
-                Context, _settings, _directory, clock, ActorRefs.Nobody, new PeerTable(clock), Timers, Context.GetLogger(), meter);
+                Context, _settings, _directory, clock, ActorRefs.Nobody, new PeerTable(clock), Timers, Context.GetLogger(), meter,
+                new NodeCondition());
         }
 
         protected override void PostStop() => _host.Dispose();

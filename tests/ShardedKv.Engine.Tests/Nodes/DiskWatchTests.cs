@@ -1,3 +1,4 @@
+using ShardedKv.Core.Life;
 using ShardedKv.Core.Nodes;
 
 namespace ShardedKv.Engine.Tests.Nodes;
@@ -29,6 +30,24 @@ public sealed class DiskWatchTests
         Assert.NotNull(_watch.Shortage);
         Assert.True(_watch.Observe(125 * MiB));
         Assert.Null(_watch.Shortage);
+    }
+
+    [Fact]
+    public void Space_is_saved_from_well_above_the_reserve_and_the_reserve_has_three_levels()
+    {
+        Assert.Equal((false, ReserveLevel.Ample), See(356));
+        Assert.Equal((true, ReserveLevel.Ample), See(355));
+        Assert.Equal((true, ReserveLevel.Ample), See(25));
+        Assert.Equal((true, ReserveLevel.Low), See(24));
+        Assert.Equal((true, ReserveLevel.Spent), See(3));
+        Assert.Equal((true, ReserveLevel.Ample), See(611));
+        Assert.Equal((false, ReserveLevel.Ample), See(612));
+
+        (bool, ReserveLevel) See(long mebibytes)
+        {
+            _watch.Observe(mebibytes * MiB);
+            return (_watch.SavesSpace, _watch.Reserve);
+        }
     }
 
     [Fact]

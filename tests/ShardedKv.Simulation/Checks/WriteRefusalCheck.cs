@@ -1,12 +1,15 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Life;
+using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Disks;
 
 namespace ShardedKv.Simulation.Checks;
 
-/// <summary>Writes are refused for full disks only while no majority of the group has room, by what the replica was told last.</summary>
+/// <summary>Writes are refused for full disks only while no majority of the group has room, by what the replica was told last.
+/// Deletes, lock renewals and lock releases are never refused: simulated disks keep their reserve.</summary>
 internal sealed class WriteRefusalCheck(ReplicaDisk disk)
 {
     private Placement? _placement;
@@ -23,6 +26,15 @@ internal sealed class WriteRefusalCheck(ReplicaDisk disk)
         if (_members is not null && HaveRoom(_members) && HaveRoom(members))
         {
             throw new PropertyViolation(Property.FullDisks, $"{disk.Replica} of {disk.Group} refuses a write, and a majority of {members} has room");
+        }
+    }
+
+    public void Refused(ReadOnlyMemory<byte> command)
+    {
+        if (GroupCommand.TryRead(command, FeatureLevels.Known, out var read) && read.Write.Request.Kind is var kind
+            and (RequestKind.Delete or RequestKind.CompareAndDelete or RequestKind.RenewLock or RequestKind.ReleaseLock))
+        {
+            throw new PropertyViolation(Property.FullDisks, $"{disk.Replica} of {disk.Group} refuses a {kind}");
         }
     }
 

@@ -211,7 +211,7 @@ internal sealed class ReplicaShell
                 _applier.Add(apply);
                 break;
             case AnswerRequests<Caller> answer:
-                _witness.Refuses(answer.Reply);
+                _witness.Refuses(answer.Reply, answer.Origins);
                 foreach (var caller in answer.Origins)
                 {
                     _reads.Refuse(caller, answer.Reply);

@@ -4,6 +4,7 @@ using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
+using ShardedKv.Simulation.Network;
 
 namespace ShardedKv.Simulation.Nodes;
 
@@ -41,11 +42,15 @@ internal sealed class ReplicaWitness
 
     public void Told(Placement placement, ImmutableDictionary<NodeName, DiskReport> disks) => _refusals.Told(placement, disks, _context.Replica.Status.Membership);
 
-    public void Refuses(KvReply reply)
+    public void Refuses(KvReply reply, IEnumerable<Caller> callers)
     {
         if (reply is ReadOnly)
         {
             _refusals.Refused(_context.Replica.Status.Membership);
+            foreach (var request in callers.Select(caller => caller.Packet).OfType<RequestPacket>())
+            {
+                _refusals.Refused(request.Bytes);
+            }
         }
     }
 

@@ -31,6 +31,10 @@ internal sealed class StatusEndpoint(IStoreDoor door)
             case Resource.OpenApi:
                 await exchange.ContentAsync(OpenApiText.Utf8, "application/json").ConfigureAwait(false);
                 break;
+            case Resource.Live when door is IReportsLiveness { RestartReason: { } reason }:
+                await exchange.ProblemAsync(ReplyProblems.NotServing($"Restart the process: {reason}"))
+                    .ConfigureAwait(false);
+                break;
             case Resource.Live:
                 await exchange.ContentAsync(LiveText, TextMediaType).ConfigureAwait(false);
                 break;

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ShardedKv.Core.Failures;
 using ShardedKv.Storage.Logs.Disk;
 using ShardedKv.Storage.Logs.Format;
 using ShardedKv.Storage.Logs.Index;
@@ -26,6 +27,9 @@ internal sealed class LogAppender : IDisposable
     private long capacity;
     private long nextBatch;
     private LogException? failure;
+
+    // The directory has changed and could not be opened to sync it. Nothing is written before that is made up for.
+    private bool areNamesUnsynced;
     private long batches;
     private long syncTicks;
 
@@ -56,6 +60,15 @@ internal sealed class LogAppender : IDisposable
 
     public long Segment => segment;
 
+    /// <summary>Preallocated in the newest segment and not written yet.</summary>
+    public long UnusedBytes => capacity - end;
+
+    /// <summary>As in <see cref="SegmentedLog.SaveSpace"/>.</summary>
+    public bool SavesSpace { get; set; }
+
+    /// <summary>The size of the next segment, unless a write needs more.</summary>
+    public long SegmentBytes => SavesSpace ? options.SmallSegmentBytes : options.SegmentBytes;
+
     /// <summary>Whether records of so many bytes fit behind the batch's own.</summary>
     public bool HasRoom(LogBatch batch, long bytes, int reserve)
     {
@@ -69,6 +82,7 @@ internal sealed class LogAppender : IDisposable
     /// <exception cref="LogException">Why the batch is not kept.</exception>
     public void Commit(LogBatch batch)
     {
+        SyncNamesIfChanged();
         var bytes = batch.Finish(log, nextBatch);
         try
         {
@@ -91,9 +105,12 @@ internal sealed class LogAppender : IDisposable
     }
 
     /// <summary>Goes on in a new segment, and drops the oldest ones that nothing lives in.</summary>
-    /// <exception cref="LogException">There is no next segment; the last one stays in use.</exception>
-    public void Roll()
+    /// <param name="recordBytes">Records that have to fit into the new segment.</param>
+    /// <exception cref="LogException">Nothing can be written now.</exception>
+    public void Roll(long recordBytes = 0)
     {
+        SyncNamesIfChanged();
+        var bytes = Math.Min(options.SegmentBytes, SegmentBytes + recordBytes);
         var next = segment + 1;
         var path = files.PathOf(SegmentHeader.NameOf(next));
         var first = index.OldestLive();
@@ -102,7 +119,7 @@ internal sealed class LogAppender : IDisposable
         ILogFile? created = null;
         try
         {
-            created = NewSegment.Create(files, header, options.SegmentBytes, made => Sync(made, next));
+            created = NewSegment.Create(files, header, bytes, made => Sync(made, next));
 
             // The old one ends where the new one's header says. A longer one would hold zeros that look like lost batches.
             file.SetLength(end);
@@ -127,13 +144,13 @@ internal sealed class LogAppender : IDisposable
             throw Stop(LogException.Of(cause, path));
         }
 
-        SyncNames();
         file.Dispose();
         file = created;
         segment = next;
         end = SegmentHeader.Bytes;
-        capacity = options.SegmentBytes;
+        capacity = bytes;
         index.AddSegment(next, capacity);
+        SyncNames();
         Drop(first);
     }
 
@@ -178,11 +195,26 @@ internal sealed class LogAppender : IDisposable
         }
     }
 
+    private void SyncNamesIfChanged()
+    {
+        if (areNamesUnsynced)
+        {
+            SyncNames();
+        }
+    }
+
     private void SyncNames()
     {
+        areNamesUnsynced = true;
         try
         {
             files.SyncDirectory();
+            areNamesUnsynced = false;
+        }
+        catch (IOException cause) when (ResourceShortage.IsCauseOf(cause))
+        {
+            // Only the opening of the directory reports a shortage. No sync was tried, so none has failed.
+            throw LogException.Of(cause, files.PathOf(""));
         }
         catch (Exception cause) when (IsOfTheDisk(cause))
         {
@@ -192,13 +224,15 @@ internal sealed class LogAppender : IDisposable
 
     private LogException StopForRepair(string path, Exception cause)
     {
+        var reason = Stop(LogException.SyncFailed(path, cause));
         SyncMark.Leave(files);
-        return Stop(LogException.SyncFailed(path, cause));
+        return reason;
     }
 
+    /// <summary>The first reason stays: a later shortage must not hide a failed sync.</summary>
     public LogException Stop(LogException reason)
     {
-        Volatile.Write(ref failure, reason);
+        Interlocked.CompareExchange(ref failure, reason, null);
         return reason;
     }
 

@@ -32,7 +32,7 @@ internal sealed class LogCleaner(ILogFiles files, SegmentedLogOptions options, S
     // After a failure a batch of the callers' has to get through first: a full disk is not asked again and again.
     private bool isBlocked;
 
-    public bool IsDue => !isBlocked && appender.Failure is null && (DeadBytes() >= options.SegmentBytes || IsTooLarge());
+    public bool IsDue => !isBlocked && appender.Failure is null && (DeadBytes() >= appender.SegmentBytes || IsTooLarge());
 
     public void Allow() => isBlocked = false;
 
@@ -45,7 +45,7 @@ internal sealed class LogCleaner(ILogFiles files, SegmentedLogOptions options, S
         try
         {
             var oldest = index.OldestLive();
-            if (DeadBytes() >= options.SegmentBytes || oldest == appender.Segment)
+            if (DeadBytes() >= appender.SegmentBytes || oldest == appender.Segment)
             {
                 appender.Roll();
             }
@@ -78,8 +78,11 @@ internal sealed class LogCleaner(ILogFiles files, SegmentedLogOptions options, S
     public void Dispose() => victim?.Dispose();
 
     private bool IsTooLarge() =>
-        index.TotalBytes > (LiveFactor * index.LiveBytes) + (SpareSegments * options.SegmentBytes)
+        TakenBytes > (LiveFactor * index.LiveBytes) + (SpareSegments * appender.SegmentBytes)
         && (index.OldestLive() != appender.Segment || !appender.IsNew);
+
+    // On a disk that is running out of room, what is preallocated is no waste: votes and deletes are written there.
+    private long TakenBytes => index.TotalBytes - (appender.SavesSpace ? appender.UnusedBytes : 0);
 
     // Of the oldest segments that nothing lives in: they go when the next one begins.
     private long DeadBytes()
@@ -203,7 +206,7 @@ internal sealed class LogCleaner(ILogFiles files, SegmentedLogOptions options, S
         {
             if (!appender.HasRoom(batch, bytes, 0))
             {
-                appender.Roll();
+                appender.Roll(bytes);
             }
 
             appender.Begin(batch);

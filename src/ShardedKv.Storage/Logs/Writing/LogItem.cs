@@ -79,3 +79,17 @@ internal sealed class SettledItem : LogItem<bool>
 {
     protected override bool Result(StreamIndex index) => true;
 }
+
+/// <summary>As in <see cref="SegmentedLog.SaveSpace"/>. Nobody waits for it.</summary>
+internal sealed class SaveSpaceItem(bool isOn) : LogItem
+{
+    private bool _isDone;
+
+    public bool IsOn => isOn;
+
+    public override bool IsDone => _isDone;
+
+    public override void Succeed(StreamIndex index) => _isDone = true;
+
+    public override void Fail(LogException failure) => _isDone = true;
+}

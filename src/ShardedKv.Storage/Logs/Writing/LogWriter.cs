@@ -43,8 +43,8 @@ internal sealed class LogWriter : IDisposable
 
     public void Start()
     {
-        isStarted = true;
         thread.Start();
+        isStarted = true;
     }
 
     /// <summary>For tests, instead of <see cref="Start"/>: one turn of the thread's loop.</summary>
@@ -89,7 +89,7 @@ internal sealed class LogWriter : IDisposable
         }
         catch (Exception mistake)
         {
-            // Ours. Nobody who waits must wait for ever.
+            // Our mistake, or a lack of memory. Nobody who waits must wait for ever.
             appender.Stop(new LogException(LogFailure.Stopped, path, $"the writer ended: {mistake.Message}", "Open it again", mistake));
             inBatch.ForEach(item => item.Fail(appender.Failure!));
             do
@@ -115,6 +115,11 @@ internal sealed class LogWriter : IDisposable
                 break;
             case DeleteItem delete:
                 Delete(delete);
+                break;
+            case SaveSpaceItem save:
+                appender.SavesSpace = save.IsOn;
+                cleaner.Allow();
+                item.Succeed(index);
                 break;
             case SettledItem:
                 settling.Add(item);
@@ -212,7 +217,7 @@ internal sealed class LogWriter : IDisposable
             {
                 if (!appender.HasRoom(batch, bytes, reserve))
                 {
-                    appender.Roll();
+                    appender.Roll(bytes);
                 }
             }
             catch (LogException failure)

@@ -1,0 +1,29 @@
+namespace ShardedKv.Actors.Nodes;
+
+/// <summary>What the node actor has found out, for code that must not wait for that actor. Any thread.</summary>
+internal sealed class NodeCondition
+{
+    private readonly TaskCompletionSource<string> _gaveUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile string? _restartReason;
+    private volatile bool _refusesWrites;
+
+    /// <summary>Why only a restart of the process can help; null: nothing calls for one.</summary>
+    public string? RestartReason
+    {
+        get => _restartReason;
+        set => _restartReason = value;
+    }
+
+    /// <summary>A group with a replica here refuses writes, because no majority of its nodes has room on disk.
+    /// </summary>
+    public bool RefusesWrites
+    {
+        get => _refusesWrites;
+        set => _refusesWrites = value;
+    }
+
+    /// <summary>Completes, with the reason, when a restart has been due for <c>liveness.exit-after</c>.</summary>
+    public Task<string> GaveUp => _gaveUp.Task;
+
+    public void GiveUp(string reason) => _gaveUp.TrySetResult(reason);
+}

@@ -1,0 +1,15 @@
+namespace ShardedKv.Core.Life;
+
+/// <summary>How much is left of a disk's reserve, the last <c>disk.free-bytes-min</c> of it. The numbers are sent
+/// between nodes.</summary>
+internal enum ReserveLevel
+{
+    /// <summary>At least a quarter.</summary>
+    Ample = 0,
+
+    /// <summary>Less than a quarter.</summary>
+    Low = 1,
+
+    /// <summary>Less than 1/32. The rest is for elections and for the stores' own work.</summary>
+    Spent = 2,
+}

@@ -1,0 +1,71 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Life;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Core.Nodes;
+
+/// <summary>Decides whether a node needs a restart of its process: whether waiting cannot help, and a restart can.
+/// </summary>
+/// <remarks>A failed sync, damaged data, a broken invariant, a full disk and a missing quorum never count. A restart
+/// does not cure them, and it would take the node's other replicas down again and again.</remarks>
+/// <param name="shortageMax">A shortage that lasts this long is taken for a leak in the process, or for a failure that
+/// the runtime remembers, such as a library that did not load.</param>
+internal sealed class Liveness(TimeSpan shortageMax)
+{
+    /// <summary>Failures that lie further apart belong to different shortages.</summary>
+    public static readonly TimeSpan GapMax = TimeSpan.FromMinutes(1);
+
+    /// <summary>A shortage counts as over when no replica has met it for this long, which is several restarts.
+    /// </summary>
+    public static readonly TimeSpan OverAfter = 4 * Restart.ShortagePauseMax;
+
+    private readonly SortedDictionary<GroupId, Shortage> shortages = [];
+    private readonly SortedDictionary<GroupId, string> unexpected = [];
+
+    /// <param name="hadCaughtUp">The replica had caught up with its group. One that fails before that would fail at
+    /// the same log entry after a restart, so it does not ask for one.</param>
+    public void Ended(ReplicaStopped stopped, bool hadCaughtUp, MonotonicTime now)
+    {
+        if (stopped.End == LifeEnd.ResourceShortage)
+        {
+            var goesOn = shortages.TryGetValue(stopped.Group, out var before) && Between(before.Last, now) <= GapMax;
+            shortages[stopped.Group] = new Shortage(goesOn ? before!.First : now, now, stopped.Reason);
+        }
+        else if (stopped.IsUnexpected && hadCaughtUp)
+        {
+            unexpected[stopped.Group] = stopped.Reason;
+        }
+    }
+
+    /// <summary>The node hosts the group's replica no more.</summary>
+    public void Forget(GroupId group)
+    {
+        shortages.Remove(group);
+        unexpected.Remove(group);
+    }
+
+    /// <returns>Why the process should be restarted; null: it should not.</returns>
+    public string? RestartReason(MonotonicTime now)
+    {
+        foreach (var (group, reason) in unexpected)
+        {
+            return $"the replica of {group} failed unexpectedly and stays down in this process: {reason}";
+        }
+
+        foreach (var (group, shortage) in shortages)
+        {
+            if (Between(shortage.First, shortage.Last) >= shortageMax && Between(shortage.Last, now) < OverAfter)
+            {
+                return $"the replica of {group} has been failing for more than {shortageMax.TotalSeconds:0} s: "
+                    + shortage.Reason;
+            }
+        }
+
+        return null;
+    }
+
+    private static TimeSpan Between(MonotonicTime from, MonotonicTime to) =>
+        TimeSpan.FromMilliseconds(to.Milliseconds - from.Milliseconds);
+
+    private sealed record Shortage(MonotonicTime First, MonotonicTime Last, string Reason);
+}

@@ -1,0 +1,71 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Life;
+using ShardedKv.Core.Objects;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Core.Replicas;
+
+/// <summary>Which writes a group still takes when its disks are full, and down to which level of their reserve.
+/// </summary>
+/// <remarks>No write that is let in stores a new key or value of a client. Some leave a little behind for a while, such
+/// as a reply that is kept for retries. Those stop first, so that they cannot use up what deletes need. The leader
+/// decides before a write is logged, so what a log entry does is not affected.</remarks>
+internal static class ReserveRules
+{
+    /// <returns>The lowest level at which the command is taken; null: it needs room outside the reserve.</returns>
+    public static ReserveLevel? TakenDownTo(ReadOnlyMemory<byte> command)
+    {
+        if (!GroupCommand.TryRead(command, FeatureLevels.Known, out var read))
+        {
+            return null;
+        }
+
+        return read.Kind switch
+        {
+            GroupCommandKind.Write => Of(read.Write.Request),
+            GroupCommandKind.KeepChanges => ReserveLevel.Ample,
+            _ => null,
+        };
+    }
+
+    private static ReserveLevel? Of(RequestView request) => request.Kind switch
+    {
+        RequestKind.Delete or RequestKind.CompareAndDelete => ReserveLevel.Low,
+        RequestKind.RenewLock or RequestKind.ReleaseLock => ReserveLevel.Low,
+        RequestKind.Get => ReserveLevel.Ample,
+
+        // Whether the time is shorter than before is not known until the entry is applied.
+        RequestKind.Expire when request.ExpiresAfter > 0 => ReserveLevel.Ample,
+        RequestKind.Batch when BatchCodec.TryRead(request.Value, out var operations) => OfAll(operations),
+        RequestKind.Transaction when TransactionCodec.Read(request.Value) is { } step => Of(step),
+        RequestKind.TryLock or RequestKind.Put when IsOfCleaner(request) => ReserveLevel.Low,
+        _ => null,
+    };
+
+    // A transaction that has begun must be able to end, or its keys would stay locked against deletes.
+    private static ReserveLevel? Of(StepView step) =>
+        step.Kind is StepKind.Commit or StepKind.Prepare ? OfAll(step.Operations) : ReserveLevel.Low;
+
+    private static ReserveLevel? OfAll(IEnumerable<RequestView> operations)
+    {
+        var all = ReserveLevel.Low;
+        foreach (var operation in operations)
+        {
+            if (Of(operation) is not { } level)
+            {
+                return null;
+            }
+
+            all = level < all ? level : all;
+        }
+
+        return all;
+    }
+
+    private static bool IsOfCleaner(RequestView request) =>
+        Key.TryOf(request.Key, out var key)
+        && (request.Kind == RequestKind.TryLock
+            ? key == ObjectKeys.CleaningLock
+            : ObjectCleaner.IsNote(key, request.Value));
+}
