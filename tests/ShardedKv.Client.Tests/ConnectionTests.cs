@@ -110,6 +110,46 @@ public class ConnectionTests
         Assert.IsType<Found>((await asking).Reply);
     }
 
+    [Theory, InlineData(1), InlineData(2)]
+    public async Task The_given_addresses_are_asked_again_when_all_learned_ones_are_gone(int given)
+    {
+        AnyServer[] learned = await Task.WhenAll(
+            Enumerable.Range(0, 3).Select(_ => AnyServer.StartAsync(AnyServer.ValueAsync)));
+        NodeRow[] rows = [.. learned.Select(node => new NodeRow("n", $"{node.Address}", null, true, false))];
+        await using var first = await ControllerInProcess.StartAsync();
+        await using var second = await ControllerInProcess.StartAsync();
+        first.Status = second.Status = _ => ClusterStatus.Unknown with { Nodes = [.. rows] };
+        using var cluster = new ClusterHttp(new KvClientOptions([.. new[] { first.Address, second.Address }[..given]]));
+        await cluster.Nodes.LearnAsync(TimeSpan.FromSeconds(30), CancellationToken.None);
+        cluster.Nodes.Prefer(cluster.Nodes.All[given]);
+        await Task.WhenAll(learned.Select(node => node.DisposeAsync().AsTask()));
+
+        var answer = await cluster.SendAsync(
+            new NodeRequest(HttpMethod.Get, "/healthz/ready"), TimeSpan.FromSeconds(30), CancellationToken.None);
+
+        Assert.Equal(200, Assert.IsType<NodeAnswer.Answered>(answer).Status);
+        Assert.Equal(cluster.Nodes.Given[0], cluster.Nodes.First);
+    }
+
+    /// <summary>Pods that are gone drop packets, and one attempt there can take all of a request's time.</summary>
+    [Fact]
+    public async Task A_learned_address_that_used_up_a_requests_time_is_not_asked_first_again()
+    {
+        using var cluster = new ClusterHttp(new KvClientOptions([new Uri("http://127.0.0.1:1")]));
+        cluster.Nodes.Prefer(new Uri("http://127.0.0.1:2"));
+        List<int> asked = [];
+        Task<Verdict<int>> AskAsync(Attempt attempt)
+        {
+            asked.Add(attempt.Node.Port);
+            return Task.FromResult<Verdict<int>>(new Verdict<int>.Elsewhere("no answer"));
+        }
+
+        await cluster.AskAsync(TimeSpan.Zero, AskAsync, CancellationToken.None);
+        await cluster.AskAsync(TimeSpan.Zero, AskAsync, CancellationToken.None);
+
+        Assert.Equal([2, 1], asked);
+    }
+
     /// <summary>
     /// After two seconds the client stops waiting, to ask whether the node lives. Many answers aim at that moment.
     /// </summary>

@@ -30,13 +30,24 @@ internal sealed class ClusterHttp : IDisposable
         var time = TimeProvider.System;
         var began = time.GetTimestamp();
         var (node, pause) = (first ?? Nodes.First, PauseFirst);
+
+        // A single address is asked again until the time is over, so the learned ones get their turn anyway.
+        var unasked = Nodes.Only is null ? Nodes.All : Nodes.Given;
         for (var asked = 1; ; asked++)
         {
-            var verdict = await ask(new Attempt(node, patience - time.GetElapsedTime(began), asked >= Nodes.GivenCount)).ConfigureAwait(false);
+            var isLast = unasked.Count == 0 || (unasked is [var last] && last == node);
+            var attempt = new Attempt(node, patience - time.GetElapsedTime(began), isLast);
+            var verdict = await ask(attempt).ConfigureAwait(false);
             if (verdict is Verdict<T>.Settled)
             {
                 Nodes.Prefer(node);
                 return verdict;
+            }
+
+            unasked = [.. unasked.Where(other => other != node)];
+            if (verdict is Verdict<T>.Elsewhere)
+            {
+                Nodes.Avoid(node);
             }
 
             var left = patience - time.GetElapsedTime(began);
@@ -60,7 +71,10 @@ internal sealed class ClusterHttp : IDisposable
                         await Nodes.RefreshAsync(left - pause, cancellation).ConfigureAwait(false);
                     }
 
-                    node = Nodes.After(node);
+                    // Learned addresses may all be out of date, so the given ones come first.
+                    var next = Nodes.After(node);
+                    var isInTurn = unasked.Count == 0 || (unasked.Contains(next) && Nodes.Given.Contains(next));
+                    node = isInTurn ? next : unasked[0];
                     break;
             }
         }

@@ -19,7 +19,10 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given)
     private volatile ClusterMap _map = ClusterMap.Empty;
     private long _refreshedAt;
 
-    public int GivenCount => _given.Length;
+    public IReadOnlyList<Uri> Given => _given;
+
+    /// <summary>The given addresses, followed by the learned ones.</summary>
+    public IReadOnlyList<Uri> All => _all;
 
     /// <summary>The given address, if there is exactly one.</summary>
     public Uri? Only => _given is [var only] ? only : null;
@@ -39,6 +42,15 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given)
     public Uri? LeaderOf(int shard) => _map.LeaderOf(shard) is { } leader && MayAsk(leader) ? leader : null;
 
     public void Prefer(Uri node) => _first = node;
+
+    /// <summary>A learned address has not helped: later requests begin with a given one again.</summary>
+    public void Avoid(Uri node)
+    {
+        if (_first == node && !_given.Contains(node))
+        {
+            _first = _given[0];
+        }
+    }
 
     public Uri After(Uri node)
     {
