@@ -184,6 +184,16 @@ tests:
       - { eval_time: 10m, expr: *firing, exp_samples: [] }
       - { eval_time: 13m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvLogStopped"}', value: 1 }] }
 
+  - name: a certificate whose last 30 days begin after ten minutes, and which is renewed after 100; the time begins at 0
+    interval: 1m
+    input_series:
+      - *led
+      - { series: 'shardedkv_certificate_expiry_timestamp_seconds{node="n1"}', values: '2592600x100 31536000x20' }
+    promql_expr_test:
+      - { eval_time: 65m, expr: *firing, exp_samples: [] }
+      - { eval_time: 80m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvCertificateExpiring"}', value: 1 }] }
+      - { eval_time: 110m, expr: *firing, exp_samples: [] }
+
   - name: a slow disk
     interval: 1m
     input_series:

@@ -174,6 +174,16 @@ groups:
           description: >-
             The node fetches it anew from the group. Check its disk and memory, and replace them if it happens again: `skv drain` empties the node first.
 
+      - alert: SkvCertificateExpiring
+        expr: shardedkv_certificate_expiry_timestamp_seconds - time() < 30 * 86400
+        for: 1h
+        labels:
+          severity: warning
+        annotations:
+          summary: "A TLS certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}."
+          description: >-
+            Once it has expired, the node cannot connect to the others or start. `skv health` names the certificate. Overwrite its file with a renewed one; no restart is needed.
+
       - alert: SkvScrubBehind
         expr: time() - shardedkv_scrub_last_pass_timestamp_seconds > 7 * 86400
         for: 1h

@@ -6,6 +6,8 @@ using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Gatherings;
 using ShardedKv.Actors.Journals;
+using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Links.Remoting;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
@@ -35,6 +37,7 @@ public sealed class ShardedKvExtension : IExtension
     private static readonly TimeSpan AskSlack = TimeSpan.FromSeconds(5);
 
     private readonly IActorRef _node;
+    private readonly CertificateFiles? _certificates;
     private readonly SharedPlacement _placement = new();
     private readonly NodeCondition _condition = new();
     private readonly Lazy<Task> _stopped;
@@ -60,8 +63,11 @@ public sealed class ShardedKvExtension : IExtension
             Meter = meter.Meter;
             var clock = new NodeClock(WakingTime.Best);
             var settings = Settings;
+            RemotingGuard.Install(system);
             var opened = door = LinkDoor.Open(system, settings, () => clock.Now.Milliseconds);
-            var end = new NodeEnd();
+            _certificates = door?.Links.Certificates;
+            CertificateInstruments.Create(Meter, _certificates);
+            var end = new NodeEnd(CoordinatedShutdown.Get(system));
             var (placement, condition) = (_placement, _condition);
             var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
             var region = system.SystemActorOf(
@@ -179,7 +185,7 @@ public sealed class ShardedKvExtension : IExtension
     {
         var health = _node.Ask<NodeHealth>(HealthQuery.Instance, AskSlack);
         return await Task.WhenAny(health, Ended).ConfigureAwait(false) == health
-            ? await health.ConfigureAwait(false)
+            ? (await health.ConfigureAwait(false)).WarningOf(_certificates)
             : new NodeHealth.NotServing(await Ended.ConfigureAwait(false));
     }
 

@@ -20,9 +20,12 @@ internal sealed class ReadinessCheck : IAkkaHealthCheck
         {
             var system = context.ActorSystem;
             var health = system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(system).HealthAsync() : ShardedKvExtension.Get(system).HealthAsync();
-            return await health.WaitAsync(cancellationToken).ConfigureAwait(false) is NodeHealth.NotServing missing
-                ? Missing(context, missing.Reason)
-                : HealthCheckResult.Healthy("serving");
+            return await health.WaitAsync(cancellationToken).ConfigureAwait(false) switch
+            {
+                NodeHealth.NotServing missing => Missing(context, missing.Reason),
+                NodeHealth.Serving { Warning: { } warning } => HealthCheckResult.Degraded($"serving, but {warning}"),
+                _ => HealthCheckResult.Healthy("serving"),
+            };
         }
         catch (AskTimeoutException)
         {

@@ -58,7 +58,11 @@ public sealed partial class MonitoringTests
 
         var known = await prometheus.NamesAsync();
         var asked = Metric().Matches(DeployFiles.Alerts).Select(metric => metric.Value).Distinct();
-        Assert.Equal(["shardedkv_replicas_down"], asked.Where(metric => !known.Contains(metric)));
+
+        // No replica is down, and this cluster has no TLS.
+        Assert.Equal(
+            ["shardedkv_certificate_expiry_timestamp_seconds", "shardedkv_replicas_down"],
+            asked.Where(metric => !known.Contains(metric)).Order(StringComparer.Ordinal));
         Assert.Empty(await prometheus.FailedRulesAsync());
         Assert.Equal(0, await prometheus.CountAsync("ALERTS{alertstate=\"firing\"}"));
     }

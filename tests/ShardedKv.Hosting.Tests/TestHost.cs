@@ -70,16 +70,21 @@ internal sealed class TestHost : IAsyncDisposable
         (await _host.Services.GetRequiredService<HealthCheckService>().CheckHealthAsync(registration => registration.Name == check)).Entries[check];
 
     /// <summary>Ends when the application's own health check says so.</summary>
-    public async Task HealthyAsync()
+    public async Task HealthyAsync() => await HealthAsync(entry => entry.Status == HealthStatus.Healthy);
+
+    /// <summary>Waits until the application's own health check says what is wanted.</summary>
+    public async Task<HealthReportEntry> HealthAsync(Func<HealthReportEntry, bool> isWanted)
     {
         using var patience = new CancellationTokenSource(Patience);
-        while (await HealthAsync() is { Status: not HealthStatus.Healthy } missing)
+        while (true)
         {
-            if (patience.IsCancellationRequested)
+            var entry = await HealthAsync();
+            if (isWanted(entry))
             {
-                Assert.Fail($"not healthy after {Patience}: {missing.Description}");
+                return entry;
             }
 
+            Assert.False(patience.IsCancellationRequested, $"{entry.Status} after {Patience}: {entry.Description}");
             await Task.Delay(TimeSpan.FromMilliseconds(50));
         }
     }

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Gatherings;
 using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Links.Remoting;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
@@ -34,6 +35,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     private readonly IReadOnlyList<Address> _unnamed;
     private readonly IActorRef _region;
     private readonly SharedFence _fence;
+    private readonly CertificateFiles? _certificates;
     private readonly PeerTable _peers;
     private readonly PeerConnections _connections;
     private readonly PlacementFeed _placements;
@@ -50,6 +52,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         _settings = settings;
         _region = region;
         _fence = fence;
+        _certificates = links.Certificates;
         _peers = new PeerTable(clock);
         _connections = new PeerConnections(Context, settings, clock, region, _peers, links, _log);
         _placements = new PlacementFeed((ExtendedActorSystem)Context.System, placement, region, clock);
@@ -60,6 +63,8 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
+        // Nothing is dialled before this: the search for nodes first asks this actor who is missing.
+        RemotingGuard.Install((ExtendedActorSystem)Context.System);
         foreach (var node in _settings.BootstrapNodes)
         {
             _connections.Connect(_self, node.Name, node.Address, _none);
@@ -82,6 +87,9 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
                 }
 
                 break;
+            case SearchMessage search:
+                _connections.Take(search, _self);
+                break;
             case PeerLost lost:
                 _peers.Lost(lost.Node);
                 break;
@@ -100,7 +108,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
                 Follow();
                 break;
             case HealthQuery:
-                Sender.Tell(Health().Behind(_fence.Now));
+                Sender.Tell(Health().Behind(_fence.Now).WarningOf(_certificates));
                 break;
             case Terminated terminated:
                 _connections.Ended(terminated.ActorRef);

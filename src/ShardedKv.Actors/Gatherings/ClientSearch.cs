@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Nodes;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 
@@ -9,25 +10,30 @@ namespace ShardedKv.Actors.Gatherings;
 /// <summary>To a client: nodes of the store.</summary>
 internal sealed record NodesFound(ImmutableArray<FirstNode> Nodes) : IDeadLetterSuppression;
 
-/// <summary>Finds the store's nodes for a client whose settings name none: it asks around until one of them answers.</summary>
+/// <summary>Finds the store's nodes for a client whose settings name none, whenever one of them is missing.</summary>
 #pragma warning disable CA1001 // What an actor holds is disposed of in PostStop.
 internal sealed class ClientSearch : UntypedActor, IWithTimers
 #pragma warning restore CA1001
 {
-    private static readonly TimeSpan AskInterval = TimeSpan.FromMilliseconds(500);
-
     private readonly IActorRef _client;
     private readonly GatheringPost _post;
+    private readonly PeerLookout _lookout;
+    private bool _hasFound;
 
     public ClientSearch(GatheringOptions options, NodeName name, IActorRef client)
     {
         _client = client;
         _post = new GatheringPost(Context, options, new FirstNode(name, default, GatheringPost.AddressOf(Context.System)), Context.GetLogger());
+        _lookout = new PeerLookout(_post, client);
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    protected override void PreStart() => Timers.StartPeriodicTimer(Due.Ask, Due.Ask, TimeSpan.Zero, AskInterval);
+    protected override void PreStart()
+    {
+        Context.Watch(_client);
+        Timers.StartPeriodicTimer(Due.Ask, Due.Ask, TimeSpan.Zero, SearchPace.Tick);
+    }
 
     protected override void PostStop() => _post.Dispose();
 
@@ -36,19 +42,23 @@ internal sealed class ClientSearch : UntypedActor, IWithTimers
         switch (message)
         {
             case Due.Ask:
-                _post.LookUp();
+                _lookout.Tick();
+                break;
+            case Presence presence:
+                _lookout.Take(presence);
                 break;
             case ContactsFound found:
                 _post.Take(found);
-                foreach (var address in _post.Contacts)
-                {
-                    _post.Send(address, new GatheringMessage.Question());
-                }
-
+                _lookout.AskAround();
                 break;
             case string text when _post.Open(text) is (var from, GatheringMessage.Greeting { Cluster.IsEmpty: false } greeting):
-                // Whoever answers is there; the others may have moved since the cluster was founded.
-                _client.Tell(new NodesFound([from, .. greeting.Cluster.Where(node => node.Name != from.Name)]));
+                // Whoever answers is there. The founders may have moved or left, so they are only tried once.
+                var founders = _hasFound ? [] : greeting.Cluster.Where(node => node.Name != from.Name);
+                _hasFound = true;
+                _lookout.Heard(from);
+                _client.Tell(new NodesFound([from, .. founders]));
+                break;
+            case Terminated:
                 Context.Stop(Self);
                 break;
             case string:

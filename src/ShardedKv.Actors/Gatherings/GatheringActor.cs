@@ -11,7 +11,7 @@ using ShardedKv.Storage;
 namespace ShardedKv.Actors.Gatherings;
 
 /// <summary>Stands for the node until its first nodes are found (<see cref="Gathering"/>), then starts it and passes on what it is told. It answers those that look for the cluster
-/// later.</summary>
+/// later, and searches for the node's missing peers.</summary>
 /// <param name="start">The node with these first nodes.</param>
 #pragma warning disable CA1001 // What an actor holds is disposed of in PostStop.
 internal sealed class GatheringActor(
@@ -28,6 +28,7 @@ internal sealed class GatheringActor(
     private Gathering _gathering = null!;
     private GatheringPost _post = null!;
     private IActorRef? _node;
+    private PeerLookout? _lookout;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -76,12 +77,20 @@ internal sealed class GatheringActor(
                 _gathering.Look(_post.Contacts, clock.Now);
                 CarryOut();
                 break;
+            case Due.Search:
+                _lookout!.Tick();
+                break;
+            case Presence presence:
+                _lookout!.Take(presence);
+                break;
             case ContactsFound found:
                 _post.Take(found);
+                _lookout?.AskAround();
                 break;
             case string text:
                 if (_post.Open(text) is var (from, read))
                 {
+                    _lookout?.Heard(from);
                     _gathering.Read(from, read, clock.Now);
                     CarryOut();
                 }
@@ -147,6 +156,8 @@ internal sealed class GatheringActor(
         _log.Info("The first nodes are {0}", string.Join(", ", nodes.Select(node => $"{node.Name}@{node.Address}")));
         _node = start(nodes);
         Context.Watch(_node);
+        _lookout = new PeerLookout(_post, _node);
+        Timers.StartPeriodicTimer(Due.Search, Due.Search, SearchPace.Tick);
     }
 
     private void Close()
@@ -159,5 +170,6 @@ internal sealed class GatheringActor(
     private enum Due
     {
         Look,
+        Search,
     }
 }

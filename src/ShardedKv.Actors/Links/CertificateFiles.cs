@@ -11,6 +11,8 @@ internal sealed class CertificateFiles
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan WarningInterval = TimeSpan.FromDays(1);
+
     private readonly TlsSettings _settings;
     private readonly ILoggingAdapter _log;
     private readonly TimeProvider _clock;
@@ -21,6 +23,7 @@ internal sealed class CertificateFiles
     /// <summary>Contents, or why they could not be read.</summary>
     private string _used;
     private string? _refused;
+    private (CertificateExpiry Expiry, bool IsOver, DateTimeOffset At)? _warned;
 
     /// <exception cref="SettingsException">The files cannot be used.</exception>
     public CertificateFiles(TlsSettings settings, ILoggingAdapter log, TimeProvider? clock = null)
@@ -36,36 +39,63 @@ internal sealed class CertificateFiles
             throw new SettingsException($"{TlsSettings.Section}.certificate", $"{settings.Certificate}, its key and {settings.Authority} cannot be used: {failure.Message}");
         }
 
+        WarnOfExpiry();
         _timer = _clock.CreateTimer(Refresh, new WeakReference<CertificateFiles>(this), Interval, Interval);
     }
 
     public NodeCertificate Current => _current;
 
+    /// <summary>Null unless a certificate in use expires soon, or has expired.</summary>
+    public string? ExpiryWarning => _current.Expiry.Warning(_clock.GetUtcNow(), _settings.ExpiryWarning);
+
     public void Refresh()
     {
         lock (_reading)
         {
-            var (contents, load) = Read();
-            if (contents == _used)
-            {
-                return;
-            }
+            Reload();
+            WarnOfExpiry();
+        }
+    }
 
-            try
+    private void Reload()
+    {
+        var (contents, load) = Read();
+        if (contents == _used)
+        {
+            return;
+        }
+
+        try
+        {
+            (_current, _used, _refused) = (load(), contents, null);
+            _log.Info(
+                "New connections between nodes have the new certificate of {0}, valid until {1:u}.",
+                _settings.Certificate, _current.Expiry.At);
+        }
+        catch (Exception failure) when (IsOfFiles(failure))
+        {
+            // Tried again all the same: it may only be too early for it.
+            if (_refused != contents)
             {
-                (_current, _used, _refused) = (load(), contents, null);
-                _log.Info("New connections between nodes have the new certificate of {0}, valid until {1:u}.", _settings.Certificate, _current.Own.NotAfter.ToUniversalTime());
+                _refused = contents;
+                _log.Warning(
+                    "The new certificate of {0} cannot be used, and the one before stays in use, until {1:u}: {2}",
+                    _settings.Certificate, _current.Expiry.At, failure.Message);
             }
-            catch (Exception failure) when (IsOfFiles(failure))
-            {
-                // Tried again all the same: it may only be too early for it.
-                if (_refused != contents)
-                {
-                    _refused = contents;
-                    _log.Warning("The new certificate of {0} cannot be used, and the one before stays in use, until {1:u}: {2}",
-                        _settings.Certificate, _current.Own.NotAfter.ToUniversalTime(), failure.Message);
-                }
-            }
+        }
+    }
+
+    /// <summary>Once a day, and at the moment of the expiry.</summary>
+    private void WarnOfExpiry()
+    {
+        var (expiry, now) = (_current.Expiry, _clock.GetUtcNow());
+        var isOver = now >= expiry.At;
+        var isRepeat = _warned is { } last && (last.Expiry, last.IsOver) == (expiry, isOver)
+            && now - last.At < WarningInterval;
+        if (!isRepeat && ExpiryWarning is { } warning)
+        {
+            _warned = (expiry, isOver, now);
+            _log.Warning("TLS between nodes: {0}.", warning);
         }
     }
 

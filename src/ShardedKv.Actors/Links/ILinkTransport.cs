@@ -9,6 +9,9 @@ internal interface ILinkTransport : IAsyncDisposable
     /// <summary>What <c>bootstrap.nodes</c> has for this node, <c>host:port</c>, where its actor system has no address; null: that has one.</summary>
     string? NodeAddress => null;
 
+    /// <summary>Null: the links have no TLS.</summary>
+    CertificateFiles? Certificates => null;
+
     /// <summary>Where the links of another node listen; null: that has to be asked of the node.</summary>
     /// <param name="node">As <c>bootstrap.nodes</c> has it.</param>
     string? AddressOf(string node) => null;

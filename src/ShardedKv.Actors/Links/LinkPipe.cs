@@ -21,6 +21,9 @@ internal sealed class LinkPipe(IDuplexPipe pipe, string peer, Action end) : IDis
     /// <returns>True: from now on reads wait on the thread that calls them, and are done when they return. False: they never do.</returns>
     public Func<bool> TryWaitOnReader { get; init; } = static () => false;
 
+    /// <summary>Called once the other end has proved to be a node, which lifts the limits on strangers.</summary>
+    public Action Admit { get; init; } = static () => { };
+
     public void Dispose()
     {
         if (Interlocked.Exchange(ref _isOver, 1) == 0)

@@ -4,7 +4,8 @@ using System.Security.Authentication;
 namespace ShardedKv.Actors.Links;
 
 /// <summary>Makes a connection between two nodes a TLS one. Both show a certificate of the authority, or it ends.</summary>
-internal sealed class LinkTls(CertificateFiles files, bool checksHostNames)
+/// <param name="welcomes">Whether the accepting end confirms the handshake. Akka.Remote does not.</param>
+internal sealed class LinkTls(CertificateFiles files, bool checksHostNames, bool welcomes = true)
 {
     /// <summary>Sent by the accepting end once the connecting one is let in: with TLS 1.3 that end is done before anybody has looked at its own certificate.</summary>
     private static readonly byte[] _welcome = [1];
@@ -21,14 +22,17 @@ internal sealed class LinkTls(CertificateFiles files, bool checksHostNames)
             {
                 ServerCertificateContext = certificate.Shown,
                 ClientCertificateRequired = true,
-                CertificateChainPolicy = certificate.Policy(),
+                CertificateChainPolicy = certificate.Authorities.Policy(),
                 RemoteCertificateValidationCallback = check,
                 EnabledSslProtocols = Versions,
                 AllowRenegotiation = false,
                 AllowTlsResume = false,
             },
             cancellation).ConfigureAwait(false);
-        await tls.WriteAsync(_welcome, cancellation).ConfigureAwait(false);
+        if (welcomes)
+        {
+            await tls.WriteAsync(_welcome, cancellation).ConfigureAwait(false);
+        }
     });
 
     /// <param name="host">As it is connected to.</param>
@@ -42,14 +46,14 @@ internal sealed class LinkTls(CertificateFiles files, bool checksHostNames)
             {
                 TargetHost = host,
                 ClientCertificateContext = certificate.Shown,
-                CertificateChainPolicy = certificate.Policy(),
+                CertificateChainPolicy = certificate.Authorities.Policy(),
                 RemoteCertificateValidationCallback = check,
                 EnabledSslProtocols = Versions,
                 AllowRenegotiation = false,
                 AllowTlsResume = false,
             },
             cancellation).ConfigureAwait(false);
-        if (!await IsWelcomeAsync(tls, cancellation).ConfigureAwait(false))
+        if (welcomes && !await IsWelcomeAsync(tls, cancellation).ConfigureAwait(false))
         {
             throw new AuthenticationException("it does not let this node in, and its log says why");
         }
@@ -74,7 +78,12 @@ internal sealed class LinkTls(CertificateFiles files, bool checksHostNames)
         var tls = new SslStream(connection, leaveInnerStreamOpen: false);
         try
         {
-            await shake(tls, (_, certificate, chain, errors) => (refusal = PeerCertificate.Refusal(certificate, chain, errors, checksHostNames)) is null).ConfigureAwait(false);
+            await shake(tls, (_, certificate, chain, errors) =>
+            {
+                var trust = files.Current.Authorities;
+                refusal = PeerCertificate.Refusal(certificate, chain, errors, checksHostNames, trust);
+                return refusal is null;
+            }).ConfigureAwait(false);
             return tls;
         }
         catch (Exception failure)

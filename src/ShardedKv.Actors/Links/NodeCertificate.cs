@@ -9,16 +9,17 @@ namespace ShardedKv.Actors.Links;
 internal sealed class NodeCertificate
 {
     private const string Pem = "-----BEGIN ";
-    private const string Server = "1.3.6.1.5.5.7.3.1";
-    private const string Client = "1.3.6.1.5.5.7.3.2";
 
-    private readonly X509Certificate2Collection _authorities;
-
-    private NodeCertificate(X509Certificate2 own, X509Certificate2Collection between, X509Certificate2Collection authorities)
+    private NodeCertificate(
+        X509Certificate2 own, X509Certificate2Collection between, Authorities authorities, CertificateExpiry expiry)
     {
-        (Own, _authorities) = (own, authorities);
+        (Own, Authorities, Expiry) = (own, authorities, expiry);
         Shown = SslStreamCertificateContext.Create(own, between, offline: true);
     }
+
+    public Authorities Authorities { get; }
+
+    public CertificateExpiry Expiry { get; }
 
     public X509Certificate2 Own { get; }
 
@@ -32,24 +33,36 @@ internal sealed class NodeCertificate
     {
         var (own, between) = IsPem(certificate) ? FromPem(certificate, key, password) : FromPfx(certificate, password);
         Check(own, now);
-        var authorities = new X509Certificate2Collection();
-        authorities.ImportFromPem(Encoding.UTF8.GetString(authority));
-        return authorities.Count > 0 ? new NodeCertificate(own, between, authorities) : throw new CryptographicException("The authority's file has no certificate in PEM.");
+        var trusted = new X509Certificate2Collection();
+        trusted.ImportFromPem(Encoding.UTF8.GetString(authority));
+        if (trusted.Count == 0)
+        {
+            throw new CryptographicException("The authority's file has no certificate in PEM.");
+        }
+
+        var authorities = new Authorities(trusted, between);
+        return new NodeCertificate(own, [.. between, .. trusted], authorities, CheckChain(own, authorities, now));
     }
 
-    /// <summary>Whether another node's certificate comes from the authority, for a node's use. Nothing is asked of anybody else on the way: what a stranger shows would say whom.</summary>
-    public X509ChainPolicy Policy()
+    /// <summary>Builds the node's own chain as the other nodes will.</summary>
+    private static CertificateExpiry CheckChain(X509Certificate2 own, Authorities authorities, DateTimeOffset now)
     {
-        var policy = new X509ChainPolicy
+        using var chain = new X509Chain { ChainPolicy = authorities.Policy() };
+        chain.ChainPolicy.VerificationTime = now.LocalDateTime;
+        chain.Build(own);
+        var path = authorities.PathOf(chain);
+        if (authorities.Fault(chain) is { } fault)
         {
-            TrustMode = X509ChainTrustMode.CustomRootTrust,
-            RevocationMode = X509RevocationMode.NoCheck,
-            DisableCertificateDownloads = true,
-        };
-        policy.CustomTrustStore.AddRange(_authorities);
-        policy.ApplicationPolicy.Add(new Oid(Server));
-        policy.ApplicationPolicy.Add(new Oid(Client));
-        return policy;
+            var remedy = path.Count > 0 ? "" : " Append the missing intermediate certificates to the certificate's "
+                + "file, or add the issuer's certificate to the authority's file.";
+            throw new CryptographicException($"Other nodes would refuse this certificate: {fault}.{remedy}");
+        }
+
+        var first = path.MinBy(element => element.Certificate.NotAfter)!;
+        var which = first == path[0] ? "the node's certificate" : "the certificate of the authority";
+        return new CertificateExpiry(
+            $"{which} {PeerCertificate.Shown(first.Certificate.Subject)}",
+            first.Certificate.NotAfter.ToUniversalTime());
     }
 
     private static bool IsPem(byte[] file) => file.AsSpan().IndexOf(Encoding.ASCII.GetBytes(Pem)) >= 0;
@@ -82,11 +95,13 @@ internal sealed class NodeCertificate
     {
         if (now > own.NotAfter || now < own.NotBefore)
         {
-            throw new CryptographicException($"The certificate is valid from {own.NotBefore:u} to {own.NotAfter:u}, and it is {now.LocalDateTime:u}.");
+            throw new CryptographicException(
+                $"The certificate is valid from {own.NotBefore.ToUniversalTime():u} "
+                + $"to {own.NotAfter.ToUniversalTime():u}, and it is {now:u}.");
         }
 
         var uses = own.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault()?.EnhancedKeyUsages.Cast<Oid>().Select(use => use.Value).ToArray();
-        if (uses is not null && !(uses.Contains(Server) && uses.Contains(Client)))
+        if (uses is not null && !(uses.Contains(Authorities.ServerUse) && uses.Contains(Authorities.ClientUse)))
         {
             throw new CryptographicException("The certificate has to allow server and client authentication: nodes connect to each other both ways.");
         }

@@ -4,11 +4,13 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.IO;
 using Akka.Remote.Transport.DotNetty;
+using ShardedKv.Actors.Links.Remoting;
 using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Links;
 
 /// <summary>Gives Akka.Remote's own port the TLS that <c>sharded-kv.links.tls</c> gives the store's links: the same files, read again when they change.</summary>
+/// <remarks>A failed handshake only fails its connection, and never shuts the actor system down.</remarks>
 public static class RemotingTls
 {
     private const string Remoting = "akka.remote.dot-netty.tcp";
@@ -21,32 +23,54 @@ public static class RemotingTls
     /// <exception cref="SettingsException">The section is incomplete, or its files cannot be used.</exception>
     public static ActorSystemSetup SetupFor(Config config)
     {
-        var tls = TlsSettings.Read(new SettingsReader(config.WithFallback(ShardedKvSettings.Defaults), TlsSettings.Section));
+        var tls = SettingsIn(config);
         if (tls is null || IsSetOtherwise(config))
         {
             return ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config));
         }
 
+        config = config.WithText($"{Remoting}.enable-ssl", "on");
+        var transport = config.GetString($"{Remoting}.transport-class", RemotingTransport.AkkaClassName);
+        if (transport.Replace(" ", "", StringComparison.Ordinal) == RemotingTransport.AkkaClassName)
+        {
+            config = config.WithText($"{Remoting}.transport-class", RemotingTransport.ClassName);
+        }
+
         // The store's links read the same files, and say in the log what is wrong with them.
         var files = new CertificateFiles(tls, NoLogger.Instance);
+        var forAkka = SslSetupOf(files, tls.ChecksHostNames);
         return ActorSystemSetup.Create(
-            BootstrapSetup.Create().WithConfig(config.WithText($"{Remoting}.enable-ssl", "on")),
-            DotNettySslSetup.FromSource(
-                TlsCertificateSource.FromCallback(() => files.Current.Own),
-                suppressValidation: false,
-                requireMutualAuthentication: true,
-                validateCertificateHostname: tls.ChecksHostNames,
-                (certificate, chain, peer, errors, log) =>
-                {
-                    var refusal = PeerCertificate.Refusal(certificate, chain, errors, tls.ChecksHostNames, files.Current);
-                    if (refusal is not null)
-                    {
-                        log.Warning("Akka.Remote does not speak with {0}: {1}.", peer, refusal);
-                    }
-
-                    return refusal is null;
-                }));
+            BootstrapSetup.Create().WithConfig(config),
+            forAkka,
+            new RemotingTlsSetup(new LinkTls(files, tls.ChecksHostNames, welcomes: false), forAkka));
     }
+
+    /// <summary>Checks the certificates as the start of a node does.</summary>
+    /// <returns>A warning if one of them expires soon, otherwise null.</returns>
+    /// <exception cref="SettingsException">The section is incomplete, or its files cannot be used.</exception>
+    internal static string? Check(Config config) =>
+        SettingsIn(config) is { } tls ? new CertificateFiles(tls, NoLogger.Instance).ExpiryWarning : null;
+
+    private static TlsSettings? SettingsIn(Config config) =>
+        TlsSettings.Read(new SettingsReader(config.WithFallback(ShardedKvSettings.Defaults), TlsSettings.Section));
+
+    private static DotNettySslSetup SslSetupOf(CertificateFiles files, bool checksHostNames) =>
+        DotNettySslSetup.FromSource(
+            TlsCertificateSource.FromCallback(() => files.Current.Own),
+            suppressValidation: false,
+            requireMutualAuthentication: true,
+            validateCertificateHostname: checksHostNames,
+            (certificate, chain, peer, errors, log) =>
+            {
+                var trust = files.Current.Authorities;
+                var refusal = PeerCertificate.Refusal(certificate, chain, errors, checksHostNames, trust);
+                if (refusal is not null)
+                {
+                    log.Warning("Akka.Remote does not speak with {0}: {1}.", peer, refusal);
+                }
+
+                return refusal is null;
+            });
 
     private static bool IsSetOtherwise(Config config) =>
         config.HasPath($"{Remoting}.enable-ssl")

@@ -27,7 +27,12 @@ internal sealed class TcpLinkListener : IAsyncDisposable
     /// <param name="take">Owns the connection; must not wait.</param>
     /// <exception cref="LinkException">Nobody can listen there.</exception>
     public static TcpLinkListener Start(LinkSettings settings, ILoggingAdapter log, Action<Socket> take) =>
-        new(Bind(settings, log), take, new SparseLog(log));
+        Start(Bind(settings, log), log, take);
+
+    /// <param name="socket">Listens already; it is closed with the listener.</param>
+    /// <param name="take">Owns the connection; must not wait.</param>
+    public static TcpLinkListener Start(Socket socket, ILoggingAdapter log, Action<Socket> take) =>
+        new(socket, take, new SparseLog(log));
 
     public async ValueTask DisposeAsync()
     {
@@ -63,7 +68,7 @@ internal sealed class TcpLinkListener : IAsyncDisposable
         }
     }
 
-    private static Socket Bind(IPAddress address, int port)
+    public static Socket Bind(IPAddress address, int port, int backlog = int.MaxValue)
     {
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
         try
@@ -74,7 +79,7 @@ internal sealed class TcpLinkListener : IAsyncDisposable
             }
 
             socket.Bind(new IPEndPoint(address, port));
-            socket.Listen();
+            socket.Listen(backlog);
             return socket;
         }
         catch
@@ -99,6 +104,8 @@ internal sealed class TcpLinkListener : IAsyncDisposable
 
     private async Task AcceptAsync()
     {
+        // Connections that wait already must not keep the constructor from returning.
+        await Task.CompletedTask.ConfigureAwait(ConfigureAwaitOptions.ForceYielding);
         while (!_end.IsCancellationRequested)
         {
             try
@@ -109,7 +116,7 @@ internal sealed class TcpLinkListener : IAsyncDisposable
             {
                 return;
             }
-            catch (SocketException failure)
+            catch (Exception failure)
             {
                 _log.Warning($"A node's connection could not be taken: {failure.Message}. Others are, as soon as that is over.");
                 await Task.Delay(Pause, _end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
@@ -123,9 +130,9 @@ internal sealed class TcpLinkListener : IAsyncDisposable
         {
             _take(socket);
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
-            // Mostly: it has ended already.
+            // Mostly it has ended already. A thread that cannot start must not end the listener either.
             socket.Dispose();
             _log.Warning($"A connection to the nodes' links ended before it was one: {failure.Message}");
         }

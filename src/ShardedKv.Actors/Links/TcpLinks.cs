@@ -25,7 +25,10 @@ internal sealed class TcpLinks : ILinkTransport
     private readonly ILoggingAdapter _log;
     private readonly SparseLog _strangers;
     private readonly LinkTls? _tls;
-    private readonly ConcurrentDictionary<Socket, byte> _open = [];
+    private readonly HandshakeGate _gate;
+
+    // Each with its place in the gate, if it came in.
+    private readonly ConcurrentDictionary<Socket, IDisposable?> _open = [];
     private int _threads;
     private TcpLinkListener? _listener;
     private int _isOver;
@@ -34,8 +37,15 @@ internal sealed class TcpLinks : ILinkTransport
     public TcpLinks(LinkSettings settings, ILoggingAdapter log)
     {
         (_settings, _log, _strangers) = (settings, log, new SparseLog(log));
-        _tls = settings.Tls is { } tls ? new LinkTls(new CertificateFiles(tls, log), tls.ChecksHostNames) : null;
+        _gate = new HandshakeGate("links", new SparseLog(log));
+        if (settings.Tls is { } tls)
+        {
+            Certificates = new CertificateFiles(tls, log);
+            _tls = new LinkTls(Certificates, tls.ChecksHostNames);
+        }
     }
+
+    public CertificateFiles? Certificates { get; }
 
     public string? Address { get; private set; }
 
@@ -120,6 +130,7 @@ internal sealed class TcpLinks : ILinkTransport
         }
 
         Open(socket);
+        _open.TryUpdate(socket, _gate.Enter(socket.RemoteEndPoint, () => End(socket)), null);
         if (_tls is not null)
         {
             _ = SecureAsync(_tls, socket, new NetworkStream(socket), peer, accept);
@@ -138,7 +149,7 @@ internal sealed class TcpLinks : ILinkTransport
             using var limit = new CancellationTokenSource(ConnectTimeMax);
             accept(Carry(socket, await tls.AcceptAsync(stream, limit.Token).ConfigureAwait(false), peer));
         }
-        catch (Exception failure) when (failure is not OutOfMemoryException)
+        catch (Exception failure)
         {
             End(socket);
             if (Volatile.Read(ref _isOver) == 0)
@@ -152,7 +163,7 @@ internal sealed class TcpLinks : ILinkTransport
     private Socket Open(Socket socket)
     {
         LinkSocket.Prepare(socket);
-        _open[socket] = 0;
+        _open[socket] = null;
         if (Volatile.Read(ref _isOver) != 0)
         {
             End(socket);
@@ -162,12 +173,15 @@ internal sealed class TcpLinks : ILinkTransport
     }
 
     /// <summary>Only the socket is disposed at the end, which any thread may do while others read and write: their buffers stay whole.</summary>
-    private LinkPipe Carry(Socket socket, Stream stream, string peer) => new(PipesOf(stream), peer, () => End(socket));
+    private LinkPipe Carry(Socket socket, Stream stream, string peer) =>
+        new(PipesOf(stream), peer, () => End(socket)) { Admit = () => Admit(socket) };
+
+    private void Admit(Socket socket) => _open.GetValueOrDefault(socket)?.Dispose();
 
     private LinkPipe CarryIn(Socket socket, string peer)
     {
         var stream = new WaitingStream(socket);
-        return new LinkPipe(PipesOf(stream), peer, Over) { TryWaitOnReader = TryWait };
+        return new LinkPipe(PipesOf(stream), peer, Over) { TryWaitOnReader = TryWait, Admit = () => Admit(socket) };
 
         bool TryWait()
         {
@@ -194,7 +208,8 @@ internal sealed class TcpLinks : ILinkTransport
 
     private void End(Socket socket)
     {
-        _open.TryRemove(socket, out _);
+        _open.TryRemove(socket, out var handshake);
+        handshake?.Dispose();
         socket.Dispose();
     }
 

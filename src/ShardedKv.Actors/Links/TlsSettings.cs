@@ -12,12 +12,22 @@ internal sealed record TlsSettings(string Certificate, string Key, string Passwo
 {
     public const string Section = $"{LinkSettings.Section}.tls";
 
+    /// <summary>How long before a certificate expires the node begins to warn.</summary>
+    public TimeSpan ExpiryWarning { get; init; } = TimeSpan.FromDays(30);
+
     /// <returns>Null: the settings ask for no TLS.</returns>
     /// <exception cref="SettingsException">They ask for half of it.</exception>
     public static TlsSettings? Read(SettingsReader read)
     {
         var settings = new TlsSettings(
-            read.Text("certificate"), read.Text("key"), read.Text("password"), read.Text("authority"), read.Switch("check-host-names"));
+            read.Text("certificate"),
+            read.Text("key"),
+            read.Text("password"),
+            read.Text("authority"),
+            read.Switch("check-host-names"))
+        {
+            ExpiryWarning = read.Duration("expiry-warning"),
+        };
         if (settings.Certificate.Length > 0)
         {
             return settings.Authority.Length > 0 ? settings : throw new SettingsException(

@@ -114,6 +114,9 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case ConnectionSpeaks speaks:
                 _node.Connections.Greet(speaks, _node.Self, _node.Replicas.Hosted(), _node.IsOpen);
                 break;
+            case SearchMessage search:
+                _node.Connections.Take(search, _node.Self);
+                break;
             case ConnectionOver over:
                 _node.Connections.Take(over);
                 break;

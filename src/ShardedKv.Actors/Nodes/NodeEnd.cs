@@ -1,13 +1,30 @@
+using Akka.Actor;
+
 namespace ShardedKv.Actors.Nodes;
 
 /// <summary>Why a node has ended, in words. The node actor writes it before it ends, others read it afterwards.</summary>
-internal sealed class NodeEnd
+/// <param name="shutdown">Of the node's actor system; it knows why that system stops.</param>
+internal sealed class NodeEnd(CoordinatedShutdown? shutdown = null)
 {
     private string? _reason;
 
     public string Reason => Volatile.Read(ref _reason) ?? "the node ended with its actor system, or never began; the log says why";
 
-    public void Stopped() => Interlocked.CompareExchange(ref _reason, "the node was stopped", null);
+    public void Stopped()
+    {
+        var cause = shutdown?.ShutdownReason is { } reason ? $" because {InWords(reason)}" : "";
+        Interlocked.CompareExchange(ref _reason, $"the node was stopped{cause}", null);
+    }
+
+    private static string InWords(CoordinatedShutdown.Reason reason) => reason switch
+    {
+        CoordinatedShutdown.ActorSystemTerminateReason => "its actor system was terminated",
+        CoordinatedShutdown.ClrExitReason => "its process is exiting",
+        CoordinatedShutdown.ClusterDowningReason => "Akka.Cluster downed it",
+        CoordinatedShutdown.ClusterLeavingReason => "it left Akka.Cluster",
+        CoordinatedShutdown.ClusterJoinUnsuccessfulReason => "it could not join Akka.Cluster",
+        _ => $"its actor system was shut down with the reason {reason}",
+    };
 
     public void Failed(Exception failure) =>
         Volatile.Write(ref _reason, $"the node has failed and serves nothing until its process starts again: {failure.Message}");

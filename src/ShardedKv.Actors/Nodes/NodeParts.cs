@@ -242,6 +242,7 @@ internal sealed class NodeParts : IDisposable
         Heard = Peers.Heard,
         Fault = _spec.Fence.Now.Fault,
         Detour = Peers.Detour,
+        CertificateWarning = _spec.Door?.Links.Certificates?.ExpiryWarning,
         Load = _spec.Meter.Requests.Load(),
     };
 

@@ -25,6 +25,9 @@ internal sealed class PeerConnections(
 
     private readonly SparseLog _strangers = new(log);
 
+    private readonly PeerAddresses _addresses =
+        new(settings.BootstrapNodes.Select(node => KeyValuePair.Create(node.Name, node.Address)));
+
     private bool _isOver;
 
     /// <param name="address">Of the node's actor system.</param>
@@ -37,16 +40,13 @@ internal sealed class PeerConnections(
             return;
         }
 
-        var provider = ((ExtendedActorSystem)context.System).Provider;
         var options = new PeerLinkOptions(
             self, node, PathAt(remote), (ulong)Random.Shared.NextInt64(1, long.MaxValue), region, settings.Peer, () => clock.Now.Milliseconds)
         {
             Links = links,
             LinkAddress = isClient || linkAddress.Length > 0 ? linkAddress : links?.AddressOf(address) ?? "",
             IsClient = isClient,
-
-            // Without a number of the peer's actor system nothing is refused for good: the connection ends, and the next one may be made after a pause.
-            Reconnect = () => (provider as IRemoteActorRefProvider)?.Quarantine(remote, null),
+            Reconnect = Reconnecting(remote),
         };
         var link = context.ActorOf(Props.Create(() => new PeerLink(options)).OnRequestThreads(), PeerLink.NameFor(node));
         peers.Add(node, link, address, isClient);
@@ -65,15 +65,58 @@ internal sealed class PeerConnections(
                 Connect(self, node.Name, node.Address, hosted, node.LinkAddress);
             }
 
-            var named = settings.BootstrapNodes.FirstOrDefault(n => n.Name == node.Name)?.Address;
+            _addresses.Register(node.Name, node.Address);
+            var named = _addresses.Named(node.Name);
             peers.Tell(node.Name, new ExpectPeer(KnownPeer.Of(node, named, meta.Nodes.Count)) { LinkAddress = node.LinkAddress });
         }
 
         foreach (var node in PeerRules.Over(meta, peers.All, peers.Silent(settings.Peer.SilenceMax), isDrained))
         {
             log.Info("{0} is no node of the cluster, and silent; its link ends", node);
+            _addresses.Forget(node);
             End(node);
         }
+    }
+
+    public void Take(SearchMessage message, PeerIdentity self)
+    {
+        var present = peers.Heard
+            .Select(row => (Node: new NodeName(row.Node), row.Address))
+            .Where(peer => _addresses.Accepts(peer.Node, peer.Address))
+            .ToList();
+        present.ForEach(peer => _addresses.Hear(peer.Node, peer.Address));
+        var missing = peers.Addresses().Select(peer => peer.Node).Except(present.Select(peer => peer.Node)).ToList();
+        switch (message)
+        {
+            case SearchMessage.WhoIsMissing:
+                var isMissing = !_isOver && (missing.Count > 0 || (self.IsClient && present.Count == 0));
+                context.Sender.Tell(new Presence(isMissing, [self.Address, .. present.Select(peer => peer.Address)]));
+                break;
+            case SearchMessage.Found found when missing.Contains(found.Node):
+                if (Remote(found.Node, found.Address) is { } remote)
+                {
+                    _addresses.Discover(found.Node, found.Address, found.Listed);
+                    peers.Tell(found.Node, new PeerIsAt(PathAt(remote), Reconnecting(remote)));
+                }
+
+                break;
+        }
+    }
+
+    /// <summary>Ends a link whose actor has failed, so that <see cref="Follow"/> makes a new one.</summary>
+    /// <returns>The link's peer; null if the actor is no link.</returns>
+    public NodeName? Failed(IActorRef link)
+    {
+        foreach (var (node, known) in peers.Links)
+        {
+            if (known.Equals(link))
+            {
+                End(node);
+                return node;
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Passes over an actor that is no link.</summary>
@@ -162,6 +205,14 @@ internal sealed class PeerConnections(
         context.Watch(link);
         context.Stop(link);
         region.Tell(new PeerLinks(peers.Links));
+    }
+
+    // Without a number of the peer's actor system nothing is refused for good: the connection ends, and the next one
+    // may be made after a pause.
+    private Action Reconnecting(Address remote)
+    {
+        var provider = ((ExtendedActorSystem)context.System).Provider;
+        return () => (provider as IRemoteActorRefProvider)?.Quarantine(remote, null);
     }
 
     private static string PathAt(Address node) => $"{node}/system/{NodeActor.ActorName}";

@@ -49,13 +49,20 @@ internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func
 
     private void Take(LinkPipe pipe)
     {
-        if (_node is { } node)
+        if (_node is not { } node)
+        {
+            pipe.Dispose();
+            return;
+        }
+
+        try
         {
             new PeerConnection(pipe, isOwn: false, settings, clock).Begin(node, hello: null);
         }
-        else
+        catch
         {
             pipe.Dispose();
+            throw;
         }
     }
 }

@@ -72,7 +72,11 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
     }
 
     /// <summary>What comes is taken from now on, for <paramref name="link"/>.</summary>
-    public void Admit(IActorRef link, Delivery delivery) => _admission.TrySetResult((link, delivery));
+    public void Admit(IActorRef link, Delivery delivery)
+    {
+        pipe.Admit();
+        _admission.TrySetResult((link, delivery));
+    }
 
     public void Say(PeerWire.Hello hello)
     {

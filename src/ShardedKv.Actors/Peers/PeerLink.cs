@@ -17,11 +17,8 @@ namespace ShardedKv.Actors.Peers;
 /// <remarks>A hello names node, incarnation and cluster; nothing is taken from a peer that has not said hello, or whose incarnation the cluster does not know as the peer.</remarks>
 internal sealed class PeerLink : UntypedActor, IWithTimers
 {
-    private readonly PeerLinkOptions _options;
     private readonly SelfAtLink _self;
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly ActorSelection _peerNode;
-    private readonly ActorSelection _peerPath;
     private readonly Delivery _delivery;
     private readonly PeerAtLink _who;
     private readonly OneWayConnection _oneWay;
@@ -29,7 +26,8 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     private readonly PeerWays _ways;
     private readonly PeerPost _post;
     private readonly PeerSearch _search;
-    private readonly RemotingQuarantine _quarantine;
+    private PeerLinkOptions _options;
+    private RemotingQuarantine _quarantine;
     private ulong _peerLink;
     private long _heardAt;
 
@@ -45,8 +43,6 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         _post = new PeerPost(options, _ways, Self, _log);
         _quarantine = new RemotingQuarantine(Context.System, options.PeerRoot, options.Region);
         _search = new PeerSearch(options.Settings.SearchAfter, options.Clock());
-        _peerNode = Context.ActorSelection(options.PeerRoot);
-        _peerPath = Context.ActorSelection($"{options.PeerRoot}/{NameFor(options.Self.Node)}");
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -122,6 +118,9 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
                 _who.Expect(_self.Identity, expect.Known);
                 _delivery.Trust = _who.Trust;
                 break;
+            case PeerIsAt found:
+                Take(found);
+                break;
             case DisassociatedEvent gone:
                 if (_remoting.LeadsTo(gone.RemoteAddress))
                 {
@@ -153,9 +152,21 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         }
         else if (!_options.IsClient && _search.IsDue(_ways.MayDial, _options.Clock()))
         {
-            _peerPath.Tell(OwnHello(), Self);
-            _peerNode.Tell(new PeerWire.Hello(_self.Identity, 0, 0), Context.Parent);
+            Context.ActorSelection($"{_options.PeerRoot}/{NameFor(_options.Self.Node)}").Tell(OwnHello(), Self);
+            Context.ActorSelection(_options.PeerRoot).Tell(new PeerWire.Hello(_self.Identity, 0, 0), Context.Parent);
         }
+    }
+
+    private void Take(PeerIsAt found)
+    {
+        if (found.PeerRoot != _options.PeerRoot)
+        {
+            _options = _options with { PeerRoot = found.PeerRoot, Reconnect = found.Reconnect };
+            _quarantine = new RemotingQuarantine(Context.System, found.PeerRoot, _options.Region);
+        }
+
+        _search.Found();
+        Hello();
     }
 
     /// <summary>Answers a hello that came through Akka.Remote.</summary>

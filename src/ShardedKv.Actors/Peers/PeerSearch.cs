@@ -9,12 +9,17 @@ internal sealed class PeerSearch(TimeSpan patience, long now)
 {
     private long _awaySince = now;
     private bool _isStopping;
+    private bool _isFound;
 
     /// <summary>It has said hello.</summary>
-    public void Heard(bool isStopping) => _isStopping = isStopping;
+    public void Heard(bool isStopping) => (_isStopping, _isFound) = (isStopping, false);
+
+    /// <summary>Discovery has found it running, so there is no reason to wait.</summary>
+    public void Found() => (_isStopping, _isFound) = (false, true);
 
     public void Lost(long now) => _awaySince = now;
 
     /// <param name="isDialled">Its links may be where they are looked for.</param>
-    public bool IsDue(bool isDialled, long now) => !_isStopping && (!isDialled || now - _awaySince >= patience.TotalMilliseconds);
+    public bool IsDue(bool isDialled, long now) =>
+        !_isStopping && (_isFound || !isDialled || now - _awaySince >= patience.TotalMilliseconds);
 }

@@ -26,6 +26,7 @@ internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, Remoting
     // Until the connection is let in or has ended.
     private bool _isDialing;
     private long? _heardByRemotingAt;
+    private string _learned = "";
 
     /// <summary>Where the peer's links listen; empty: nobody knows of any.</summary>
     public string Address { get; private set; } = options.LinkAddress;
@@ -50,11 +51,12 @@ internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, Remoting
     public bool MayDial => options.Links is not null && Address.Length > 0;
 
     /// <summary>The cluster has it from the peer. Empty changes nothing.</summary>
+    /// <remarks>Nor does a repetition: the peer may have moved since, and another node may be there.</remarks>
     public void Learn(string address)
     {
-        if (address.Length > 0)
+        if (address.Length > 0 && address != _learned)
         {
-            Address = address;
+            Address = _learned = address;
         }
     }
 
@@ -125,15 +127,17 @@ internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, Remoting
         _own?.Dispose();
         _theirs?.Dispose();
         (_own, _theirs, _heardByRemotingAt) = (null, null, null);
+        _learned = "";
         remoting.Close();
     }
 
     private async Task DialAsync(ILinkTransport links, string address, PeerWire.Hello hello)
     {
         using var patience = new CancellationTokenSource(ConnectMax);
+        LinkPipe? pipe = null;
         try
         {
-            var pipe = await links.ConnectAsync(address, patience.Token).ConfigureAwait(false);
+            pipe = await links.ConnectAsync(address, patience.Token).ConfigureAwait(false);
             new PeerConnection(pipe, isOwn: true, options.Settings, options.Clock).Begin(link, hello);
         }
         catch (LinkException refused)
@@ -143,6 +147,12 @@ internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, Remoting
         catch (OperationCanceledException)
         {
             link.Tell(new DialFailed($"{address} did not answer within {ConnectMax.TotalSeconds:0} s"));
+        }
+        catch (Exception failure)
+        {
+            // Such as a shortage of file descriptors or threads. Unless the link is told, it never dials again.
+            pipe?.Dispose();
+            link.Tell(new DialFailed(failure.Message));
         }
     }
 }

@@ -31,6 +31,9 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>As in <see cref="NodeRow"/>.</summary>
     public string? Detour { get; init; }
 
+    /// <summary>As in <see cref="NodeRow"/>.</summary>
+    public string? CertificateWarning { get; init; }
+
     /// <summary>Null in reports of programs that do not count.</summary>
     public LoadReport? Load { get; init; }
 

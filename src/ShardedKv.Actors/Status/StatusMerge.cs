@@ -32,6 +32,7 @@ internal static class StatusMerge
                 IsDiskFull = report?.RefusesWrites ?? false,
                 Fault = report?.Fault,
                 Detour = report?.Detour,
+                CertificateWarning = report?.CertificateWarning,
                 Load = report?.Load is { } load ? LoadReport.RowOf([load]) : null,
             })
             .ToImmutableArray();

@@ -5,15 +5,15 @@ namespace ShardedKv.Cli.Hosting;
 /// <summary>Turns the ways in which a process is asked to end into one task.</summary>
 internal sealed class StopSignals : IDisposable
 {
-    private readonly TaskCompletionSource _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly TaskCompletionSource<string> _stopped = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private readonly List<PosixSignalRegistration> _registrations = [];
 
     private StopSignals()
     {
     }
 
-    /// <summary>Completes at the first signal; never fails.</summary>
-    public Task Stopped => _stopped.Task;
+    /// <summary>Completes at the first signal, with what happened in words; never fails.</summary>
+    public Task<string> Stopped => _stopped.Task;
 
     /// <param name="interrupt">False: Ctrl-C is ignored. A terminal sends it to the whole process group, and the children of
     /// <c>skv up</c> end when the parent tells them.</param>
@@ -43,7 +43,7 @@ internal sealed class StopSignals : IDisposable
                 // A broken pipe is an end, too.
             }
 
-            _stopped.TrySetResult();
+            _stopped.TrySetResult("its standard input was closed");
         })
         { IsBackground = true, Name = "parent watch" };
         thread.Start();
@@ -57,7 +57,7 @@ internal sealed class StopSignals : IDisposable
         context.Cancel = true;
         if (stops)
         {
-            _stopped.TrySetResult();
+            _stopped.TrySetResult($"it received {signal}");
         }
     }));
 }

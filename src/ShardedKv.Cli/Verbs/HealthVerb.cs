@@ -71,6 +71,8 @@ internal static class HealthVerb
             .. full,
             .. faults,
             .. status.Nodes.Where(node => node.Detour is not null).Select(node => $"{node.Name} {node.Detour}"),
+            .. status.Nodes.Where(node => node.CertificateWarning is not null)
+                .Select(node => $"warning: {node.Name}: {node.CertificateWarning}"),
         ];
         return (code, string.Join(Environment.NewLine, lines) + Environment.NewLine);
     }

@@ -36,7 +36,11 @@ internal static class NodeVerb
     {
         var settings = await ReadAsync(file, overrides).ConfigureAwait(false);
         ShardedKvSettings.From(settings.Akka);
-        RemotingTls.SetupFor(settings.Akka);
+        if (RemotingTls.Check(settings.Akka) is { } warning)
+        {
+            await ErrorOutput.WarnAsync(warning).ConfigureAwait(false);
+        }
+
         await Output.LineAsync(
             $"The settings are right: node {settings.Name}, HTTP on {settings.Http.EndPoint}, remoting on {settings.RemotingHost}:{settings.RemotingPort}, data in {settings.DataDirectory}.")
             .ConfigureAwait(false);
@@ -62,6 +66,9 @@ internal static class NodeVerb
         await host.StopAsync().ConfigureAwait(false);
         if (first == stop.Stopped)
         {
+            var cause = await stop.Stopped.ConfigureAwait(false);
+            await Console.Out.WriteLineAsync(MessageText.Report($"node {settings.Name} has stopped because {cause}"))
+                .ConfigureAwait(false);
             return (int)ExitCode.Ok;
         }
 

@@ -8,7 +8,11 @@ public abstract record NodeHealth
     }
 
     /// <summary>The shard map is known and the region routes.</summary>
-    public sealed record Serving : NodeHealth;
+    public sealed record Serving : NodeHealth
+    {
+        /// <summary>What an operator has to see to soon, such as an expiring certificate. Null: nothing.</summary>
+        public string? Warning { get; init; }
+    }
 
     /// <param name="Reason">One sentence for an operator.</param>
     public sealed record NotServing(string Reason) : NodeHealth;

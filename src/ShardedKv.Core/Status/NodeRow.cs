@@ -22,6 +22,9 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// asked.</summary>
     public string? Detour { get; init; }
 
+    /// <summary>Which certificate of the node's TLS expires soon or has expired, and when. Absent: none does.</summary>
+    public string? CertificateWarning { get; init; }
+
     /// <summary>Its disk has less room than <c>sharded-kv.disk.free-bytes-min</c>.</summary>
     public bool IsDiskFull { get; init; }
 

@@ -18,7 +18,7 @@ public sealed class RemotingTlsTests : IDisposable
         using var others = new TestAuthority();
         using var there = Start(_authority.Issue());
         using var here = Start(_authority.Issue());
-        using var strange = Start(others.Issue() with { Authority = _authority.FileOf("authority.pem") });
+        using var strange = Start(others.IssueTrusting(_authority));
         there.ActorOf(Props.Create(() => new Echo()), "echo");
         var address = ((ExtendedActorSystem)there).Provider.DefaultAddress;
 

@@ -13,16 +13,16 @@ internal sealed class TestAuthority : IDisposable
     public TestAuthority()
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
-        var request = new CertificateRequest("CN=Test authority", key, HashAlgorithmName.SHA256);
+        var request = new CertificateRequest($"CN={Path.GetFileName(_folder)}", key, HashAlgorithmName.SHA256);
         request.CertificateExtensions.Add(new X509BasicConstraintsExtension(certificateAuthority: true, hasPathLengthConstraint: false, 0, critical: true));
-        _root = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddDays(2));
+        _root = request.CreateSelfSigned(DateTimeOffset.UtcNow.AddDays(-2), DateTimeOffset.UtcNow.AddDays(400));
         File.WriteAllText(FileOf("authority.pem"), _root.ExportCertificatePem());
     }
 
     public string FileOf(string name) => Path.Combine(_folder, name);
 
     /// <summary>As an operator's tool writes them: <c>node.pem</c> and <c>node.key</c>.</summary>
-    public TlsSettings Issue(string host = "localhost", int days = 1, bool isForClientsOnly = false)
+    public TlsSettings Issue(string host = "localhost", int days = 365, bool isForClientsOnly = false)
     {
         using var certificate = Certificate(host, days, isForClientsOnly);
         File.WriteAllText(FileOf("node.pem"), certificate.ExportCertificatePem());
@@ -30,7 +30,14 @@ internal sealed class TestAuthority : IDisposable
         return new TlsSettings(FileOf("node.pem"), FileOf("node.key"), "", FileOf("authority.pem"), ChecksHostNames: false);
     }
 
-    public X509Certificate2 Certificate(string host = "localhost", int days = 1, bool isForClientsOnly = false)
+    /// <summary>For a node that trusts the other authority as well as its own.</summary>
+    public TlsSettings IssueTrusting(TestAuthority other)
+    {
+        File.AppendAllText(FileOf("authority.pem"), $"\n{other._root.ExportCertificatePem()}");
+        return Issue();
+    }
+
+    public X509Certificate2 Certificate(string host = "localhost", int days = 365, bool isForClientsOnly = false)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest("CN=node", key, HashAlgorithmName.SHA256);

@@ -20,7 +20,7 @@ public sealed class TlsLinksTests : LinkTransportTests
     public async Task A_certificate_of_another_authority_lets_nobody_in()
     {
         using var others = new TestAuthority();
-        var strange = others.Issue() with { Authority = _authority.FileOf("authority.pem") };
+        var strange = others.IssueTrusting(_authority);
         await using var there = Links(_authority.Issue());
         await using var here = Links(strange);
         there.Listen(_ => Assert.Fail("let in"));

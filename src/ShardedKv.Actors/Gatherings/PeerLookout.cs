@@ -1,0 +1,37 @@
+using Akka.Actor;
+using ShardedKv.Actors.Nodes;
+using ShardedKv.Core.Bootstrap;
+
+namespace ShardedKv.Actors.Gatherings;
+
+/// <summary>Searches for the missing peers of a running node or client, for as long as any is missing.</summary>
+/// <param name="node">The actor that has the links.</param>
+internal sealed class PeerLookout(GatheringPost post, IActorRef node)
+{
+    private readonly SearchPace _pace = new();
+    private IReadOnlyList<string> _present = [];
+
+    /// <summary>Call once per <see cref="SearchPace.Tick"/>. The calling actor gets a <see cref="Presence"/>.</summary>
+    public void Tick() => node.Tell(new SearchMessage.WhoIsMissing());
+
+    public void Take(Presence presence)
+    {
+        _present = presence.Addresses;
+        if (_pace.IsDue(presence.IsPeerMissing))
+        {
+            post.LookUp();
+        }
+    }
+
+    /// <summary>After a look-up: asks who is at each address that no connected peer accounts for.</summary>
+    public void AskAround()
+    {
+        foreach (var address in post.Contacts.Except(_present))
+        {
+            post.Send(address, new GatheringMessage.Question());
+        }
+    }
+
+    /// <summary>Questions count as well as answers, since the other node's discovery may be ahead of ours.</summary>
+    public void Heard(FirstNode from) => node.Tell(new SearchMessage.Found(from.Name, from.Address, post.Contacts));
+}

@@ -1,0 +1,13 @@
+using Akka.Actor.Setup;
+using Akka.Remote.Transport.DotNetty;
+
+namespace ShardedKv.Actors.Links.Remoting;
+
+/// <summary>Hands the certificates of <see cref="RemotingTls"/> to <see cref="RemotingTransport"/>.</summary>
+internal sealed class RemotingTlsSetup(LinkTls handshakes, DotNettySslSetup forAkka) : Setup
+{
+    public LinkTls Handshakes => handshakes;
+
+    /// <summary>The same certificates for Akka's transport. An application that replaces it wants its own.</summary>
+    public DotNettySslSetup ForAkka => forAkka;
+}

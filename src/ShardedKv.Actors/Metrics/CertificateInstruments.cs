@@ -1,0 +1,21 @@
+using System.Diagnostics.Metrics;
+using ShardedKv.Actors.Links;
+
+namespace ShardedKv.Actors.Metrics;
+
+/// <summary>The gauge of the certificates that a node or client uses on its links.</summary>
+internal static class CertificateInstruments
+{
+    /// <param name="files">Null: the links have no TLS, and there is no gauge.</param>
+    public static void Create(Meter meter, CertificateFiles? files)
+    {
+        if (files is not null)
+        {
+            meter.CreateObservableGauge(
+                "shardedkv.certificate.expiry.timestamp",
+                () => new Measurement<long>(files.Current.Expiry.At.ToUnixTimeSeconds(), NodeMeter.TagOf(meter)),
+                "s",
+                "When the node's certificate, or one in its chain, expires first; in seconds since 1970");
+        }
+    }
+}

@@ -1,0 +1,22 @@
+using Akka.Event;
+using ShardedKv.Core.Configurations;
+
+namespace ShardedKv.Actors.Nodes;
+
+/// <summary>From the search for missing peers to the actor of a node or client. Closed.</summary>
+internal abstract record SearchMessage : IDeadLetterSuppression
+{
+    private SearchMessage()
+    {
+    }
+
+    /// <summary>Answered with a <see cref="Presence"/>.</summary>
+    public sealed record WhoIsMissing : SearchMessage;
+
+    /// <summary>A node has spoken from this address.</summary>
+    /// <param name="Listed">All addresses that discovery returned last.</param>
+    public sealed record Found(NodeName Node, string Address, IReadOnlyList<string> Listed) : SearchMessage;
+}
+
+/// <param name="Addresses">Of this actor system and of the peers that are not missing.</param>
+internal sealed record Presence(bool IsPeerMissing, IReadOnlyList<string> Addresses) : IDeadLetterSuppression;

@@ -1,0 +1,16 @@
+using ShardedKv.Actors.Links;
+
+namespace ShardedKv.Actors.Status;
+
+/// <summary>Adds to the health of a node or client what is known outside its actors.</summary>
+internal static class HealthWarnings
+{
+    /// <param name="certificates">Null: the links have no TLS.</param>
+    public static NodeHealth WarningOf(this NodeHealth health, CertificateFiles? certificates) =>
+        (health, certificates?.ExpiryWarning) switch
+        {
+            (NodeHealth.Serving serving, { } warning) => serving with { Warning = warning },
+            (NodeHealth.NotServing not, { } warning) => new NodeHealth.NotServing($"{not.Reason}; {warning}"),
+            _ => health,
+        };
+}
