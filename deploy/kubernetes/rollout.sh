@@ -17,7 +17,7 @@ evict() {
     | kube create --raw "/api/v1/namespaces/$namespace/pods/$1/eviction" -f - 2>&1
 }
 
-# Sets old_ready and old_unready to a pod that has to be replaced, if there is one, and ready to the number of ready pods.
+# Counts the pods (total, ready), and finds one of each kind that has to be replaced (old_ready, old_unready).
 look_at_pods() {
   local pods name revision is_ready deleted
   pods=$(kube get pods -l app.kubernetes.io/name=skv -o jsonpath='{range .items[*]}{.metadata.name},'\

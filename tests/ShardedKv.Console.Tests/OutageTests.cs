@@ -46,7 +46,8 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
     public async Task An_error_of_a_proxy_is_not_taken_for_an_absent_key_or_an_empty_store()
     {
         await using var page = await console.OpenAsync("n1");
-        await page.Page.RouteAsync("**/v1/kv?*", route => route.FulfillAsync(new() { Status = 404, Body = "Not here" }));
+        await page.Page.RouteAsync(
+            "**/v1/kv?*", route => route.FulfillAsync(new() { Status = 404, Body = "Not here" }));
 
         await page.Page.GotoAsync($"{page.Node}console/#keys?key=cart/1");
 

@@ -4,7 +4,8 @@ namespace ShardedKv.EndToEnd.Tests;
 public sealed class OneAddressTests
 {
     /// <summary>With it, the other nodes and one backup use the last release.</summary>
-    private static readonly string Older = Environment.GetEnvironmentVariable("SKV_OLDER_PROGRAM") ?? SkvProcess.Program;
+    private static readonly string Older =
+        Environment.GetEnvironmentVariable("SKV_OLDER_PROGRAM") ?? SkvProcess.Program;
 
     [Fact]
     public async Task Backup_restore_and_health_work_through_a_port_forward()
@@ -19,7 +20,8 @@ public sealed class OneAddressTests
             StatusClient.Level(status) && status.Groups.Any(group => group.Group > 0 && group.LeaderNode != "n1"));
         using var forward = new PortForward(nodes[0].Address);
         string[] outside = ["--address", forward.Address, "--timeout", "20s"];
-        await SucceedAsync(["put", .. Enumerable.Range(0, 30).SelectMany(n => new[] { $"key{n}", $"{n}" }), .. outside]);
+        var pairs = Enumerable.Range(0, 30).SelectMany(n => new[] { $"key{n}", $"{n}" });
+        await SucceedAsync(["put", .. pairs, .. outside]);
 
         await SucceedAsync(["backup", "--out", folder.Sub("backup"), .. outside]);
         await SucceedAsync(["backup", "--out", folder.Sub("older"), .. outside], Older);

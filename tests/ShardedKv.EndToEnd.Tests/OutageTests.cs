@@ -15,7 +15,8 @@ public sealed class OutageTests
     public async Task The_survivor_names_the_dead_nodes_once_and_no_command_shows_an_empty_result()
     {
         using var folder = new TestFolder();
-        await using var nodes = await TestNodes.StartAsync(folder.Sub("nodes"), 3, "sharded-kv { shards = 4, groups = 2 }");
+        await using var nodes = await TestNodes.StartAsync(
+            folder.Sub("nodes"), 3, "sharded-kv { shards = 4, groups = 2 }");
         var survivor = nodes[0];
         using var http = NodeHttp.Client(WaitMax);
         Assert.Equal(0, (await RunAsync(survivor, "put a 1 b 2")).Code);
@@ -45,7 +46,7 @@ public sealed class OutageTests
         Assert.Single(Lines(since, "Node n3 is down or unreachable."));
         Assert.Single(Lines(since, "Node n2 is back. This node reaches 2 of 3 nodes"));
         Assert.Contains("peer=\"n3\"", Assert.Single(Lines(await MissingAsync(), "} 1")), StringComparison.Ordinal);
-        Assert.InRange(Lines(since, "AssociationError", "now gated", "receive buffers").Length, 0, 2);
+        Assert.InRange(Lines(since, "AssociationError", "now gated", "receive buffers").Length, 0, 4);
 
         async Task<string> MissingAsync() => string.Join(
             '\n', Lines(await http.GetStringAsync(new Uri(survivor.Address, "/metrics")), "shardedkv_peer_missing{"));

@@ -12,12 +12,13 @@ public sealed partial class FaultTableTests
     {
         var text = File.ReadAllText(Page);
         var defined = Definition().Matches(text).Select(link => link.Groups["label"].Value);
+        var used = Use().Matches(text).Select(link => link.Groups["label"].Value);
 
         var rows = text.Split('\n').Where(line => line.StartsWith('|')).Skip(2).ToArray();
 
         Assert.NotEmpty(rows);
         Assert.All(rows, row => Assert.Matches(Use(), row));
-        Assert.Equal(defined.Order(), Use().Matches(text).Select(link => link.Groups["label"].Value).Distinct().Order());
+        Assert.Equal(defined.Order(), used.Distinct().Order());
     }
 
     [Fact]

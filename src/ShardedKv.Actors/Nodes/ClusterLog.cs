@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Metrics;
+using ShardedKv.Actors.Peers;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
@@ -11,6 +12,9 @@ namespace ShardedKv.Actors.Nodes;
 /// <summary>Reports missing nodes to the log and the metrics, and changes of leaders to the log.</summary>
 internal sealed class ClusterLog
 {
+    /// <summary>Nodes that are started together take different times to connect.</summary>
+    private static readonly TimeSpan StartWait = TimeSpan.FromSeconds(15);
+
     private readonly NodeSpec _spec;
     private readonly PeerTable _peers;
     private readonly ILoggingAdapter _log;
@@ -22,7 +26,7 @@ internal sealed class ClusterLog
     public ClusterLog(NodeSpec spec, PeerTable peers, ILoggingAdapter log)
     {
         (_spec, _peers, _log) = (spec, peers, log);
-        _changes = new ClusterChanges(spec.Settings.Peer.SilenceMax);
+        _changes = new ClusterChanges(StartWait);
         var node = NodeMeter.TagOf(spec.Meter.Meter);
         spec.Meter.Meter.CreateObservableGauge(
             "shardedkv.peer.missing",
@@ -30,6 +34,8 @@ internal sealed class ClusterLog
             "{node}",
             "1 while this node is not connected to that other node of the cluster; else 0");
     }
+
+    public void Hear(PeerSeen seen) => _changes.Hear(seen.Peer.Node, seen.Disk.IsStopping);
 
     /// <summary>Call when a link comes up or goes down, and on each tick.</summary>
     /// <param name="meta">Null before the cluster is formed: then the node expects those in its settings.</param>
@@ -50,7 +56,7 @@ internal sealed class ClusterLog
         Write(_changes.LookAtLeaders(leaders, _spec.Clock.Now));
     }
 
-    /// <summary>This node has left the cluster, so it misses nobody.</summary>
+    /// <summary>This node is stopping or has left the cluster, so it misses nobody.</summary>
     public void Leave() => _isUp = [];
 
     private bool IsReached(NodeName? leader) => leader is { } node && (node == _spec.Settings.Node || IsUp(node));

@@ -72,6 +72,8 @@ internal sealed class NodeParts : IDisposable
     /// <summary>The node speaks with other nodes.</summary>
     public bool IsOpen => !Stop.IsClosing && Entry.Entry.IsOver is null;
 
+    private bool IsStaying => IsOpen && !Replicas.Disks.Own.IsStopping;
+
     /// <summary>The state of g0 that this node follows.</summary>
     public MetaState? Meta => Entry.Entry.Meta;
 
@@ -97,6 +99,7 @@ internal sealed class NodeParts : IDisposable
     public void See(PeerSeen seen)
     {
         Peers.Seen(seen.Peer, seen.Detour);
+        _clusterLog.Hear(seen);
         LookAtNodes();
         _placements.Hear(seen.Leads);
         Entry.See(seen.Peer);
@@ -157,7 +160,11 @@ internal sealed class NodeParts : IDisposable
         Replicas.LookAround();
         _leaders.Tell(Replicas.Replicas.Leaders);
         LookAtNodes();
-        _clusterLog.LookAtLeaders(Replicas.Replicas);
+        if (IsStaying)
+        {
+            _clusterLog.LookAtLeaders(Replicas.Replicas);
+        }
+
         Availability.Look();
         if (Meta is { } meta)
         {
@@ -256,7 +263,7 @@ internal sealed class NodeParts : IDisposable
 
     private void LookAtNodes()
     {
-        if (IsOpen)
+        if (IsStaying)
         {
             _clusterLog.LookAtNodes(Meta);
         }

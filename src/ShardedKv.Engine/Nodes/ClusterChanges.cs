@@ -17,14 +17,19 @@ internal sealed class ClusterChanges(TimeSpan startWait)
     /// <summary>An ordinary election is over sooner, and only its result is logged.</summary>
     public static readonly TimeSpan ElectionWait = TimeSpan.FromSeconds(2);
 
+    private readonly HashSet<NodeName> stopping = [];
     private Dictionary<NodeName, Seen<bool?>> nodes = [];
     private Dictionary<GroupId, Seen<NodeName?>> groups = [];
+
+    /// <summary>A node has said whether it is about to stop. An orderly stop is no cause for a warning.</summary>
+    public void Hear(NodeName node, bool isStopping) => _ = isStopping ? stopping.Add(node) : stopping.Remove(node);
 
     /// <param name="peers">Every other node of the cluster, and whether this node is connected to it.</param>
     public IReadOnlyList<Line> LookAtNodes(IReadOnlyDictionary<NodeName, bool> peers, MonotonicTime now)
     {
         var before = nodes;
         nodes = [];
+        stopping.IntersectWith(peers.Keys);
         var lines = new List<Line>();
         var count = $"This node reaches {1 + peers.Count(peer => peer.Value)} of {1 + peers.Count} nodes, "
             + "including itself.";
@@ -34,8 +39,14 @@ internal sealed class ClusterChanges(TimeSpan startWait)
             var mayStillConnect = seen.Logged is null && !isUp && !HasPassed(startWait, seen.Since, now);
             if (seen.Logged != isUp && !mayStillConnect)
             {
-                var state = !isUp ? "down or unreachable" : seen.Logged is null ? "up" : "back";
-                lines.Add(new Line($"Node {node} is {state}. {count}", IsWarning: !isUp));
+                var (state, isWarning) = (isUp, seen.Logged) switch
+                {
+                    (true, null) => ("is up", false),
+                    (true, _) => ("is back", false),
+                    _ when stopping.Contains(node) => ("has stopped", false),
+                    _ => ("is down or unreachable", true),
+                };
+                lines.Add(new Line($"Node {node} {state}. {count}", isWarning));
                 seen = seen with { Logged = isUp };
             }
 

@@ -24,8 +24,13 @@ export function outageOf(status) {
   const enough = hasMajorities(status, down) ? []
     : down.filter(one => hasMajorities(status, down.filter(other => other !== one)));
   const start = enough.length > 0 ? listed(enough, 'or') : listed(down, 'and');
-  return `${down.length} of ${membersOf(status).length} nodes ${down.length === 1 ? 'is' : 'are'} down. Start ${start}.`;
+  const verb = down.length === 1 ? 'is' : 'are';
+  return `${down.length} of ${membersOf(status).length} nodes ${verb} down. Start ${start}.`;
 }
+
+/** What will go wrong if nobody acts. The cluster is healthy meanwhile. @returns {string[]} */
+export const warningsOf = status => status.nodes.filter(node => node.certificateWarning)
+  .map(node => `${node.name}: ${node.certificateWarning}`);
 
 /** @returns {string | null} Why groups, shards and nodes cannot be changed now; null if they can. */
 export const whyNoChange = status => status.groups.some(group => group.group === 0 && group.leaderNode) ? null
@@ -57,8 +62,9 @@ function leaderlessIn(status) {
   const groups = status.groups.filter(group => group.group !== 0 && !group.leaderNode).map(group => group.group);
   const shards = counted(status.shards.filter(shard => groups.includes(shard.group)).length, 'shard');
   const names = some(groups.map(group => `g${group}`));
+  const verb = groups.length === 1 ? 'has' : 'have';
   return [
-    groups.length > 0 && `${names} ${groups.length === 1 ? 'has' : 'have'} no leader: ${shards} cannot be read or written.`,
+    groups.length > 0 && `${names} ${verb} no leader: ${shards} cannot be read or written.`,
     status.groups.length > 0 && whyNoChange(status),
   ].filter(Boolean);
 }
@@ -73,7 +79,6 @@ export function healthOf(status) {
     ...nodes.filter(node => node.fault).map(node => `${node.name}: ${node.fault}`),
     ...nodes.filter(node => node.detour).map(node => `${node.name} ${node.detour}`),
     ...nodes.filter(node => node.isDiskFull).map(node => `The disk of ${node.name} is full. Delete keys or make room.`),
-    ...nodes.filter(node => node.certificateWarning).map(node => `${node.name}: ${node.certificateWarning}`),
     ...leaderlessIn(status),
     ...status.groups.filter(group => group.leaderNode).flatMap(group => {
       // A copy that is only moved is not missing: the old one stays until the new one has everything.
@@ -87,7 +92,8 @@ export function healthOf(status) {
   const sentence = `${served} of ${counted(status.shards.length, 'shard')} served, ${nodes.filter(node => node.reachable).length} of ${counted(nodes.length, 'node')} answering`;
   const full = status.groups.filter(group => group.refusesWrites).map(group => `g${group.group}`);
   const refusal = `Disks are full, so writes to ${some(full)} are refused. Reads and deletes work`;
-  return status.shards.length === 0 ? { level: 'warning', word: 'Starting', sentence: 'This node does not know the shards yet', reasons }
+  return status.shards.length === 0
+    ? { level: 'warning', word: 'Starting', sentence: 'This node does not know the shards yet', reasons }
     : served < status.shards.length ? { level: 'failure', word: 'Unavailable', sentence, reasons }
     : full.length > 0 ? { level: 'failure', word: 'Writes refused', sentence: refusal, reasons }
     : reasons.length > 0 ? { level: 'warning', word: 'Degraded', sentence, reasons }

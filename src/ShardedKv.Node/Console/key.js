@@ -92,7 +92,7 @@ function draw(key) {
       h('h2', { tabindex: '-1' }, lineOf(from64(key.key64))),
       h('a', { href: key.around.close }, 'Close')),
     problem?.isAbsent ? h('p', { key: 'gone' }, 'There is no such key, or no more.') : problem && problemOf(problem),
-    value && problem && h('p', { key: 'old', class: 'hint' }, 'This is the value as it was last read. It may have changed.'),
+    value && problem && h('p', { key: 'old', class: 'hint' }, 'This value may have changed since it was last read.'),
     !value && !problem && h('p', { key: 'loading' }, 'Loading …'),
     value && h('p', { key: 'facts', class: 'facts' },
       h('span', null, `Revision ${value.revision}`), ' ',

@@ -65,9 +65,10 @@ function drawNode() {
 function drawOutage(health) {
   const outage = health && outageOf(cluster.status);
   const hasFailed = health?.level === 'failure';
-  show(document.getElementById('outage'), (outage || hasFailed) && h('div', { class: hasFailed ? 'problem' : 'caution' },
+  const banner = (outage || hasFailed) && h('div', { class: hasFailed ? 'problem' : 'caution' },
     h('strong', null, outage ?? `${health.word}.`),
-    hasFailed && ` ${health.sentence}.`));
+    hasFailed && ` ${health.sentence}.`);
+  show(document.getElementById('outage'), banner);
 }
 
 function drawConnection(self) {

@@ -35,7 +35,9 @@ export function showOperations(target) {
     h('h1', { key: 'title' }, 'Operations'),
     obstacle && h('p', { key: 'obstacle', class: 'caution' }, obstacle),
     h('ul', { key: 'kinds', class: 'kinds' }, kinds.map(([title, purpose, act]) =>
-      h('li', null, h('button', { type: 'button', onclick: act, disabled: obstacle !== null }, title), h('span', null, purpose)))),
+      h('li', null,
+        h('button', { type: 'button', onclick: act, disabled: obstacle !== null }, title),
+        h('span', null, purpose)))),
     h('div', { key: 'last', role: 'status' }, last && h('p', { class: 'news' }, wordsOf(last), ': ', stateOf(status, last))),
     movesOf(status),
     h('section', { key: 'operations', 'aria-labelledby': 'operations' },

@@ -3,7 +3,7 @@
 import { chart } from './chart.js';
 import { cluster } from './cluster.js';
 import { h, show } from './dom.js';
-import { healthOf } from './judge.js';
+import { healthOf, warningsOf } from './judge.js';
 import { movesOf } from './moves.js';
 import { signOf } from './signs.js';
 import { counted, duration, figure, unknown } from './words.js';
@@ -18,7 +18,8 @@ export function showOverview(target) {
     h('section', { key: 'health', class: `health ${health.level}` },
       h('h1', null, signOf(health.level), ' ', health.word),
       h('p', null, health.sentence, '.'),
-      health.reasons.length > 0 && h('ul', null, health.reasons.map(reason => h('li', null, reason)))),
+      health.reasons.length > 0 && h('ul', null, health.reasons.map(reason => h('li', null, reason))),
+      warningsOf(status).map(warning => h('p', { class: 'caution' }, warning))),
     loadOf(status.load),
     movesOf(status),
     nodesOf(status),

@@ -5,14 +5,14 @@ namespace ShardedKv.Node.Telemetry;
 
 /// <summary>
 /// Thins out what Akka.Remote logs every few seconds while it cannot connect to a node. Those lines would bury the one
-/// that says which node is down. The first warning about an address is kept, because it has the cause.
+/// that says which node is down. The first warning about an address is kept, and the first with each new cause.
 /// </summary>
 internal sealed partial class RemotingNoise(TimeProvider time)
 {
     /// <summary>After so long, a warning about the same address is kept again.</summary>
     public static readonly TimeSpan RepeatAfter = TimeSpan.FromMinutes(10);
 
-    private const int AddressesMax = 1024;
+    private const int SubjectsMax = 1024;
 
     private readonly Dictionary<string, long> _loggedAt = new(StringComparer.Ordinal);
 
@@ -24,26 +24,35 @@ internal sealed partial class RemotingNoise(TimeProvider time)
             return true;
         }
 
-        return entry.LogLevel() > LogLevel.InfoLevel && IsDue(RemoteAddressIn(text));
+        if (entry.LogLevel() == LogLevel.InfoLevel)
+        {
+            return false;
+        }
+
+        // Numbers, such as the local port, differ between attempts that fail for the same cause.
+        var address = RemoteAddressIn(text);
+        var hasNewCause = text.StartsWith("AssociationError ", StringComparison.Ordinal)
+            && IsDue(address + string.Concat(text.TakeWhile(sign => sign != '\n').Where(char.IsLetter)));
+        return IsDue(address) || hasNewCause;
     }
 
     /// <summary>A line that names both ends has the remote one after an arrow.</summary>
     private static string RemoteAddressIn(string text) =>
         Address().Match(text, Math.Max(0, text.IndexOf("] -> ", StringComparison.Ordinal))).Value;
 
-    private bool IsDue(string address)
+    private bool IsDue(string subject)
     {
-        if (_loggedAt.TryGetValue(address, out var last) && time.GetElapsedTime(last) < RepeatAfter)
+        if (_loggedAt.TryGetValue(subject, out var last) && time.GetElapsedTime(last) < RepeatAfter)
         {
             return false;
         }
 
-        if (_loggedAt.Count >= AddressesMax)
+        if (_loggedAt.Count >= SubjectsMax)
         {
             _loggedAt.Clear();
         }
 
-        _loggedAt[address] = time.GetTimestamp();
+        _loggedAt[subject] = time.GetTimestamp();
         return true;
     }
 

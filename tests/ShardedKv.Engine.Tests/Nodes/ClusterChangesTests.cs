@@ -14,9 +14,22 @@ public class ClusterChangesTests
         Assert.Equal(["Node n2 is up. This node reaches 2 of 2 nodes, including itself."], Nodes(0, isUp: true));
         Assert.Empty(Nodes(1, isUp: true));
         Assert.Equal(
-            ["Node n2 is down or unreachable. This node reaches 1 of 2 nodes, including itself."], Nodes(2, isUp: false));
+            ["Node n2 is down or unreachable. This node reaches 1 of 2 nodes, including itself."],
+            Nodes(2, isUp: false));
         Assert.Empty(Nodes(600, isUp: false));
         Assert.Equal(["Node n2 is back. This node reaches 2 of 2 nodes, including itself."], Nodes(601, isUp: true));
+    }
+
+    [Fact]
+    public void An_orderly_stop_is_told_from_a_later_crash()
+    {
+        Nodes(0, isUp: true);
+        _changes.Hear(new("n2"), isStopping: true);
+        Assert.StartsWith("Node n2 has stopped.", Assert.Single(Nodes(1, isUp: false)), StringComparison.Ordinal);
+
+        _changes.Hear(new("n2"), isStopping: false);
+        Nodes(2, isUp: true);
+        Assert.StartsWith("Node n2 is down", Assert.Single(Nodes(3, isUp: false)), StringComparison.Ordinal);
     }
 
     [Fact]
