@@ -23,7 +23,8 @@ public sealed class FileModeTests
         Assert.Equal(0, (await SkvProcess.RunAsync("put", "secret", "4711", "-a", address)).Code);
         Assert.Equal(0, (await SkvProcess.RunAsync("backup", "--out", folder.Sub("backup"), "-a", address)).Code);
 
-        Assert.Empty(Below(data).Concat(Below(folder.Sub("backup"))).Append(folder.Sub("backup")).Where(IsOpen));
+        string[] written = [.. Below(data), .. Below(folder.Sub("backup")), folder.Sub("backup")];
+        Assert.DoesNotContain(written, IsOpen);
 
         // As an earlier release left them, after Kubernetes gave them to the group.
         await nodes[0].KillAsync();
@@ -32,7 +33,7 @@ public sealed class FileModeTests
         nodes[0].Start();
         await nodes.HaveLeadersAsync();
 
-        Assert.Empty(Below(data).Where(IsOpen));
+        Assert.DoesNotContain(Below(data), IsOpen);
         Assert.Equal(Volume, File.GetUnixFileMode(data));
         Assert.True(File.GetUnixFileMode(Path.Combine(data, "FORMAT")).HasFlag(UnixFileMode.GroupWrite));
         Assert.Equal("4711", (await SkvProcess.RunAsync("get", "secret", "-a", address)).Output);

@@ -14,7 +14,8 @@ public sealed partial class FaultTableTests
         var defined = Definition().Matches(text).Select(link => link.Groups["label"].Value);
         var used = Use().Matches(text).Select(link => link.Groups["label"].Value);
 
-        var rows = text.Split('\n').Where(line => line.StartsWith('|')).Skip(2).ToArray();
+        var rows = text.Split('\n').SkipWhile(line => !line.StartsWith("| fault |", StringComparison.Ordinal))
+            .TakeWhile(line => line.StartsWith('|')).Skip(2).ToArray();
 
         Assert.NotEmpty(rows);
         Assert.All(rows, row => Assert.Matches(Use(), row));

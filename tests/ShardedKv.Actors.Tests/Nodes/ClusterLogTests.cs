@@ -13,22 +13,31 @@ public sealed class ClusterLogTests
         await using var cluster = await TestCluster.StartAsync(
             3, groups: 1, akka: "akka { loglevel = INFO, stdout-loglevel = OFF, loggers = [] }");
         var lines = Channel.CreateUnbounded<LogEvent>();
+        var logged = new List<LogEvent>();
         var listener = cluster.System(0).ActorOf(Props.Create(() => new Listener(lines.Writer)));
         cluster.System(0).EventStream.Subscribe(listener, typeof(LogEvent));
         using var patience = new CancellationTokenSource(TestCluster.Patience);
 
         await cluster.StopAsync(1);
-        Assert.IsType<Info>(await NextAsync("Node n2 has stopped."));
+        Assert.IsType<Info>(await LineAsync("Node n2 has stopped."));
         cluster.CutOff(2);
-        Assert.IsType<Warning>(await NextAsync("Node n3 is down or unreachable. This node reaches 1 of 3 nodes"));
-        Assert.IsType<Warning>(await NextAsync("no leader that this node can reach"));
+        Assert.IsType<Warning>(await LineAsync("Node n3 is down or unreachable. This node reaches 1 of 3 nodes"));
+        Assert.IsType<Warning>(await LineAsync("no leader that this node can reach"));
         cluster.Heal(2);
-        Assert.IsType<Info>(await NextAsync("Node n3 is back."));
+        Assert.IsType<Info>(await LineAsync("Node n3 is back."));
 
-        async Task<LogEvent> NextAsync(string words) => await lines.Reader.ReadAsync(patience.Token) is var line
-            && $"{line.Message}".Contains(words, StringComparison.Ordinal)
-                ? line
-                : await NextAsync(words);
+        // Which comes first, the missing node or the missing leader, depends on who led.
+        async Task<LogEvent> LineAsync(string words)
+        {
+            while (!logged.Exists(Says))
+            {
+                logged.Add(await lines.Reader.ReadAsync(patience.Token));
+            }
+
+            return logged.First(Says);
+
+            bool Says(LogEvent line) => $"{line.Message}".Contains(words, StringComparison.Ordinal);
+        }
     }
 
     private sealed class Listener : ReceiveActor
