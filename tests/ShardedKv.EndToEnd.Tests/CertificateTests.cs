@@ -30,12 +30,11 @@ public sealed class CertificateTests : IDisposable
         var check = await SkvProcess.RunAsync("node", "--check", "--config", _folder.Sub("n2/node.conf"));
         var status = await nodes.Status.WaitForAsync(nodes[0].Address, "all report", all => all.Nodes[1].Reachable);
         var metrics = await http.GetStringAsync(new Uri(nodes[1].Address, "/metrics"));
-        var ready = await http.GetStringAsync(new Uri(nodes[1].Address, "/healthz/ready"));
 
         Assert.Equal(0, check.Code);
         Assert.Contains($"warning: n2: {warning}", health, StringComparison.Ordinal);
         Assert.All(
-            [check.Error, nodes[1].Output, ready, status.Nodes[1].CertificateWarning],
+            [check.Error, nodes[1].Output, status.Nodes[1].CertificateWarning],
             text => Assert.Contains(warning, text, StringComparison.Ordinal));
         Assert.Null(status.Nodes[0].CertificateWarning);
         var gauge = metrics.Split('\n').Single(

@@ -23,17 +23,21 @@ internal static class NodeChecks
     public static async Task<string> HealthyAsync(this TestNode node)
     {
         (int Code, string Output, string) health = default;
-        await UntilAsync(node, "become healthy", async () =>
-            (health = await SkvProcess.RunAsync("health", "--address", $"{node.Address}")).Code == 0);
+        await UntilAsync(node, "become healthy", IsHealthyAsync, () => health.Output);
         return health.Output!;
+
+        async Task<bool> IsHealthyAsync() =>
+            (health = await SkvProcess.RunAsync("health", "--address", $"{node.Address}")).Code == 0;
     }
 
-    private static async Task UntilAsync(TestNode node, string what, Func<Task<bool>> isDone)
+    private static async Task UntilAsync(
+        TestNode node, string what, Func<Task<bool>> isDone, Func<string?>? last = null)
     {
         using var patience = new CancellationTokenSource(Patience);
         while (!await isDone())
         {
-            Assert.False(patience.IsCancellationRequested, $"{node.Name} did not {what}:\n{node.Output}");
+            Assert.False(
+                patience.IsCancellationRequested, $"{node.Name} did not {what}: {last?.Invoke()}\n{node.Output}");
             await Task.Delay(TimeSpan.FromMilliseconds(50));
         }
     }

@@ -73,10 +73,6 @@ internal sealed class StatusEndpoint(IStoreDoor door)
     {
         switch (await door.HealthAsync().ConfigureAwait(false))
         {
-            case NodeHealth.Serving { Warning: { } warning }:
-                var text = Encoding.UTF8.GetBytes($"ready\nwarning: {warning}\n");
-                await exchange.ContentAsync(text, TextMediaType).ConfigureAwait(false);
-                break;
             case NodeHealth.Serving:
                 await exchange.ContentAsync(ReadyText, TextMediaType).ConfigureAwait(false);
                 break;
