@@ -76,6 +76,23 @@ public sealed class NewAddressTests : IAsyncLifetime
         Assert.Equal("dave"u8.ToArray(), Assert.IsType<Found>(await nodes[1].AskAsync(new Get(Owner))).Value.ToArray());
     }
 
+    [Fact]
+    public async Task Nodes_find_each_other_when_some_get_addresses_that_others_had()
+    {
+        var service = $"shop-{Guid.NewGuid():N}";
+        var bootstrap = KvBootstrap.FromDiscovery(service, nodes: 3);
+        var ports = Directory.Services[service] = NewPorts();
+        var nodes = await StartAsync(ports, "remote", bootstrap);
+        await Task.WhenAll(nodes.Select(node => node.HealthyAsync()));
+        Assert.IsType<Done>(await nodes[0].AskAsync(new Put(Owner, "dave"u8.ToArray())));
+        await StopAsync(nodes);
+
+        nodes = await StartAsync([ports[1], ports[2], NewPorts()[0]], "remote", bootstrap);
+
+        await Task.WhenAll(nodes.Select(node => node.HealthyAsync()));
+        Assert.Equal("dave"u8.ToArray(), Assert.IsType<Found>(await nodes[2].AskAsync(new Get(Owner))).Value.ToArray());
+    }
+
     private static int[] NewPorts() => [.. Enumerable.Range(FreePorts.Blocks(3).Remote, 3)];
 
     /// <summary>The nodes have stopped waiting for each other, and run with the addresses that they remember.</summary>
