@@ -8,6 +8,10 @@ namespace ShardedKv.Core.Objects;
 internal sealed class ObjectStream(ObjectParts parts, ObjectHead head) : Stream
 {
     private IAsyncEnumerator<ReadOnlyMemory<byte>>? _ahead;
+    private CancellationTokenSource? _aheadEnd;
+
+    // It goes on when the read that has begun it is cancelled.
+    private Task<bool>? _next;
     private ReadOnlyMemory<byte> _left;
     private long _position;
 
@@ -99,12 +103,15 @@ internal sealed class ObjectStream(ObjectParts parts, ObjectHead head) : Stream
         var number = (int)(_position / head.PartBytes);
         if (_ahead is null)
         {
-            _ahead = parts.ReadAsync(number, head.Parts, CancellationToken.None).GetAsyncEnumerator(CancellationToken.None);
+            _aheadEnd = new CancellationTokenSource();
+            _ahead = parts.ReadAsync(number, head.Parts, _aheadEnd.Token).GetAsyncEnumerator(CancellationToken.None);
             _hash = _position == 0 ? IncrementalHash.CreateHash(HashAlgorithmName.SHA256) : null;
         }
 
-        if (!await _ahead.MoveNextAsync().AsTask().WaitAsync(cancellation).ConfigureAwait(false)
-            || _ahead.Current.Length != Math.Min(head.PartBytes, head.Length - (number * (long)head.PartBytes)))
+        _next ??= _ahead.MoveNextAsync().AsTask();
+        var hasPart = await _next.WaitAsync(cancellation).ConfigureAwait(false);
+        _next = null;
+        if (!hasPart || _ahead.Current.Length != Math.Min(head.PartBytes, head.Length - (number * (long)head.PartBytes)))
         {
             throw new ObjectException($"Part {number} of the object has another length than it should. Restore the key from a backup, or write it anew.");
         }
@@ -115,11 +122,14 @@ internal sealed class ObjectStream(ObjectParts parts, ObjectHead head) : Stream
     /// <summary>Of what was read ahead; the next read begins anew.</summary>
     private async Task EndAsync()
     {
-        var (ahead, hash) = (_ahead, _hash);
-        (_ahead, _hash) = (null, null);
+        using var end = _aheadEnd;
+        var (ahead, next, hash) = (_ahead, (Task?)_next ?? Task.CompletedTask, _hash);
+        (_ahead, _aheadEnd, _next, _hash) = (null, null, null, null);
         hash?.Dispose();
         if (ahead is not null)
         {
+            await end!.CancelAsync().ConfigureAwait(false);
+            await next.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             await ahead.DisposeAsync().ConfigureAwait(false);
         }
     }
