@@ -58,7 +58,9 @@ public sealed class ShardedKvClientNode : IExtension
         var links = _links = LinkSetup.TransportOf(system, settings.Links, Logging.GetLogger(system, typeof(TcpLinks)));
         var placement = _placement;
         Meter = NodeMeter.Create(settings.Node.Value);
-        var requests = new RequestInstruments(Meter);
+        settings.Memory.Publish(Meter);
+        CertificateInstruments.Create(Meter, links.Certificates);
+        var requests = Requests = new RequestInstruments(Meter);
         var region = Region = system.SystemActorOf(
             Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, requests, fence)).OnRequestThreads(), RegionActor.ActorName);
         _client = system.SystemActorOf(Props.Create(() => new ClientActor(settings, unnamed, links, region, clock, fence, placement)), NodeActor.ActorName);
@@ -89,6 +91,8 @@ public sealed class ShardedKvClientNode : IExtension
     public Meter Meter { get; }
 
     internal ShardedKvSettings Settings { get; }
+
+    internal RequestInstruments Requests { get; }
 
     /// <summary>Starts the client, or gives the one that runs in this system.</summary>
     /// <param name="options">Of the first call; later ones change nothing.</param>

@@ -60,7 +60,8 @@ public sealed class ShardedKvExtension : IExtension
             SerializerBindings.Complete(system);
             var log = NodeJournal.LogDirectory(system, Settings.Journal);
             var meter = made = new NodeMeter(Settings.Node.Value, Settings.Store.Memory!, () => log is null ? null : OpenLogs.Of(log)?.Status);
-            Meter = meter.Meter;
+            (Meter, Requests) = (meter.Meter, meter.Requests);
+            Settings.Memory.Publish(Meter);
             var clock = new NodeClock(WakingTime.Best);
             var settings = Settings;
             RemotingGuard.Install(system);
@@ -134,6 +135,8 @@ public sealed class ShardedKvExtension : IExtension
     internal Task<string> EndedOrGaveUp => Task.WhenAny(Ended, _condition.GaveUp).Unwrap();
 
     internal ShardedKvSettings Settings { get; }
+
+    internal RequestInstruments Requests { get; }
 
     /// <summary>
     /// The defaults of the section <c>sharded-kv</c> and the serializer's registration. A fallback for the system's config; when it is left out,

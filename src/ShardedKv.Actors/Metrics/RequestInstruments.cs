@@ -39,6 +39,9 @@ internal sealed class RequestInstruments
     /// <summary>What the status shows of them.</summary>
     public LoadReport Load() => _load.Report(Second);
 
+    /// <summary>HTTP had no room for a request, so the store never saw it.</summary>
+    public void Refused() => _load.Answered(Second, shard: null, isWrite: false, milliseconds: 0, hasFailed: true);
+
     /// <param name="reply">What the client is told.</param>
     /// <param name="shard">Null: it was asked for keys of several shards, or none was asked.</param>
     public void Answered(KvRequest request, in RegionClient client, KvReply reply, ShardId? shard)

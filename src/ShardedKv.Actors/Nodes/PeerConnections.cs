@@ -46,6 +46,7 @@ internal sealed class PeerConnections(
             Links = links,
             LinkAddress = isClient || linkAddress.Length > 0 ? linkAddress : links?.AddressOf(address) ?? "",
             IsClient = isClient,
+            Replies = settings.Memory.Replies,
             Reconnect = Reconnecting(remote),
         };
         var link = context.ActorOf(Props.Create(() => new PeerLink(options)).OnRequestThreads(), PeerLink.NameFor(node));

@@ -48,7 +48,7 @@ internal sealed class ReplicaHost : IDisposable
             settings.Node, directory.Incarnation, _records, UnsyncedJournal.IsMarked(directory.Path), hasServer: settings.Journal == JournalKind.PostgreSql);
         _starter = new ReplicaStarter(context, settings, _records, clock, region, peers, meter);
         _liveness = new LivenessWatch(
-            LivenessSettings.Read(new SettingsReader(DecidedSettings.Of(context.System), "sharded-kv")), condition, log);
+            settings.Liveness, condition, log);
         var logDirectory = Journals.NodeJournal.LogDirectory((ExtendedActorSystem)context.System, settings.Journal);
         Disks = new DiskMonitor(directory.Path, logDirectory, settings, clock, Replicas, peers, meter, condition, log);
     }

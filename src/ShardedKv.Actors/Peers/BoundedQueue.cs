@@ -3,27 +3,29 @@ using System.Diagnostics.CodeAnalysis;
 namespace ShardedKv.Actors.Peers;
 
 /// <summary>Items in the order of their arrival, up to so many bytes of them.</summary>
-/// <param name="bytesMax">An item that would pass it is not taken.</param>
+/// <param name="bytesMax">An item that would pass it is not taken. Reserved items have as much again.</param>
 /// <param name="overhead">Of each item, beside its own bytes.</param>
 internal sealed class BoundedQueue(long bytesMax, int overhead)
 {
-    private readonly Queue<(object Item, int Bytes)> _items = new();
+    private readonly Queue<(object Item, int Bytes, bool IsReserved)> _items = new();
     private long _bytes;
+    private long _reservedBytes;
 
     public int Count => _items.Count;
 
     public IEnumerable<object> Items => _items.Select(waiting => waiting.Item);
 
-    public bool TryAdd(object item, int length)
+    /// <param name="isReserved">Items of the other sort cannot take its room.</param>
+    public bool TryAdd(object item, int length, bool isReserved = false)
     {
         var bytes = length + overhead;
-        if (_bytes + bytes > bytesMax)
+        if (Held(isReserved) + bytes > bytesMax)
         {
             return false;
         }
 
-        _items.Enqueue((item, bytes));
-        _bytes += bytes;
+        _items.Enqueue((item, bytes, isReserved));
+        Held(isReserved) += bytes;
         return true;
     }
 
@@ -31,14 +33,16 @@ internal sealed class BoundedQueue(long bytesMax, int overhead)
     public bool TryTake([NotNullWhen(true)] out object? item, out int bytes)
     {
         var there = _items.TryDequeue(out var next);
-        (item, bytes) = next;
-        _bytes -= bytes;
+        (item, bytes) = (next.Item, next.Bytes);
+        Held(next.IsReserved) -= bytes;
         return there;
     }
 
     public void Clear()
     {
         _items.Clear();
-        _bytes = 0;
+        (_bytes, _reservedBytes) = (0, 0);
     }
+
+    private ref long Held(bool isReserved) => ref isReserved ? ref _reservedBytes : ref _bytes;
 }

@@ -149,7 +149,8 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
         var replies = new RequestReply[items.Count];
         for (var i = 0; i < replies.Length; i++)
         {
-            replies[i] = new RequestReply(new Correlation((long)items[i].Correlation), ReplyCodec.Decode(items[i].Body.Memory));
+            var reply = options.Replies.Admit(ReplyCodec.Decode(items[i].Body.Memory));
+            replies[i] = new RequestReply(new Correlation((long)items[i].Correlation), reply);
         }
 
         options.Region.Tell(new Replies(replies));

@@ -1,5 +1,6 @@
 using Google.Protobuf;
 using ShardedKv.Actors.HandOff;
+using ShardedKv.Actors.Memory;
 using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Core.Requests;
@@ -15,7 +16,8 @@ namespace ShardedKv.Actors.Peers;
 /// </summary>
 /// <remarks>Raft messages are encoded into one pooled buffer as their batch leaves: values of 1 MiB would otherwise each take memory that the system has to find and clear, at several
 /// times the cost of the copy.</remarks>
-internal sealed class Outbox(PeerSettings settings)
+/// <param name="replies">The node's account for large replies; null: one of its own.</param>
+internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = null)
 {
     // Keys, lengths and numbers around an item's bytes.
     private const int ItemOverhead = 32;
@@ -27,18 +29,20 @@ internal sealed class Outbox(PeerSettings settings)
     // Batches without bulk while some waits; then one item of it goes, so that a link that is always full ends no transfer.
     private const int PassedOverMax = 8;
 
+    private readonly RepliesInTransit _replies = replies ?? NodeMemory.Default().Replies;
     private readonly BatchBuffer _encoded = new();
     private readonly Queue<SendRaft> _urgent = new();
     private readonly BoundedQueue _waiting = new(settings.QueueBytesMax, ItemOverhead);
     private readonly BoundedQueue _bulk = new(settings.BulkQueueBytesMax, ItemOverhead);
     private int _passedOver;
+    private long _replyBytes;
 
     /// <summary>False: the queue is full and the message is dropped.</summary>
     public bool TryAdd(SendRaft raft)
     {
         if (raft.Message is AppendEntries { Entries.IsEmpty: false })
         {
-            return _waiting.TryAdd(raft, BytesOf(raft.Message));
+            return _waiting.TryAdd(raft, BytesOf(raft.Message), isReserved: true);
         }
 
         if (_urgent.Count >= settings.QueueBytesMax / 1024)
@@ -65,14 +69,19 @@ internal sealed class Outbox(PeerSettings settings)
     /// <summary>False: the queue is full and the answer is dropped; its region asks again under the same sequence.</summary>
     public bool TryAdd(in RequestReply reply)
     {
-        // What a scan shows is as large as many values, and waits as they do not.
-        var body = ReplyCodec.Encode(reply.Reply);
-        return (reply.Reply is Scanned ? _bulk : _waiting).TryAdd(
-            new ReplyItem { Correlation = (ulong)reply.Correlation.Value, Body = UnsafeByteOperations.UnsafeWrap(body) }, body.Length);
+        if (!RepliesInTransit.IsCounted(reply.Reply))
+        {
+            return TryEncode(reply);
+        }
+
+        _replies.Release(reply.Reply);
+        var mayDrop = RepliesInTransit.MayDrop(reply.Reply);
+        return ((!mayDrop || _replyBytes < _replies.PeerBytesMax) && TryEncode(reply))
+            || (mayDrop && TryEncode(reply with { Reply = RepliesInTransit.NoRoom }));
     }
 
     public bool TryAdd(PeerMessageKind kind, ReadOnlyMemory<byte> body) =>
-        _waiting.TryAdd(new NodeItem { Kind = (uint)kind, Body = UnsafeByteOperations.UnsafeWrap(body) }, body.Length);
+        _waiting.TryAdd(new NodeItem { Kind = (uint)kind, Body = UnsafeByteOperations.UnsafeWrap(body) }, body.Length, isReserved: true);
 
     /// <summary>Bulk. False: its queue is full and it is dropped; who fetches asks again.</summary>
     public bool TryAdd(SendSnapshot snapshot)
@@ -123,8 +132,9 @@ internal sealed class Outbox(PeerSettings settings)
     public List<Correlation> Reset()
     {
         var requests = new List<Correlation>();
-        foreach (var item in _waiting.Items)
+        foreach (var item in _waiting.Items.Concat(_bulk.Items))
         {
+            Release(item as ReplyItem);
             if (item is RequestItem request)
             {
                 requests.Add(new Correlation((long)request.Correlation));
@@ -153,6 +163,31 @@ internal sealed class Outbox(PeerSettings settings)
         return bytes;
     }
 
+    private bool TryEncode(in RequestReply reply)
+    {
+        var body = UnsafeByteOperations.UnsafeWrap(ReplyCodec.Encode(reply.Reply));
+        var item = new ReplyItem { Correlation = (ulong)reply.Correlation.Value, Body = body };
+
+        // What a scan shows is as large as many values, and waits as they do not.
+        if (!(reply.Reply is Scanned ? _bulk : _waiting).TryAdd(item, body.Length))
+        {
+            return false;
+        }
+
+        // The encoded copy takes the reply's place in the node's memory.
+        _replyBytes += body.Length > RepliesInTransit.UncountedBytesMax ? body.Length : 0;
+        return _replies.TryHold(item, body.Length, mayDrop: false);
+    }
+
+    private void Release(ReplyItem? reply)
+    {
+        if (reply?.Body.Length > RepliesInTransit.UncountedBytesMax)
+        {
+            _replyBytes -= reply.Body.Length;
+            _replies.Release(reply);
+        }
+    }
+
     private void Put(Batch batch, object waiting)
     {
         switch (waiting)
@@ -173,6 +208,7 @@ internal sealed class Outbox(PeerSettings settings)
                 break;
             case ReplyItem reply:
                 batch.Replies.Add(reply);
+                Release(reply);
                 break;
             case NodeItem node:
                 batch.Node.Add(node);

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Memory;
 using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Peers;
@@ -18,6 +19,9 @@ internal sealed record PeerLinkOptions(
 
     /// <summary>Where the peer's links listen; empty: the peer is asked for it through Akka.Remote. It may be a guess.</summary>
     public string LinkAddress { get; init; } = "";
+
+    /// <summary>The node's account for large replies.</summary>
+    public RepliesInTransit Replies { get; init; } = NodeMemory.Default().Replies;
 
     /// <summary>The peer takes no links: it connects by itself.</summary>
     public bool IsClient { get; init; }

@@ -1,7 +1,9 @@
 using Akka.Actor;
+using Akka.Dispatch;
 using Akka.Event;
 using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Snapshots;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Peers;
@@ -13,7 +15,8 @@ internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef
 {
     private static readonly TimeSpan BusyPause = TimeSpan.FromMilliseconds(100);
 
-    private readonly Outbox _outbox = new(options.Settings);
+    private readonly Outbox _outbox = new(options.Settings, options.Replies);
+    private readonly ActionRunnable _flushLater = new(() => link.Tell(FlushNow.Instance));
     private bool _flushDue;
 
     /// <param name="trust">How much of the peer is heard: one whose replicas are not gets no requests.</param>
@@ -112,7 +115,7 @@ internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef
             if (ThreadPool.PendingWorkItemCount > 0)
             {
                 // The node is busy: who has waited before will have more for the peer, and what is sent together costs both ends less.
-                ThreadPool.UnsafeQueueUserWorkItem(static link => link.Tell(FlushNow.Instance), link, preferLocal: false);
+                RequestThreads.RunLater(_flushLater);
             }
             else
             {

@@ -17,7 +17,8 @@ internal sealed record PeerSettings
     /// <summary>Bytes that may be on their way through Akka.Remote without credit from the peer. Heartbeats and votes do not wait for credit.</summary>
     public int WindowBytesMax { get; init; } = 8 * 1024 * 1024;
 
-    /// <summary>Bytes that may wait for one peer; beyond, Raft messages are dropped and requests are answered Busy.</summary>
+    /// <summary>Bytes of Raft messages that may wait for one peer, and as many of requests and replies; beyond, Raft
+    /// messages are dropped and requests are answered Busy.</summary>
     public int QueueBytesMax { get; init; } = 64 * 1024 * 1024;
 
     /// <summary>The part of that window that bulk (the chunks of snapshots) may use: what is on its way stands before the next heartbeat.</summary>

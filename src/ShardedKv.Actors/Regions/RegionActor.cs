@@ -2,11 +2,13 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
+using ShardedKv.Actors.Memory;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
@@ -35,6 +37,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private readonly SharedFence _fence;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Router<RegionClient> _router;
+    private readonly RegionAdmission _admission;
     private IReadOnlyDictionary<NodeName, IActorRef> _links = new Dictionary<NodeName, IActorRef>();
     private HostedReplicas _hosted = new(System.Collections.Immutable.ImmutableSortedDictionary<GroupId, HostedReplicaRef>.Empty);
     private string? _closed;
@@ -47,6 +50,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         _instruments = instruments;
         _fence = fence;
         _router = new Router<RegionClient>(settings.Router, static () => new SessionId(Guid.NewGuid()), self, Random.Shared.NextInt64(FirstNumberMax));
+        _admission = new RegionAdmission(
+            _router, settings.Router, settings.Memory, (request, in client, reply) => Answer(request, client, reply));
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -58,6 +63,14 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         // Published at each attempt to connect that the other side refuses, so one from before this subscription is not missed for long.
         Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
     }
+
+    protected override void PostRestart(Exception reason)
+    {
+        base.PostRestart(reason);
+        Context.System.EventStream.Publish(new RegionRestarted());
+    }
+
+    protected override void PostStop() => _admission.ReleaseAll();
 
     protected override void OnReceive(object message)
     {
@@ -83,7 +96,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 break;
             case Tick:
                 _router.Tick(_clock.Now);
-                _instruments.Waiting = _router.Waiting;
+                _admission.Tick(_clock.Now);
+                _instruments.Waiting = _router.Waiting + _admission.Waiting;
                 break;
             case LeaderIs leader:
                 _router.LeaderKnown(leader.Group, leader.Node, _clock.Now);
@@ -104,7 +118,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 _closed = close.Reason;
                 if (_closed is not null)
                 {
-                    _router.Close(_closed);
+                    Close(_closed);
                 }
 
                 break;
@@ -131,7 +145,13 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             return;
         }
 
-        _router.Accept(traced, request, deadline, _clock.Now);
+        _admission.Accept(traced, request, deadline, _clock.Now);
+    }
+
+    private void Close(string reason)
+    {
+        _admission.Close(reason, _clock.Now);
+        _router.Close(reason);
     }
 
     private void Fence(ApplicationFence fence)
@@ -145,7 +165,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         if (fence.Refusal is { } refusal)
         {
             _log.Error("Requests of this process are refused: {0}", refusal);
-            _router.Close(refusal);
+            Close(refusal);
         }
         else
         {
@@ -160,9 +180,28 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         {
             _router.Replied(reply.Correlation, reply.Reply, now);
         }
+
+        CarryOut();
+        foreach (var reply in replies.Items)
+        {
+            if (RepliesInTransit.IsCounted(reply.Reply))
+            {
+                // After the callers' turns, in which HTTP charges the value to its own response.
+                RequestThreads.Run(new ReleaseReply(_settings.Memory.Replies, reply.Reply));
+            }
+        }
     }
 
     private void CarryOut()
+    {
+        do
+        {
+            CarryOutEffects();
+        }
+        while (_admission.TakeTurn(_clock.Now));
+    }
+
+    private void CarryOutEffects()
     {
         while (_router.TryNextEffect(out var effect))
         {
@@ -182,6 +221,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     {
         _instruments.Answered(request, client, reply, way is { Attempts: > 0 } ? way.Shard : null);
         RequestSpan.End(client, reply, way);
+        _admission.Answered(client, _clock.Now);
         client.Answer(reply);
     }
 
@@ -200,6 +240,13 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         {
             Self.Tell(new Replies([new RequestReply(pending.Correlation, new NotLeader(null) { NothingDone = true })]));
         }
+    }
+
+    private sealed class ReleaseReply(RepliesInTransit replies, KvReply reply) : ICallerTurn
+    {
+        public void Run() => replies.Release(reply);
+
+        public void Execute() => Run();
     }
 
     private sealed class Tick : IDeadLetterSuppression

@@ -1,5 +1,4 @@
 using Akka.Actor;
-using Akka.Dispatch;
 using Akka.Event;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Traces;
@@ -10,7 +9,7 @@ namespace ShardedKv.Actors.Regions;
 /// <summary>To the region: a request whose answer comes as a task. What goes on with it runs on the thread that brought the answer, as one more turn, and must not wait there.</summary>
 /// <param name="deadline">As in <see cref="RegionRequest"/>.</param>
 /// <param name="continuations">RunContinuationsAsynchronously for callers who know nothing of that: they go on with threads of the pool.</param>
-internal sealed class RegionAsk(KvRequest request, TimeSpan deadline, RequestDoor door, TaskCreationOptions continuations = TaskCreationOptions.None) : IRunnable
+internal sealed class RegionAsk(KvRequest request, TimeSpan deadline, RequestDoor door, TaskCreationOptions continuations = TaskCreationOptions.None) : ICallerTurn
 {
     /// <summary>How long a cancelled watch waits for its last token. A region that runs gives it at once.</summary>
     private static readonly TimeSpan LastAnswerTimeMax = TimeSpan.FromSeconds(1);

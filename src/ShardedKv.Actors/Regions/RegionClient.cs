@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
 
 namespace ShardedKv.Actors.Regions;
 
@@ -13,6 +14,11 @@ internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, 
 
     /// <summary>Set when the client waits for a task, and not as an actor.</summary>
     public RegionAsk? Ask { get; init; }
+
+    /// <summary>The bytes of the node's client memory that the region holds for the request.</summary>
+    public long Charged { get; init; }
+
+    public AdmissionPlace Place { get; init; }
 
     public void Answer(KvReply reply)
     {

@@ -81,15 +81,16 @@ internal sealed class GroupStore : IDisposable
     public HeldStore HoldLong() => Hold(isLong: true);
 
     /// <summary>Ownership and value of all these reads come from one snapshot: a shard that leaves in between is not read as absent.</summary>
-    public IReadOnlyList<KvReply> Read(ReadKeys<Caller> asked)
+    /// <returns>The replies to the first reads, up to the one that reaches <paramref name="bytesMax"/>.</returns>
+    public List<KvReply> Read(ReadKeys<Caller> asked, long bytesMax)
     {
         var reads = asked.Reads;
         using var held = Hold();
-        var replies = new KvReply[reads.Length];
-        for (var i = 0; i < replies.Length; i++)
+        var replies = new List<KvReply>(reads.Length);
+        for (var bytes = 0L; replies.Count < reads.Length && bytes < bytesMax; bytes += PayloadSize.Of(replies[^1]))
         {
-            replies[i] = held.Generation.Shards?.Read(reads[i].Request, held.Snapshot, asked.Now)
-                ?? new Rejected(RejectReason.Malformed, "the request is not a read of a data group");
+            replies.Add(held.Generation.Shards?.Read(reads[replies.Count].Request, held.Snapshot, asked.Now)
+                ?? new Rejected(RejectReason.Malformed, "the request is not a read of a data group"));
         }
 
         return replies;

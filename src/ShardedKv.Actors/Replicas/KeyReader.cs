@@ -11,6 +11,9 @@ namespace ShardedKv.Actors.Replicas;
 /// <param name="applier">Keeps what is to be answered with the next change.</param>
 internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef replica, IActorRef applier, ILoggingAdapter log)
 {
+    /// <summary>Replies leave when they reach this size, before more are read.</summary>
+    private const int ReplyBytesMax = 512 * 1024;
+
     public void Read(ReadKeys<Caller> reads)
     {
         if (!reads.Reads.Any(IsLong))
@@ -37,6 +40,26 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
     private void Answer(ReadKeys<Caller> reads)
     {
         var replies = Values(reads);
+        for (var i = 0; i < replies.Count; i++)
+        {
+            replies[i] = spec.Settings.Memory.Replies.Admit(replies[i]);
+        }
+
+        if (replies.Count == reads.Reads.Length)
+        {
+            Send(reads, replies);
+            return;
+        }
+
+        Send(reads with { Reads = reads.Reads[..replies.Count] }, replies);
+
+        // Behind what else waits for the disk, so that large values do not hold up the applier.
+        var rest = reads with { Reads = reads.Reads[replies.Count..] };
+        spec.OnDisk(() => Answer(rest));
+    }
+
+    private void Send(ReadKeys<Caller> reads, List<KvReply> replies)
+    {
         if (reads.Lease is not null)
         {
             replica.Tell(new LeaseValues(reads, replies));
@@ -111,11 +134,11 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         callers.Send();
     }
 
-    private IReadOnlyList<KvReply> Values(ReadKeys<Caller> reads)
+    private List<KvReply> Values(ReadKeys<Caller> reads)
     {
         try
         {
-            return store.Read(reads);
+            return store.Read(reads, ReplyBytesMax);
         }
         catch (Exception failed)
         {

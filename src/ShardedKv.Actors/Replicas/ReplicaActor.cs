@@ -32,6 +32,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private ReplicaWork _work = null!;
     private GroupReplica<Caller>? _replica;
     private ReplicaLog? _events;
+    private BackupTicks? _backupTicks;
     private bool _stopping;
 
     public ReplicaActor(ReplicaSpec spec)
@@ -56,7 +57,12 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     // An applier that fails has left its store at an entry's boundary, and the next entry cannot be applied there either.
     protected override SupervisorStrategy SupervisorStrategy() => new OneForOneStrategy(_ => Directive.Escalate);
 
-    protected override void PostStop() => _spec.Counters.Follow(null);
+    protected override void PostStop()
+    {
+        _backupTicks?.Stop();
+        _spec.Counters.Follow(null);
+        _spec.Settings.Memory.Logs.Forget(_spec.Group);
+    }
 
     protected override void OnRecover(object message)
     {
@@ -96,7 +102,12 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _work.Traces.Written(written.Write);
                 _replica.JournalWritten(written.Write.Token);
                 break;
-            case Tick:
+            case Tick tick:
+                if (tick == Tick.Instance)
+                {
+                    _backupTicks?.TimerHasTicked();
+                }
+
                 _replica.LocatedAt(_spec.ReplicaLocations.Nodes);
                 _replica.Tick(_opened.Store.Machine.LogTime, _opened.Store.Shards?.FirstExpiry);
                 _replica.FinishTransactions(_opened.Store.Shards?.FirstUnfinished);
@@ -217,6 +228,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         }
 
         Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _spec.Settings.TickInterval);
+        var self = Self;
+        _backupTicks = new BackupTicks(_spec.Settings.TickInterval, () => self.Tell(Tick.Backup, ActorRefs.NoSender));
         CarryOut();
     }
 
@@ -305,5 +318,6 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private sealed class Tick : IDeadLetterSuppression
     {
         public static readonly Tick Instance = new();
+        public static readonly Tick Backup = new();
     }
 }

@@ -44,6 +44,10 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
                 {
                     KeyReader.Answer(values.Reads, values.Replies);
                 }
+                else
+                {
+                    values.Replies.ToList().ForEach(spec.Settings.Memory.Replies.Release);
+                }
 
                 return true;
             case ExpiredKeys found:
@@ -148,6 +152,7 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
     /// <summary>After each tick: what is measured, and logged, of the replica.</summary>
     public void Observe(GroupReplica<Caller> replica)
     {
+        replica.LogRoomIs(spec.Settings.Memory.Logs.Report(spec.Group, replica.LogBytes));
         _members.Look(replica.Status);
         if (replica.JournalPace is var (time, at) && at != spec.Counters.Journal?.At)
         {

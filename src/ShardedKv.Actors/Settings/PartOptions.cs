@@ -1,3 +1,4 @@
+using ShardedKv.Actors.Memory;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
@@ -9,6 +10,10 @@ namespace ShardedKv.Actors.Settings;
 /// <summary>The options of a replica's parts, which know of no settings.</summary>
 internal static class PartOptions
 {
+    /// <summary>More than these gains no speed, whatever the budget.</summary>
+    private const long AutoMemtableBytesMax = 256L << 20;
+    private const long AutoCacheBytesMax = 128L << 20;
+
     public static StoreLimits Limits(SettingsReader read) => new(
         (int)read.Bytes("limits.key-bytes-max", 1, 4_096), (int)read.Bytes("limits.value-bytes-max", 0, 1_048_576))
     {
@@ -43,10 +48,15 @@ internal static class PartOptions
     };
 
     /// <summary>With one memory for all replicas: they share these options.</summary>
-    public static OrderedStoreOptions Store(SettingsReader read)
+    public static OrderedStoreOptions Store(SettingsReader read, MemoryPlan plan)
     {
         var tableBytes = read.Bytes("store.memtable-bytes-max", 64 * 1024, 1L << 32);
-        var nodeBytes = read.Bytes("store.node-memtable-bytes-max", 64 * 1024, 1L << 40);
+        var nodeBytes = read.Text("store.node-memtable-bytes-max") == "auto"
+            ? Math.Max(tableBytes, Math.Min(plan.Memtables, AutoMemtableBytesMax))
+            : read.Bytes("store.node-memtable-bytes-max", 64 * 1024, 1L << 40);
+        var cacheBytes = read.Text("store.node-cache-bytes-max") == "auto"
+            ? Math.Min(plan.PageCache, AutoCacheBytesMax)
+            : read.Bytes("store.node-cache-bytes-max", 1 << 20, 1L << 40);
         if (nodeBytes < tableBytes)
         {
             throw new SettingsException(
@@ -58,7 +68,7 @@ internal static class PartOptions
             MemtableBytesMax = tableBytes,
             MemtableAgeMax = read.Duration("store.memtable-age"),
             LongSnapshotWalBytesMax = read.Bytes("store.long-snapshot-wal-bytes-max", 1 << 20, 1L << 40),
-            Memory = new StoreMemory(nodeBytes, read.Bytes("store.node-cache-bytes-max", 1 << 20, 1L << 40)),
+            Memory = new StoreMemory(nodeBytes, cacheBytes),
         };
     }
 

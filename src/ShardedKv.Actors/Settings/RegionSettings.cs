@@ -1,3 +1,4 @@
+using ShardedKv.Actors.Memory;
 using ShardedKv.Core.Routing;
 
 namespace ShardedKv.Actors.Settings;
@@ -8,6 +9,9 @@ internal sealed record RegionSettings(RouterOptions Router, TimeSpan Deadline, T
 {
     /// <summary>Null: where Akka.Cluster runs.</summary>
     public bool? RefuseWhenQuarantined { get; init; }
+
+    /// <summary>The node's.</summary>
+    public NodeMemory Memory { get; init; } = NodeMemory.Default();
 
     /// <exception cref="SettingsException">A value is missing or out of range.</exception>
     public static RegionSettings Read(SettingsReader read) => new(

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using Akka.Configuration;
 using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Memory;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Snapshots;
@@ -52,6 +53,9 @@ internal sealed record ShardedKvSettings
     /// <summary>The plugin of the replicas' journal; empty for the application's.</summary>
     public string JournalPluginId => Journal.PluginId;
 
+    /// <summary>Shared by all parts of the node.</summary>
+    public required NodeMemory Memory { get; init; }
+
     public required RegionSettings Region { get; init; }
 
     public required PeerSettings Peer { get; init; }
@@ -82,6 +86,8 @@ internal sealed record ShardedKvSettings
 
     public required TimeSpan DiskInterval { get; init; }
 
+    public required LivenessSettings Liveness { get; init; }
+
     /// <summary>reference.conf: the defaults of every key.</summary>
     public static Config Defaults { get; } = ReadDefaults();
 
@@ -94,6 +100,7 @@ internal sealed record ShardedKvSettings
         var config = system.WithFallback(ReadDefaults());
         var read = new SettingsReader(config, Root);
         var nodes = read.List("bootstrap.nodes").Select(n => BootstrapNode.Parse(read.Path("bootstrap.nodes"), n)).ToImmutableArray();
+        var memory = new NodeMemory(MemoryPlan.Read(read, NodeMemory.Available));
         var settings = new ShardedKvSettings
         {
             Node = SettingsReader.Name(read.Path("node.name"), read.Text("node.name")),
@@ -109,7 +116,8 @@ internal sealed record ShardedKvSettings
             SpreadLeaders = read.Switch("spread-leaders"),
             Limits = PartOptions.Limits(read),
             Journal = JournalKind.Read(config, read),
-            Region = RegionSettings.Read(read),
+            Memory = memory,
+            Region = RegionSettings.Read(read) with { Memory = memory },
             Peer = PeerSettings.Read(read),
             Links = LinkSettings.Read(config),
             Raft = PartOptions.Raft(read),
@@ -118,7 +126,8 @@ internal sealed record ShardedKvSettings
             PlanTimeLimit = read.Duration("hand-off.ahead-time-max"),
             DiskFreeBytesMin = read.Bytes("disk.free-bytes-min", 0, 1L << 50),
             DiskInterval = read.Duration("disk.interval"),
-            Store = PartOptions.Store(read),
+            Liveness = LivenessSettings.Read(read),
+            Store = PartOptions.Store(read, memory.Plan),
             Scrub = ScrubSettings.Read(read),
             Compaction = PartOptions.Compaction(read),
             Snapshot = SnapshotSettings.Read(read),

@@ -15,6 +15,12 @@ internal static class RequestThreads
     /// <summary>Turns that a thread takes in a row; then others of the pool go on, so that nobody's thread is kept by a busy node.</summary>
     private const int TurnsMax = 32;
 
+    /// <summary>Nor does it go on after callers have taken so long, so that a heartbeat does not wait behind large responses.</summary>
+    private const long StretchMillisecondsMax = 10;
+
+    [ThreadStatic]
+    private static bool _runsOnlyActors;
+
     // Null: whoever is written to from this thread runs on another.
     [ThreadStatic]
     private static Queue<IRunnable>? _turns;
@@ -39,15 +45,29 @@ internal static class RequestThreads
     /// <summary>Runs it on this thread after the rest, or on the pool.</summary>
     public static void Run(IRunnable turn)
     {
-        if (_turns is { } turns)
+        if (_turns is { } turns && !(_runsOnlyActors && turn is ICallerTurn))
         {
             turns.Enqueue(turn);
         }
         else
         {
-            ThreadPool.UnsafeQueueUserWorkItem(new PoolTurn(turn), preferLocal: false);
+            RunLater(turn);
         }
     }
+
+    /// <summary>Runs it behind what waits in the pool, unless that takes too long.</summary>
+    public static void RunLater(IRunnable turn)
+    {
+        var pooled = new PooledTurn(turn);
+        ThreadPool.UnsafeQueueUserWorkItem(pooled, preferLocal: false);
+        if (turn is not ICallerTurn)
+        {
+            ReserveThread.Watch(pooled);
+        }
+    }
+
+    /// <summary>From now on this thread leaves every <see cref="ICallerTurn"/> to the pool.</summary>
+    public static void RunOnlyActorsHere() => _runsOnlyActors = true;
 
     /// <param name="turns">Null: within another one, which takes them.</param>
     internal readonly ref struct Stretch(Queue<IRunnable>? turns)
@@ -61,9 +81,14 @@ internal static class RequestThreads
 
             try
             {
+                var end = Environment.TickCount64 + StretchMillisecondsMax;
                 for (var count = 0; count < TurnsMax && turns.TryDequeue(out var turn); count++)
                 {
                     turn.Run();
+                    if (turn is ICallerTurn && Environment.TickCount64 > end)
+                    {
+                        break;
+                    }
                 }
             }
             finally
@@ -74,15 +99,6 @@ internal static class RequestThreads
                     Run(turn);
                 }
             }
-        }
-    }
-
-    private sealed class PoolTurn(IRunnable turn) : IThreadPoolWorkItem
-    {
-        public void Execute()
-        {
-            using var stretch = Begin();
-            turn.Run();
         }
     }
 }

@@ -17,6 +17,9 @@ public sealed record LifeOptions
     /// <summary>Commands of one entry.</summary>
     public int EntryCommandsMax { get; init; } = 4096;
 
+    /// <summary>Of those, the commands that can load a whole value. An entry is applied at once, in memory.</summary>
+    internal int EntryReadingCommandsMax { get; init; } = int.MaxValue;
+
     /// <summary>Reads from their Read to their answer; beyond it Busy.</summary>
     public int ReadsMax { get; init; } = 65_536;
 

@@ -7,11 +7,14 @@ namespace ShardedKv.Core.Life;
 /// <summary>What a life is made of, and what its parts share.</summary>
 internal sealed class LifeParts
 {
+    private readonly LifeOptions _configured;
+    private long _room;
+
     public LifeParts(Replica replica, ReplicaOptions replicaOptions, RecoveredState recovered, JournalExtent extent, LifeOptions options)
     {
         options.Check();
         Replica = replica;
-        Options = options;
+        Options = _configured = options;
         Self = replicaOptions.Self;
         Follow(recovered.Entries);
         HardState = recovered.HardState;
@@ -33,7 +36,7 @@ internal sealed class LifeParts
 
     public ReplicaId Self { get; }
 
-    public LifeOptions Options { get; }
+    public LifeOptions Options { get; private set; }
 
     public EffectQueue Effects { get; } = new();
 
@@ -75,6 +78,21 @@ internal sealed class LifeParts
         Clock.TimeIs(now);
         Reads.Tick(now);
         Journal.TimeIs(now);
+    }
+
+    /// <returns>True: the limits are lower than before.</returns>
+    public bool RoomIs(long bytes)
+    {
+        // The room changes a little with every entry of every group.
+        if (Math.Abs(bytes - _room) <= _room / 8)
+        {
+            return false;
+        }
+
+        var isLess = bytes < _room;
+        (_room, Options) = (bytes, LogRoom.Fit(_configured, bytes));
+        Proposals.LimitBy(Options);
+        return isLess;
     }
 
     /// <summary>These are the log's newest entries.</summary>

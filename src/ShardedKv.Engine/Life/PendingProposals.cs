@@ -20,17 +20,23 @@ internal sealed class PendingProposals(LifeOptions options)
     private int count;
     private long bytes;
 
+    public LifeOptions Options { get; set; } = options;
+
     public bool AnyBuffered => buffered.Count > 0;
+
+    /// <summary>Of the commands that are not in the log yet.</summary>
+    public long BufferedBytes { get; private set; }
 
     public bool TryAdd(ProposalTag tag, ReadOnlyMemory<byte> command)
     {
-        if (count > 0 && (count >= options.ProposalsMax || bytes + command.Length > options.ProposalBytesMax))
+        if (count > 0 && (count >= Options.ProposalsMax || bytes + command.Length > Options.ProposalBytesMax))
         {
             return false;
         }
 
         count++;
         bytes += command.Length;
+        BufferedBytes += command.Length;
         buffered.Enqueue((tag, command));
         return true;
     }
@@ -38,12 +44,15 @@ internal sealed class PendingProposals(LifeOptions options)
     /// <summary>The commands of the next entry; they stay buffered until <see cref="MoveToLog"/>.</summary>
     public List<ReadOnlyMemory<byte>> NextEntry()
     {
-        var commands = new List<ReadOnlyMemory<byte>>(Math.Min(buffered.Count, options.EntryCommandsMax));
+        var commands = new List<ReadOnlyMemory<byte>>(Math.Min(buffered.Count, Options.EntryCommandsMax));
+        var (reading, mayBeTooMany) = (0, buffered.Count > Options.EntryReadingCommandsMax);
         var size = 0L;
         foreach (var (_, command) in buffered)
         {
             size += command.Length;
-            if (commands.Count == options.EntryCommandsMax || (commands.Count > 0 && size > options.EntryBytesMax))
+            reading += mayBeTooMany && LogRoom.ReadsValues(command) ? 1 : 0;
+            if (commands.Count == Options.EntryCommandsMax || reading > Options.EntryReadingCommandsMax
+                || (commands.Count > 0 && size > Options.EntryBytesMax))
             {
                 break;
             }
@@ -66,6 +75,7 @@ internal sealed class PendingProposals(LifeOptions options)
             size += command.Length;
         }
 
+        BufferedBytes -= size;
         Invariant.Holds(inLog.Last is null || inLog.Last.Value.Position.Index < position.Index, "proposals enter the log in order");
         inLog.AddLast(new Proposed(position, ImmutableCollectionsMarshal.AsImmutableArray(tags), size));
     }
@@ -127,7 +137,8 @@ internal sealed class PendingProposals(LifeOptions options)
     {
         ImmutableArray<ProposalTag> tags = [.. buffered.Select(proposal => proposal.Tag)];
         count -= buffered.Count;
-        bytes -= buffered.Sum(proposal => (long)proposal.Command.Length);
+        bytes -= BufferedBytes;
+        BufferedBytes = 0;
         buffered.Clear();
         return tags;
     }

@@ -9,6 +9,10 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
 {
     private readonly PendingProposals pending = new(options);
 
+    public long BufferedBytes => pending.BufferedBytes;
+
+    public void LimitBy(LifeOptions limits) => pending.Options = limits;
+
     public void Submit(ProposalTag tag, ReadOnlyMemory<byte> command)
     {
         if (!pending.TryAdd(tag, command))

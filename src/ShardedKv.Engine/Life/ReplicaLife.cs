@@ -50,6 +50,9 @@ public sealed class ReplicaLife
 
     internal bool Leads => parts.Leader.LeadsItself;
 
+    /// <summary>What the log's entries and the commands for the next ones take in memory.</summary>
+    internal long LogBytes => parts.Log.Between(parts.Log.Start, parts.Log.Last) + parts.Proposals.BufferedBytes;
+
     private bool TakesPart => !resetting && !stopped;
 
     /// <summary>Once a tick of the settings (20 ms by default). Time that passes while the log is being reset does not count.</summary>
@@ -78,6 +81,15 @@ public sealed class ReplicaLife
 
     /// <summary>The process was paused since the last input. That time does not count as log time.</summary>
     internal void StoodStillUntil(MonotonicTime now) => parts.Clock.SkipTo(now);
+
+    /// <summary>How much memory the node has for this log now; see <see cref="LogRoom"/>.</summary>
+    internal void LogRoomIs(long bytes)
+    {
+        if (parts.RoomIs(bytes))
+        {
+            CompactWhenDue();
+        }
+    }
 
     /// <summary>How the disks are that the group's replicas write to, this one's included, as far as their nodes have said. Decides who had better lead.</summary>
     public void DisksAre(GroupDisks disks) => parts.Disk.Know(disks);

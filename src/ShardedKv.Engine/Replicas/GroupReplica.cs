@@ -30,6 +30,7 @@ internal sealed class GroupReplica<TOrigin>
     private readonly CatchUp catchUp = new();
     private readonly ExpirySweep expired = new();
     private readonly TransactionSweep unfinished = new();
+    private readonly ChangeTrimming trimming = new();
     private readonly Queue<LifeEffect> effects = [];
     private HandOffView? shards;
     private MetaState? cluster;
@@ -71,6 +72,9 @@ internal sealed class GroupReplica<TOrigin>
 
     /// <summary>The version of the placement that is followed; 0: none is known.</summary>
     public long PlacementVersion => members.PlacementVersion;
+
+    /// <inheritdoc cref="ReplicaLife.LogBytes"/>
+    public long LogBytes => life.LogBytes;
 
     /// <summary>Reads and proposals without an outcome.</summary>
     public int Waiting => requests.Waiting + locked.Count;
@@ -126,6 +130,10 @@ internal sealed class GroupReplica<TOrigin>
         FollowShards(status);
         handOffs.Tick(now);
         Look(expired.Tick(status.Role == ReplicaRole.Leader, life.LogTime, firstExpiry));
+        if (trimming.IsDue(shards is not null && nodes.Refusal is not null, cluster?.FeatureLevel ?? 0, now))
+        {
+            Propose(TrimChanges.Encode());
+        }
     }
 
     /// <summary>The cluster is another.</summary>
@@ -137,6 +145,9 @@ internal sealed class GroupReplica<TOrigin>
         members.Reconcile(status, now);
         FollowShards(status);
     }
+
+    /// <inheritdoc cref="ReplicaLife.LogRoomIs"/>
+    public void LogRoomIs(long bytes) => life.LogRoomIs(bytes);
 
     /// <summary>Which node has which of the group's replicas.</summary>
     public void LocatedAt(ImmutableSortedDictionary<ReplicaId, NodeName> known) => nodes.LocatedAt(known);

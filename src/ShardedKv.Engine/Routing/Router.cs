@@ -55,6 +55,14 @@ public sealed class Router<TClient>
 
     public bool TryNextEffect(out RoutingEffect<TClient> effect) => _effects.TryDequeue(out effect);
 
+    /// <returns>Why the request can never be done; null if it can.</returns>
+    internal Rejected? RefusalOf(KvRequest request) => RequestRules.Refusal(request, _meta?.Limits);
+
+    /// <returns>The group that has the request's first key; null while no configuration is known.</returns>
+    internal GroupId? GroupOf(KvRequest request) => _meta is null || _configuration.Number.Value == 0
+        ? null
+        : _configuration.Find(request.PlaceBy(_meta.Limits.Hashing))?.Group;
+
     /// <summary>Takes over a newer state of the meta group; requests that waited for a route go out.</summary>
     public void Configure(MetaState meta, MonotonicTime now)
     {
@@ -113,7 +121,7 @@ public sealed class Router<TClient>
     {
         var pending = new PendingRequest<TClient>(
             _pending.NextNumber(), client, request, now.Milliseconds + (long)_options.DeadlineOf(request, deadline).TotalMilliseconds);
-        var refusal = _pending.Count >= _options.RequestsMax || !_pending.TryBegin(request) ? new Busy(_options.RetryPauseMax) : (KvReply?)RequestRules.Refusal(request, _meta?.Limits);
+        var refusal = _pending.Count >= _options.RequestsMax || !_pending.TryBegin(request) ? new Busy(_options.RetryPauseMax) : (KvReply?)RefusalOf(request);
         if (refusal is null)
         {
             Ask(pending, now);

@@ -10,6 +10,10 @@ namespace ShardedKv.Core.Routing;
 /// for a bound, nobody knows what comes behind, and the answer ends there, too.</remarks>
 internal sealed class ScanGathering(Scan scan) : Gathering
 {
+    /// <summary>Each shard shows its first row, however large. Beyond this, rows that the answer has no room for are
+    /// dropped before the other shards have replied.</summary>
+    public const long HeldBytesMax = 2L * Scan.BytesMax;
+
     /// <summary>Even if there are many shards.</summary>
     private const int ShardBytesMin = 64 * 1024;
 
@@ -17,6 +21,7 @@ internal sealed class ScanGathering(Scan scan) : Gathering
     private Scan[] asked = [];
     private Scanned?[] parts = [];
     private long count;
+    private long held;
     private int missing;
     private KvReply? failed;
     private SessionToken seen = SessionToken.Empty;
@@ -53,6 +58,12 @@ internal sealed class ScanGathering(Scan scan) : Gathering
         parts[part] = shown;
         seen = seen.With(reply.Mark);
         count += shown.Count;
+        held += shown.Rows.Sum(BytesOf);
+        if (held > HeldBytesMax)
+        {
+            DropRowsBeyondAnswer();
+        }
+
         if (scan.Content == ScanContent.Count && shown.Next is { } next)
         {
             return asked[part] with { After = next };
@@ -60,6 +71,27 @@ internal sealed class ScanGathering(Scan scan) : Gathering
 
         missing--;
         return null;
+    }
+
+    private static long BytesOf(ScannedRow row) => row.Key.Memory.Length + row.Value.Length;
+
+    private void DropRowsBeyondAnswer()
+    {
+        held = 0;
+        Key last = default;
+        var rows = parts.OfType<Scanned>().SelectMany(part => part.Rows);
+        foreach (var row in rows.OrderBy(row => row.Key, Comparer<Key>.Create(order)).TakeWhile(_ => held < Scan.BytesMax))
+        {
+            (held, last) = (held + BytesOf(row), row.Key);
+        }
+
+        for (var part = 0; part < parts.Length; part++)
+        {
+            if (parts[part] is { Rows: [.., var end] } shown && order(end.Key, last) > 0)
+            {
+                parts[part] = shown with { Rows = shown.Rows.RemoveAll(row => order(row.Key, last) > 0), Next = last };
+            }
+        }
     }
 
     private Scanned Merged()

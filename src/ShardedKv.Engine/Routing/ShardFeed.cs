@@ -8,10 +8,14 @@ namespace ShardedKv.Core.Routing;
 
 /// <summary>What a node has heard of one shard's changes: the newest few, for everybody here who watches it.</summary>
 /// <param name="from">The feed begins with the change after this revision.</param>
-internal sealed class ShardFeed(ShardAssignment shard, Revision from)
+/// <param name="shards">How many the cluster has.</param>
+internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards)
 {
     /// <summary>Of keys and values, with some more for each change. Older changes are asked of the shard.</summary>
     private const int RecentBytesMax = 256 * 1024;
+
+    /// <summary>The same for the feeds of all shards together.</summary>
+    private const int AllRecentBytesMax = 16 * 1024 * 1024;
 
     private const int ChangeBytes = 64;
 
@@ -74,7 +78,7 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from)
             BytesSinceTokens += KeptBytesOf(change);
         }
 
-        while (_bytes > RecentBytesMax)
+        while (_bytes > Math.Min(RecentBytesMax, AllRecentBytesMax / shards))
         {
             var gone = _recent.Dequeue();
             _bytes -= SizeOf(gone);

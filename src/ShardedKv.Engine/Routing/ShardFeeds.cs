@@ -42,6 +42,7 @@ internal sealed class ShardFeeds<TClient>(
 
     private readonly SortedDictionary<ShardId, ShardFeed> _feeds = [];
     private bool _omitsParts;
+    private int _shards = 1;
 
     public ClusterId Cluster { get; private set; }
 
@@ -65,6 +66,7 @@ internal sealed class ShardFeeds<TClient>(
     public void Configure(MetaState meta)
     {
         Cluster = meta.Cluster;
+        _shards = meta.Configurations.IsEmpty ? 1 : Math.Max(1, meta.Configurations[^1].Shards.Length);
         if (!_omitsParts && meta.FeatureLevel >= FeatureLevels.LeanChanges)
         {
             _omitsParts = true;
@@ -80,7 +82,7 @@ internal sealed class ShardFeeds<TClient>(
     {
         if (!_feeds.TryGetValue(shard.Shard, out var feed))
         {
-            feed = new ShardFeed(shard, seen);
+            feed = new ShardFeed(shard, seen, _shards);
             _feeds.Add(shard.Shard, feed);
             RenewWhenDue(feed, now);
             AskForChanges(feed, now);

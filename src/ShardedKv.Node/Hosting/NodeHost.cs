@@ -6,6 +6,7 @@ using Akka.Event;
 using Hocon;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Links;
+using ShardedKv.Node.Admission;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
 using ShardedKv.Node.Settings;
@@ -72,7 +73,14 @@ public sealed class NodeHost
             var extension = ShardedKvExtension.Get(system);
             var loggers = new SystemLoggerFactory(system);
             door = new ExtensionDoor(extension);
-            var listener = await StoreListener.StartAsync(settings.Http, door, loggers, cancellation).ConfigureAwait(false);
+            var budget = new NodeBudget(extension.Settings.Memory, extension.Meter, extension.Requests);
+            var http = settings.Http with { Budget = budget };
+            var listener = await StoreListener.StartAsync(http, door, loggers, cancellation).ConfigureAwait(false);
+            system.Log.Info(
+                "The memory budget is {0} MiB, and up to {1} HTTP connections are served{2}",
+                budget.Memory.Plan.Budget >> 20,
+                listener.ConnectionsMax,
+                listener.ConnectionsMax < http.ConnectionsMax ? "; more need more memory or file descriptors" : "");
             return new NodeHost(system, extension, door, listener, telemetry);
         }
         catch

@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Hosting;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Node.Admission;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Hosting;
 using ShardedKv.Node.Http;
@@ -58,17 +59,21 @@ public static class ShardedKvEndpoints
         if (system.HasExtension<ShardedKvClientNode>())
         {
             var client = ShardedKvClientNode.Get(system);
-            return Create(services, new ClientDoor(client), client.Settings);
+            var own = new NodeBudget(client.Settings.Memory, client.Meter, client.Requests);
+            return Create(services, new ClientDoor(client), client.Settings, own);
         }
 
         var node = ShardedKvExtension.Get(system);
-        return Create(services, new ExtensionDoor(node), node.Settings);
+        var budget = new NodeBudget(node.Settings.Memory, node.Meter, node.Requests);
+        return Create(services, new ExtensionDoor(node), node.Settings, budget);
     }
 
-    private static StoreApplication Create<TDoor>(IServiceProvider services, TDoor door, ShardedKvSettings settings)
+    private static StoreApplication Create<TDoor>(
+        IServiceProvider services, TDoor door, ShardedKvSettings settings, NodeBudget budget)
         where TDoor : IStoreDoor, IDisposable
     {
-        var application = new StoreApplication(door, SettingsOf(settings, services.GetRequiredService<IConfiguration>()));
+        var http = SettingsOf(settings, services.GetRequiredService<IConfiguration>());
+        var application = new StoreApplication(door, http with { Budget = budget });
         var lifetime = services.GetRequiredService<IHostApplicationLifetime>();
         lifetime.ApplicationStopping.Register(application.Leave);
         lifetime.ApplicationStopped.Register(() =>
@@ -90,7 +95,7 @@ public static class ShardedKvEndpoints
         }
 
         var mount = await Mounts.OfAsync(context, ownSegments).ConfigureAwait(false);
-        await application.ProcessRequestAsync(new Exchange(context.Features, mount)).ConfigureAwait(false);
+        await application.ProcessRequestAsync(new Exchange(context.Features, application.Limits, mount)).ConfigureAwait(false);
     }
 
     /// <summary>Browsers may use the names that the application is known by.</summary>

@@ -4,6 +4,7 @@ using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
 using ShardedKv.Core.Requests;
+using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http;
@@ -11,7 +12,7 @@ namespace ShardedKv.Node.Http;
 /// <summary>One connection's request and response in turn. Kestrel gives the same features for the connection's whole life,
 /// so one object serves all its requests; there is no HttpContext.</summary>
 /// <param name="mount">Null in a stand-alone node, whose targets are the whole of what the request line has.</param>
-internal sealed class Exchange(IFeatureCollection features, Mount? mount = null)
+internal sealed class Exchange(IFeatureCollection features, ClientLimits limits, Mount? mount = null)
 {
     private const string SessionTokenHeader = "Session-Token";
     private const string ExpiresInHeader = "Expires-In";
@@ -23,8 +24,9 @@ internal sealed class Exchange(IFeatureCollection features, Mount? mount = null)
 
     private readonly IHttpRequestFeature _request = features.GetRequiredFeature<IHttpRequestFeature>();
     private readonly IHttpResponseFeature _response = features.GetRequiredFeature<IHttpResponseFeature>();
-    private readonly IHttpResponseBodyFeature _responseBody = features.GetRequiredFeature<IHttpResponseBodyFeature>();
-    private readonly IRequestBodyPipeFeature _requestBody = features.GetRequiredFeature<IRequestBodyPipeFeature>();
+
+    /// <summary>What the request holds of the node's memory.</summary>
+    public RequestMemory Memory { get; } = new(limits, features);
 
     /// <summary>GET also for HEAD, which is the same request: only the body of its answer stays away.</summary>
     public string Method => IsHead ? HttpMethods.Get : _request.Method;
@@ -43,7 +45,8 @@ internal sealed class Exchange(IFeatureCollection features, Mount? mount = null)
     /// <summary>Only the head of the answer is wanted.</summary>
     public bool IsHead => HttpMethods.IsHead(_request.Method);
 
-    public PipeReader RequestBody => _requestBody.Reader;
+    public PipeReader RequestBody =>
+        field ??= new PacedReader(features.GetRequiredFeature<IRequestBodyPipeFeature>(), Memory);
 
     public StringValues IfMatch => _request.Headers.IfMatch;
 
@@ -86,6 +89,11 @@ internal sealed class Exchange(IFeatureCollection features, Mount? mount = null)
 
     /// <summary>As it will be sent, or was.</summary>
     public int Status => _response.StatusCode;
+
+    public bool HasStarted => _response.HasStarted;
+
+    private PipeWriter ResponseBody =>
+        field ??= new PacedWriter(features.GetRequiredFeature<IHttpResponseBodyFeature>(), Memory);
 
     /// <summary>The client's next request needs another connection. Later versions than HTTP/1.1 forbid this header.</summary>
     public void IsLast()
@@ -142,7 +150,7 @@ internal sealed class Exchange(IFeatureCollection features, Mount? mount = null)
         Describe(found.Revision, found.ExpiresIn);
         headers.ContentType = "application/octet-stream";
         headers.CacheControl = AskEachTime;
-        return _responseBody.Writer;
+        return ResponseBody;
     }
 
     /// <param name="revision">What a write has made; the body is something else.</param>
@@ -199,6 +207,11 @@ internal sealed class Exchange(IFeatureCollection features, Mount? mount = null)
             headers.ContentRange = string.Create(CultureInfo.InvariantCulture, $"bytes */{length}");
         }
 
+        if (problem.Name == "busy")
+        {
+            Memory.NoteBusy();
+        }
+
         if (problem.Close)
         {
             IsLast();
@@ -213,13 +226,14 @@ internal sealed class Exchange(IFeatureCollection features, Mount? mount = null)
         _response.StatusCode = StatusCodes.Status200OK;
         _response.Headers.ContentType = mediaType;
         _response.Headers.CacheControl = KeepNothing;
-        return _responseBody.Writer;
+        return ResponseBody;
     }
 
     /// <summary>Server-sent events. The stream ends with its connection, so that the client's next one may lead to another node.</summary>
     public PipeWriter BeginEvents()
     {
         IsLast();
+        features.Get<ClientConnection>()?.ExpectAcknowledgements();
 
         // nginx and its like would collect events until they fill a page.
         _response.Headers["X-Accel-Buffering"] = "no";
@@ -276,6 +290,12 @@ internal sealed class Exchange(IFeatureCollection features, Mount? mount = null)
     private ValueTask<FlushResult> BodyAsync(ReadOnlyMemory<byte> body, string mediaType, StringValues caching)
     {
         var headers = _response.Headers;
+        if (!IsHead && !Memory.TryHoldResponse(body.Length, mayRefuse: Method == HttpMethods.Get && Status == 200))
+        {
+            headers.Remove("ETag");
+            return ProblemAsync(BusyProblems.NoMemory);
+        }
+
         headers.ContentType = mediaType;
         headers.ContentLength = body.Length;
         headers.CacheControl = caching;
@@ -285,6 +305,6 @@ internal sealed class Exchange(IFeatureCollection features, Mount? mount = null)
         }
 
         // The first write carries the head along, in one send.
-        return _responseBody.Writer.WriteAsync(body);
+        return ResponseBody.WriteAsync(body);
     }
 }

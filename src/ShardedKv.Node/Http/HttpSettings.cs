@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Net;
+using ShardedKv.Node.Admission;
 
 namespace ShardedKv.Node.Http;
 
@@ -7,7 +8,7 @@ namespace ShardedKv.Node.Http;
 /// <param name="Deadline">Of a request that names no timeout of its own.</param>
 /// <param name="KeyBytesMax">This door's bound; the cluster's own limits hold behind it.</param>
 /// <param name="ValueBytesMax">Likewise; also bounds what is read of a body.</param>
-/// <param name="ConnectionsMax">A connection beyond is closed at once. Each holds one request at a time.</param>
+/// <param name="ConnectionsMax">Memory and file descriptors may allow fewer. Each holds one request at a time.</param>
 public sealed record HttpSettings(
     IPEndPoint EndPoint, TimeSpan Deadline, int KeyBytesMax = 4096, int ValueBytesMax = 1 << 20, int ConnectionsMax = 10_000)
 {
@@ -16,6 +17,9 @@ public sealed record HttpSettings(
 
     /// <summary>Names of this node itself, besides localhost and the machine's.</summary>
     internal ImmutableArray<string> OwnNames { get; init; } = [];
+
+    /// <summary>Null: the interface has a budget of its own, as large as an embedded store's.</summary>
+    internal NodeBudget? Budget { get; init; }
 
     /// <summary>How long the stream of a watch may be silent. Proxies commonly close what was silent for a minute.</summary>
     internal TimeSpan WatchSilenceMax { get; init; } = TimeSpan.FromSeconds(15);

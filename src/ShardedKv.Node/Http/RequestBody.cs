@@ -1,4 +1,5 @@
 using System.Buffers;
+using ShardedKv.Node.Admission;
 
 namespace ShardedKv.Node.Http;
 
@@ -17,6 +18,7 @@ internal static class RequestBody
     /// The whole body, or the beginning of a body that is longer than <paramref name="bytesMax"/>; the rest is left
     /// unread.
     /// </returns>
+    /// <exception cref="NoRoomException">The node has no memory for the body.</exception>
     /// <exception cref="InvalidOperationException">The application's middleware has consumed the body.</exception>
     public static async ValueTask<(byte[] Bytes, bool IsWhole)> BeginAsync(Exchange exchange, int bytesMax)
     {
@@ -41,7 +43,19 @@ internal static class RequestBody
             var needed = filled + (int)result.Buffer.Length;
             if (needed > body.Length)
             {
-                Array.Resize(ref body, result.IsCompleted ? needed : RoomFor(needed, announced, bytesMax));
+                var room = result.IsCompleted ? needed : RoomFor(needed, announced, bytesMax);
+                try
+                {
+                    var lengthMax = result.IsCompleted ? needed : announced >= needed ? announced.Value : bytesMax;
+                    await exchange.Memory.GrowBodyAsync(room, lengthMax).ConfigureAwait(false);
+                }
+                catch (NoRoomException)
+                {
+                    reader.AdvanceTo(result.Buffer.End);
+                    throw;
+                }
+
+                Array.Resize(ref body, room);
             }
 
             result.Buffer.CopyTo(body.AsSpan(filled));
@@ -49,6 +63,7 @@ internal static class RequestBody
             reader.AdvanceTo(result.Buffer.End);
             if (result.IsCompleted)
             {
+                await exchange.Memory.ReserveBodyAsync(filled).ConfigureAwait(false);
                 return filled == 0 && announced > 0
                     ? throw new InvalidOperationException("Middleware has read the request's body and not rewound it.")
                     : (filled == body.Length ? body : body[..filled], true);

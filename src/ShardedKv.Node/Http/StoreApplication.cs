@@ -1,6 +1,9 @@
+using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
+using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using ShardedKv.Node.Admission;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http.Endpoints;
 using ShardedKv.Node.Http.Problems;
@@ -10,7 +13,9 @@ namespace ShardedKv.Node.Http;
 
 /// <summary>What answers each request, from the raw target straight to an endpoint: in a stand-alone node as Kestrel's application, and in others behind <see cref="ShardedKvEndpoints"/>.</summary>
 /// <remarks>A stand-alone node has no routing and middleware above it: they would refuse or rewrite some keys. They cost no speed that can be measured.</remarks>
-internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings) : IHttpApplication<Exchange>, IDisposable
+/// <param name="ownsConnections">The node listens itself, and not an application.</param>
+internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, bool ownsConnections = false)
+    : IHttpApplication<Exchange>, IDisposable
 {
     private readonly KvEndpoint _kv = new(door, settings);
     private readonly ScanEndpoint _scan = new(door, settings);
@@ -24,6 +29,8 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings) :
     private readonly BrowserGuard _guard = new(settings.BrowserHosts, settings.OwnNames);
     private volatile bool _isLeaving;
 
+    public ClientLimits Limits { get; } = new(settings.Budget, ownsConnections ? settings.ConnectionsMax : null);
+
     /// <summary>Each connection ends with its next answer, so that clients find another node before this one is gone. Watches end at once: they could go on for ever.</summary>
     public void Leave()
     {
@@ -34,23 +41,55 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings) :
     /// <inheritdoc />
     public Exchange CreateContext(IFeatureCollection contextFeatures) =>
         contextFeatures is IHostContextContainer<Exchange> connection
-            ? connection.HostContext ??= new Exchange(contextFeatures)
-            : new Exchange(contextFeatures);
+            ? connection.HostContext ??= new Exchange(contextFeatures, Limits)
+            : new Exchange(contextFeatures, Limits);
 
     /// <inheritdoc />
-    public Task ProcessRequestAsync(Exchange context)
+    public async Task ProcessRequestAsync(Exchange context)
     {
-        if (_isLeaving)
+        var fault = RequestTarget.Parse(context.RawTarget, out var target);
+        try
         {
-            context.IsLast();
-        }
+            var hasRoom = context.Memory.TryBegin(
+                fault is null ? KindOf(target.Resource) : AdmissionKind.Plain, target.Timeout ?? settings.Deadline);
+            if (_isLeaving || context.Memory.IsOnSpareConnection)
+            {
+                context.IsLast();
+            }
 
+            await (hasRoom ? CheckAsync(context, target, fault) : context.ProblemAsync(BusyProblems.TooManyClients).AsTask())
+                .ConfigureAwait(false);
+        }
+        catch (NoRoomException)
+        {
+            await context.ProblemAsync(BusyProblems.NoMemoryForBody).ConfigureAwait(false);
+        }
+        catch (BadHttpRequestException bad) when (!context.HasStarted)
+        {
+            var isStalled = bad.StatusCode == StatusCodes.Status408RequestTimeout;
+            await context.ProblemAsync(isStalled ? BusyProblems.BodyStalled : BusyProblems.BodyBroken).ConfigureAwait(false);
+        }
+        catch (Exception gone) when (gone is ConnectionResetException || gone.GetBaseException() is ConnectionAbortedException
+            || (gone is OperationCanceledException or IOException && context.Gone.IsCancellationRequested))
+        {
+            // The client has left or was disconnected. The server would log each of these as an error of ours.
+            context.Abort();
+        }
+        finally
+        {
+            context.Memory.End();
+        }
+    }
+
+    /// <param name="fault">Why the target cannot be read; null if it can.</param>
+    private Task CheckAsync(Exchange context, RequestTarget target, Problem? fault)
+    {
         if (_guard.Check(context) is { } stranger)
         {
             return context.ProblemAsync(stranger).AsTask();
         }
 
-        if (RequestTarget.Parse(context.RawTarget, out var target) is { } fault)
+        if (fault is not null)
         {
             return context.ProblemAsync(fault).AsTask();
         }
@@ -105,7 +144,18 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings) :
     }
 
     /// <summary>Once no request is under way any more.</summary>
-    public void Dispose() => _watch.Dispose();
+    public void Dispose()
+    {
+        _watch.Dispose();
+        Limits.Dispose();
+    }
+
+    private static AdmissionKind KindOf(Resource resource) => resource switch
+    {
+        Resource.Live or Resource.Ready or Resource.Metrics or Resource.Status => AdmissionKind.Probe,
+        Resource.Kv => AdmissionKind.Plain,
+        _ => AdmissionKind.Json,
+    };
 
     private static bool IsAboutCluster(Resource resource) => resource is Resource.Status or Resource.Configuration
         or Resource.Export or Resource.Restore or Resource.Change or Resource.Operations or Resource.Query;

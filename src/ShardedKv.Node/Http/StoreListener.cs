@@ -1,3 +1,4 @@
+using System.Net;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server.Features;
@@ -5,6 +6,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.AspNetCore.Server.Kestrel.Transport.Sockets;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
+using ShardedKv.Node.Admission;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http.Framing;
 
@@ -19,6 +21,18 @@ public sealed class StoreListener : IAsyncDisposable
     /// <summary>A session's token with a mark of every shard that a cluster can have takes 60,000 characters.</summary>
     private const int RequestHeadersBytesMax = 72 * 1024;
 
+    /// <summary>What a connection buffers in each direction while its request, or its client, is not reading.</summary>
+    private const int BufferBytesMax = 16 * 1024;
+
+    /// <summary>What the system keeps of a response beyond that. It counts against a container's memory, too.</summary>
+    private const int UnsentBytesMax = 128 * 1024;
+
+    /// <summary>Connections that may wait to be accepted. The system may allow fewer.</summary>
+    private const int Backlog = 4_096;
+
+    /// <summary>For so long the system keeps a connection that has sent nothing, where it takes no descriptor.</summary>
+    private const int SilentSecondsMax = 1;
+
     private readonly KestrelServer _server;
     private readonly StoreApplication _application;
 
@@ -27,6 +41,9 @@ public sealed class StoreListener : IAsyncDisposable
     /// <summary>The address that is listened on; the port taken when the settings said 0.</summary>
     public Uri Address => new(_server.Features.Get<IServerAddressesFeature>()!.Addresses.Single());
 
+    /// <summary>How many connections the settings, the memory and the file descriptors allow now.</summary>
+    internal int ConnectionsMax => _application.Limits.Connections!.Limit;
+
     /// <exception cref="PortInUseException">Another process listens on the address.</exception>
     public static async Task<StoreListener> StartAsync(
         HttpSettings settings, IStoreDoor door, ILoggerFactory loggers, CancellationToken cancellation = default)
@@ -34,27 +51,37 @@ public sealed class StoreListener : IAsyncDisposable
         var options = new KestrelServerOptions { AddServerHeader = false };
         options.Limits.MaxRequestLineSize = RequestLineBytesMax;
         options.Limits.MaxRequestHeadersTotalSize = RequestHeadersBytesMax;
-        options.Limits.MaxConcurrentConnections = settings.ConnectionsMax;
 
         // The body's bound is held while reading, so that the answer can be a problem document.
         options.Limits.MaxRequestBodySize = null;
         options.Listen(settings.EndPoint, listen =>
         {
             listen.Protocols = HttpProtocols.Http1;
+            listen.Use(LimitedTransport.Wrap);
             listen.Use(MarkedTransport.Wrap);
         });
 
-        var transport = new SocketTransportFactory(Options.Create(new SocketTransportOptions { UnsafePreferInlineScheduling = true, WaitForDataBeforeAllocatingBuffer = false }), loggers);
+        var application = new StoreApplication(door, settings, ownsConnections: true);
+        var sockets = new SocketTransportOptions
+        {
+            UnsafePreferInlineScheduling = true,
+            WaitForDataBeforeAllocatingBuffer = false,
+            MaxReadBufferSize = BufferBytesMax,
+            MaxWriteBufferSize = BufferBytesMax,
+            Backlog = Backlog,
+            CreateBoundListenSocket = BindSocket,
+        };
+        var transport = new LimitedTransport(new SocketTransportFactory(Options.Create(sockets), loggers), application.Limits);
         var server = new KestrelServer(Options.Create(options), transport, loggers);
         try
         {
-            var application = new StoreApplication(door, settings);
             await server.StartAsync(application, cancellation).ConfigureAwait(false);
             return new StoreListener(server, application);
         }
         catch (Exception failure)
         {
             server.Dispose();
+            application.Dispose();
             if (IsInUse(failure))
             {
                 throw new PortInUseException("HTTP", settings.EndPoint, failure);
@@ -82,6 +109,20 @@ public sealed class StoreListener : IAsyncDisposable
         await _server.StopAsync(now.Token).ConfigureAwait(false);
         _server.Dispose();
         _application.Dispose();
+    }
+
+    /// <summary>Accepted sockets inherit its options.</summary>
+    private static Socket BindSocket(EndPoint endPoint)
+    {
+        var socket = SocketTransportOptions.CreateDefaultBoundListenSocket(endPoint);
+        if (OperatingSystem.IsLinux())
+        {
+            const int tcp = 6, deferAccept = 9, notSentLowAt = 25;
+            socket.SetRawSocketOption(tcp, deferAccept, BitConverter.GetBytes(SilentSecondsMax));
+            socket.SetRawSocketOption(tcp, notSentLowAt, BitConverter.GetBytes(UnsentBytesMax));
+        }
+
+        return socket;
     }
 
     private static bool IsInUse(Exception? failure) => failure switch

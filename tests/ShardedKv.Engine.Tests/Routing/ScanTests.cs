@@ -80,6 +80,22 @@ public sealed class ScanTests
         Assert.Equal(12, Whole(new Scan(KeyRange.All)).Count);
     }
 
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void Large_rows_that_are_dropped_while_the_shards_reply_come_in_later_answers(bool descending)
+    {
+        var many = new ScanTests(shards: 32);
+        for (var i = 0; i < 60; i++)
+        {
+            many.Put($"k{i:00}", new string('v', i % 4 == 0 ? 10 : StoreLimits.ValueBytesCeiling - i));
+        }
+
+        var rows = many.Whole(new Scan(KeyRange.All) { Descending = descending });
+
+        var expected = many._expected.Select(row => (row.Key, row.Value.Length));
+        Assert.Equal(descending ? expected.Reverse() : expected, rows.Select(row => (row.Key, row.Value.Length)));
+    }
+
     /// <summary>The first answer may come after as many as one step passes over, and so on, but no key among them is left out.</summary>
     [Theory]
     [InlineData(ScanContent.Values, false, 10_000), InlineData(ScanContent.Keys, true, 10_000), InlineData(ScanContent.Values, false, 3)]

@@ -4,6 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
 
@@ -172,7 +173,8 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
             return refused;
         }
 
-        var reply = await store.AskAsync(holding is null ? request : request with { Holding = holding }, target.Timeout ?? settings.Deadline).ConfigureAwait(false);
+        var reply = await new MeteredStore(store, exchange.Memory, settings.Deadline)
+            .AskAsync(holding is null ? request : request with { Holding = holding }, target.Timeout).ConfigureAwait(false);
         if (SeenStates.With(seen, reply) is { IsEmpty: false } sees)
         {
             exchange.SessionToken = sees.ToText();

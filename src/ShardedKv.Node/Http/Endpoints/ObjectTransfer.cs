@@ -4,6 +4,7 @@ using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
 
@@ -31,6 +32,12 @@ internal sealed class ObjectTransfer(IKvStore store)
         if (exchange.IsHead)
         {
             exchange.BeginObject(found, head, range);
+            return;
+        }
+
+        if (!await exchange.Memory.WaitForReplyAsync(MemoryCosts.Download).ConfigureAwait(false))
+        {
+            await exchange.ProblemAsync(BusyProblems.NoMemory).ConfigureAwait(false);
             return;
         }
 
@@ -75,6 +82,7 @@ internal sealed class ObjectTransfer(IKvStore store)
             return;
         }
 
+        await exchange.Memory.ReserveUploadAsync(begun.Length).ConfigureAwait(false);
         try
         {
             Stream body = new BegunStream(begun, exchange.RequestBody.AsStream());

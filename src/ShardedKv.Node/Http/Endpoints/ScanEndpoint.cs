@@ -1,5 +1,6 @@
 using System.Buffers;
 using ShardedKv.Core.Requests;
+using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
 
@@ -32,7 +33,8 @@ internal sealed class ScanEndpoint(IKvStore store, HttpSettings settings)
             return;
         }
 
-        var reply = await store.AskAsync(query.Scan with { Tier = tier }, query.Timeout ?? settings.Deadline).ConfigureAwait(false);
+        var reply = await new MeteredStore(store, exchange.Memory, settings.Deadline)
+            .AskAsync(query.Scan with { Tier = tier }, query.Timeout).ConfigureAwait(false);
         seen = SeenStates.With(seen, reply);
         if (!seen.IsEmpty)
         {

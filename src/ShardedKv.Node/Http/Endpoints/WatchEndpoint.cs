@@ -1,12 +1,13 @@
 using Microsoft.Net.Http.Headers;
 using ShardedKv.Core.Requests;
+using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
 
 namespace ShardedKv.Node.Http.Endpoints;
 
 /// <summary><c>GET /v1/watch</c>: changes of keys as they happen, as server-sent events until the client leaves, or as one answer in JSON with the next changes.</summary>
-/// <remarks>Nothing is kept of a client but its place. One that is slow is asked for less often, and Kestrel breaks off one that reads below its minimum rate.</remarks>
+/// <remarks>Nothing is kept of a client but its place. One that is slow is asked for less often, and disconnected when others need its memory.</remarks>
 internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDisposable
 {
     /// <summary>How long a stream that goes on waits for a refusal before it says that it has begun: the first change can be hours away.</summary>
@@ -44,6 +45,12 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
             return;
         }
 
+        if (!exchange.Memory.TryStayLong())
+        {
+            await RefuseAsync(exchange, isBack: lastEvent.Length > 0 && !WantsJson(exchange)).ConfigureAwait(false);
+            return;
+        }
+
         var watch = new Watch(query.Range) { From = since };
         try
         {
@@ -56,6 +63,21 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
             // Nobody waits for it any more, or who does comes again.
         }
     }
+
+    /// <param name="isBack">As in <see cref="StreamAsync"/>. It gets a stream that ends at once, and comes again.</param>
+    private static async Task RefuseAsync(Exchange exchange, bool isBack)
+    {
+        if (!isBack || exchange.IsHead)
+        {
+            await exchange.ProblemAsync(BusyProblems.TooManyWatches).ConfigureAwait(false);
+            return;
+        }
+
+        using var stream = new EventStream(exchange.BeginEvents(), hasValues: false);
+        await stream.BeatAsync().ConfigureAwait(false);
+    }
+
+    private MeteredStore Metered(Exchange exchange) => new(store, exchange.Memory, settings.Deadline);
 
     private static bool WantsJson(Exchange exchange)
     {
@@ -76,7 +98,7 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
         KvReply reply;
         try
         {
-            reply = await store.AskAsync(watch, query.Timeout ?? settings.Deadline, ending.Token).ConfigureAwait(false);
+            reply = await Metered(exchange).AskAsync(watch, query.Timeout, ending.Token).ConfigureAwait(false);
         }
         catch (WatchCanceledException canceled) when (!exchange.Gone.IsCancellationRequested)
         {
@@ -122,7 +144,7 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
         }
 
         using var ending = CancellationTokenSource.CreateLinkedTokenSource(exchange.Gone, _leaving.Token);
-        var changes = store.WatchRepliesAsync(watch, settings.WatchSilenceMax, ending.Token)
+        var changes = Metered(exchange).WatchRepliesAsync(watch, settings.WatchSilenceMax, ending.Token)
             .GetAsyncEnumerator(CancellationToken.None);
         await using var end = changes.ConfigureAwait(false);
         Task next = changes.MoveNextAsync().AsTask();

@@ -1,13 +1,14 @@
 using System.IO.Pipelines;
 using Microsoft.AspNetCore.Connections;
+using ShardedKv.Node.Admission;
 
 namespace ShardedKv.Node.Http.Framing;
 
 /// <summary>The connection middleware that puts a <see cref="RequestReader"/> between the transport and Kestrel's parser.</summary>
-internal sealed class MarkedTransport(IDuplexPipe transport) : IDuplexPipe
+internal sealed class MarkedTransport(IDuplexPipe transport, ClientConnection? client) : IDuplexPipe
 {
     /// <inheritdoc />
-    public PipeReader Input { get; } = new RequestReader(transport.Input);
+    public PipeReader Input { get; } = new RequestReader(transport.Input, client);
 
     /// <inheritdoc />
     public PipeWriter Output => transport.Output;
@@ -16,7 +17,7 @@ internal sealed class MarkedTransport(IDuplexPipe transport) : IDuplexPipe
     public static ConnectionDelegate Wrap(ConnectionDelegate next) => async connection =>
     {
         var transport = connection.Transport;
-        connection.Transport = new MarkedTransport(transport);
+        connection.Transport = new MarkedTransport(transport, connection.Features.Get<ClientConnection>());
         try
         {
             await next(connection).ConfigureAwait(false);

@@ -30,6 +30,9 @@ internal sealed class RequestFraming
     private long _contentLength;
     private bool _chunked;
 
+    /// <summary>Of the complete lines in the head of the newest request.</summary>
+    public long HeadBytes { get; private set; }
+
     /// <summary>Follows the bytes of <paramref name="buffer"/> from <paramref name="walked"/> on.</summary>
     /// <returns>How many bytes of the buffer are behind it now; it stops before an unfinished line.</returns>
     public long Walk(in ReadOnlySequence<byte> buffer, long walked)
@@ -92,6 +95,7 @@ internal sealed class RequestFraming
             return false;
         }
 
+        HeadBytes = line.Length + (_place == Place.RequestLine ? 0 : HeadBytes);
         if (line.EndsWith("\r"u8))
         {
             line = line[..^1];

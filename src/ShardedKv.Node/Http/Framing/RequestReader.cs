@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using ShardedKv.Node.Admission;
 
 namespace ShardedKv.Node.Http.Framing;
 
@@ -9,7 +10,8 @@ namespace ShardedKv.Node.Http.Framing;
 /// lines marked before Kestrel parses them. Kestrel parses a request line only once its line feed is there, and the
 /// framing marks a line as soon as it is, so a line is never seen half marked.
 /// </summary>
-internal sealed class RequestReader(PipeReader inner) : PipeReader
+/// <param name="client">Is told how long the head of a request has become.</param>
+internal sealed class RequestReader(PipeReader inner, ClientConnection? client = null) : PipeReader
 {
     private readonly RequestFraming _framing = new();
     private ReadOnlySequence<byte> _buffer;
@@ -70,7 +72,9 @@ internal sealed class RequestReader(PipeReader inner) : PipeReader
     [AsyncMethodBuilder(typeof(PoolingAsyncValueTaskMethodBuilder<>))]
     private async ValueTask<ReadResult> Awaited(ValueTask<ReadResult> read)
     {
+        client?.IsReading = true;
         var result = await read.ConfigureAwait(false);
+        client?.IsReading = false;
         Follow(result);
         return result;
     }
@@ -79,5 +83,6 @@ internal sealed class RequestReader(PipeReader inner) : PipeReader
     {
         _buffer = result.Buffer;
         _walked = _framing.Walk(_buffer, _walked);
+        client?.HeadIs(_framing.HeadBytes + (_buffer.Length - _walked));
     }
 }

@@ -1,0 +1,48 @@
+using System.Diagnostics.Metrics;
+using ShardedKv.Actors.Metrics;
+
+namespace ShardedKv.Actors.Memory;
+
+/// <summary>A node's memory budget, and the accounts that its parts are charged to.</summary>
+internal sealed class NodeMemory
+{
+    public NodeMemory(MemoryPlan plan)
+    {
+        Plan = plan;
+        Clients = new ClientMemory(plan.Clients);
+        Replies = new RepliesInTransit(Clients);
+        Logs = new LogMemory(plan.Logs);
+    }
+
+    /// <summary>The heap limit if there is one, 75 % of a container's memory, or else the machine's memory.</summary>
+    public static long Available => GC.GetGCMemoryInfo().TotalAvailableMemoryBytes;
+
+    public MemoryPlan Plan { get; }
+
+    public ClientMemory Clients { get; }
+
+    public RepliesInTransit Replies { get; }
+
+    public LogMemory Logs { get; }
+
+    /// <summary>For a part that is used without a node's settings.</summary>
+    public static NodeMemory Default() => new(new MemoryPlan(Math.Max(MemoryPlan.BudgetMin, Available / 4)));
+
+    /// <param name="meter">Made by <see cref="NodeMeter.Create"/>.</param>
+    public void Publish(Meter meter)
+    {
+        var node = NodeMeter.TagOf(meter);
+        meter.CreateObservableGauge(
+            "shardedkv.memory.clients",
+            () => Enum.GetValues<MemoryUse>().Select(use =>
+                new Measurement<long>(Clients.Held(use), new("use", use.ToString().ToLowerInvariant()), node)),
+            "By",
+            "Memory that is held for clients, by its use");
+        meter.CreateObservableGauge(
+            "shardedkv.memory.clients.limit", () => new Measurement<long>(Clients.BytesMax, node), "By",
+            "The clients' part of the memory budget; beyond it they wait or are answered busy");
+        meter.CreateObservableGauge(
+            "shardedkv.memory.logs", () => new Measurement<long>(Logs.Held, node), "By",
+            "Memory that the replicas' logs take");
+    }
+}

@@ -1,0 +1,122 @@
+using ShardedKv.Actors.Memory;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Actors.Regions;
+
+/// <summary>Charges each request to the node's memory and gives it to the router when it is its turn.</summary>
+/// <remarks>For the region's actor alone.</remarks>
+/// <param name="refuse">Answers a request that the router never gets.</param>
+internal sealed class RegionAdmission(
+    Router<RegionClient> router, RouterOptions options, NodeMemory memory, RegionAdmission.Refusal refuse)
+{
+    /// <summary>The tasks, timers and table entries of one request.</summary>
+    private const int RequestBytes = 768;
+
+    private readonly AdmissionQueue<RegionClient> _queue = new(memory.Plan.Gathered, router.GroupOf);
+    private readonly Busy _busy = new(options.RetryPauseMax);
+    private long _small;
+    private long _large;
+    private KvReply? _closed;
+
+    public delegate void Refusal(KvRequest request, in RegionClient client, KvReply reply);
+
+    public int Waiting => _queue.Waiting;
+
+    public void Accept(in RegionClient client, KvRequest request, TimeSpan deadline, MonotonicTime now)
+    {
+        var bytes = PayloadSize.Of(request);
+
+        // HTTP has charged its requests before it read their bodies. Refused here, that work would be lost.
+        var charge = client.Ask?.Door == RequestDoor.Http ? 0 : RequestBytes + bytes;
+
+        // Overload must not cost a holder its lock, or keep the keys of a transaction locked.
+        var isUrgent = request is RenewLock or ReleaseLock or UnfinishedTransaction;
+        if ((!isUrgent && _queue.Waiting + _queue.Admitted >= options.RequestsMax) || !TryCharge(charge, isUrgent))
+        {
+            refuse(request, client, (KvReply?)router.RefusalOf(request) ?? _busy);
+            return;
+        }
+
+        var charged = client with { Charged = charge };
+        if (_queue.TryAdmit(charged, request, bytes, deadline, now, out var place))
+        {
+            router.Accept(charged with { Place = place }, request, deadline, now);
+        }
+    }
+
+    /// <summary>To be called with every answer.</summary>
+    public void Answered(in RegionClient client, MonotonicTime now)
+    {
+        _queue.Leave(client.Place, now);
+        if (client.Charged > 0)
+        {
+            var use = MemoryShares.UseOf(client.Charged);
+            memory.Clients.Release(use, client.Charged);
+            Held(use) -= client.Charged;
+        }
+    }
+
+    public void Tick(MonotonicTime now) => _queue.Tick(now);
+
+    /// <summary>Ends the requests that wait for their turn. To be called before the router's are ended.</summary>
+    public void Close(string reason, MonotonicTime now)
+    {
+        _closed = new Unavailable(reason);
+        _queue.Close(now);
+        while (TakeTurn(now))
+        {
+        }
+
+        _closed = null;
+    }
+
+    /// <returns>False: it is nobody's turn.</returns>
+    public bool TakeTurn(MonotonicTime now)
+    {
+        if (!_queue.TryNextTurn(out var turn))
+        {
+            return false;
+        }
+
+        if (turn.Place is { } place)
+        {
+            router.Accept(turn.Client with { Place = place }, turn.Request, turn.Deadline, now);
+        }
+        else
+        {
+            refuse(turn.Request, turn.Client, router.RefusalOf(turn.Request) ?? _closed ?? _busy);
+        }
+
+        return true;
+    }
+
+    /// <summary>Gives back the memory of requests that will never be answered.</summary>
+    public void ReleaseAll()
+    {
+        memory.Clients.Release(MemoryUse.Small, _small);
+        memory.Clients.Release(MemoryUse.Large, _large);
+        (_small, _large) = (0, 0);
+    }
+
+    private ref long Held(MemoryUse use) => ref use == MemoryUse.Small ? ref _small : ref _large;
+
+    private bool TryCharge(long bytes, bool isUrgent)
+    {
+        var use = MemoryShares.UseOf(bytes);
+        if (bytes > 0 && !memory.Clients.TryTake(use, bytes))
+        {
+            if (!isUrgent)
+            {
+                return false;
+            }
+
+            memory.Clients.Take(use, bytes);
+        }
+
+        Held(use) += bytes;
+        return true;
+    }
+}

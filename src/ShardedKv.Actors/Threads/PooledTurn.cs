@@ -1,0 +1,27 @@
+using Akka.Dispatch;
+
+namespace ShardedKv.Actors.Threads;
+
+/// <summary>A turn that waits for a thread: one of the pool or the <see cref="ReserveThread"/>, whichever is first.
+/// </summary>
+internal sealed class PooledTurn(IRunnable turn) : IThreadPoolWorkItem
+{
+    private IRunnable? _turn = turn;
+
+    /// <summary>As <see cref="Environment.TickCount64"/> counts.</summary>
+    public long QueuedAt { get; } = Environment.TickCount64;
+
+    public bool IsTaken => Volatile.Read(ref _turn) is null;
+
+    public void Execute()
+    {
+        if (Interlocked.Exchange(ref _turn, null) is { } taken)
+        {
+            using var stretch = RequestThreads.Begin();
+            taken.Run();
+        }
+    }
+}
+
+/// <summary>A turn in which callers go on with their replies. It may take long, so only the pool runs it late.</summary>
+internal interface ICallerTurn : IRunnable;

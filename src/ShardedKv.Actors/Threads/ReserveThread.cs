@@ -1,0 +1,100 @@
+using System.Collections.Concurrent;
+using System.Collections.Immutable;
+
+namespace ShardedKv.Actors.Threads;
+
+/// <summary>Keeps Raft going while the thread pool is backed up, by a flood of clients or by the application.</summary>
+/// <remarks>
+/// Ticks and actors' turns go through the pool, which is fastest. But a leader whose heartbeats wait there behind a
+/// thousand requests is voted out. So one thread of the process looks on, takes the turns that have waited too long,
+/// and ticks the replicas whose timers are late. It runs while the process has a replica.
+/// </remarks>
+internal static class ReserveThread
+{
+    private const int LookMilliseconds = 20;
+
+    private static readonly Lock Gate = new();
+    private static readonly ConcurrentQueue<PooledTurn> Turns = new();
+    private static ImmutableList<BackupTicks> _ticks = [];
+    private static volatile bool _isRunning;
+
+    /// <summary>The turn has been queued to the pool.</summary>
+    public static void Watch(PooledTurn turn)
+    {
+        if (_isRunning)
+        {
+            Turns.Enqueue(turn);
+        }
+    }
+
+    public static void Add(BackupTicks ticks)
+    {
+        lock (Gate)
+        {
+            if (!_isRunning)
+            {
+                new Thread(Run) { IsBackground = true, Name = "sharded-kv.reserve" }.UnsafeStart();
+                _isRunning = true;
+            }
+
+            _ticks = _ticks.Add(ticks);
+        }
+    }
+
+    public static void Remove(BackupTicks ticks)
+    {
+        lock (Gate)
+        {
+            _ticks = _ticks.Remove(ticks);
+        }
+    }
+
+    private static void Run()
+    {
+        RequestThreads.RunOnlyActorsHere();
+        while (NextTicks() is { } ticks)
+        {
+            try
+            {
+                Look(ticks);
+            }
+            catch (OutOfMemoryException)
+            {
+                // The pool and the timers still do the same work, and the next look may succeed.
+            }
+
+            Thread.Sleep(LookMilliseconds);
+        }
+    }
+
+    /// <returns>Null: the thread ends.</returns>
+    private static ImmutableList<BackupTicks>? NextTicks()
+    {
+        lock (Gate)
+        {
+            _isRunning = !_ticks.IsEmpty;
+            if (!_isRunning)
+            {
+                Turns.Clear();
+            }
+
+            return _isRunning ? _ticks : null;
+        }
+    }
+
+    private static void Look(ImmutableList<BackupTicks> ticks)
+    {
+        var now = Environment.TickCount64;
+        if (ThreadPool.PendingWorkItemCount > 0)
+        {
+            using var stretch = RequestThreads.Begin();
+            ticks.ForEach(replica => replica.TickIfLate(now));
+        }
+
+        while (Turns.TryPeek(out var turn) && (turn.IsTaken || now - turn.QueuedAt >= LookMilliseconds))
+        {
+            Turns.TryDequeue(out _);
+            turn.Execute();
+        }
+    }
+}

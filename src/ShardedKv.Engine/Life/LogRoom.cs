@@ -1,0 +1,50 @@
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Core.Life;
+
+/// <summary>Fits a replica's limits to the memory that its node has left for the log.</summary>
+/// <remarks>The limits are local to a replica and change no outcome of a command.</remarks>
+internal static class LogRoom
+{
+    /// <summary>A command that reads a value can make a copy of it, a reply and a stored reply.</summary>
+    private const long ReadingCommandBytes = 4L << 20;
+
+    private const int ReadingCommandsMin = 8;
+
+    /// <param name="configured">No limit rises above these.</param>
+    /// <param name="room">What the replica's log may take, in bytes.</param>
+    public static LifeOptions Fit(LifeOptions configured, long room) => configured with
+    {
+        ProposalBytesMax = Within(configured.ProposalBytesMax, room / 4),
+        ApplyingBytesMax = Within(configured.ApplyingBytesMax, room / 4),
+        EntryReadingCommandsMax = (int)Math.Clamp(room / ReadingCommandBytes, ReadingCommandsMin, int.MaxValue),
+        Compaction = configured.Compaction is not { } compaction ? null : compaction with
+        {
+            BytesMin = Within(compaction.BytesMin, room / 8),
+            TailBytesMin = Within(compaction.TailBytesMin, room / 8),
+            TailBytesMax = Within(compaction.TailBytesMax, room / 4),
+            HeldBytesMax = Within(compaction.HeldBytesMax, room / 2),
+        },
+    };
+
+    /// <summary>Whether a command of a few bytes can load a whole value into memory when it is applied.</summary>
+    public static bool ReadsValues(ReadOnlyMemory<byte> command)
+    {
+        if (!GroupCommand.TryRead(command, FeatureLevels.Known, out var read) || read.Kind != GroupCommandKind.Write)
+        {
+            return false;
+        }
+
+        var request = read.Write.Request;
+        return request.Kind == RequestKind.Batch && BatchCodec.TryRead(request.Value, out var operations)
+            ? operations.Any(operation => ReadsValue(operation.Kind))
+            : ReadsValue(request.Kind);
+    }
+
+    private static bool ReadsValue(RequestKind kind) => kind is RequestKind.Get or RequestKind.Append
+        or RequestKind.PutHash or RequestKind.Expire or RequestKind.Transaction;
+
+    private static long Within(long configured, long share) => Math.Min(configured, Math.Max(1, share));
+}

@@ -1,0 +1,53 @@
+using ShardedKv.Raft;
+
+namespace ShardedKv.Core.Routing;
+
+/// <summary>Counts the admitted requests of one lane of an <see cref="AdmissionQueue{TClient}"/>.</summary>
+/// <remarks>
+/// Where a request's size says nothing about its cost, the lane finds its limit as TCP does: it starts low, grows while
+/// answers come quickly, and shrinks when they are slow.
+/// </remarks>
+/// <param name="requestsMin">Where the limit starts. The same as <paramref name="requestsMax"/> fixes it.</param>
+internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytesMax)
+{
+    public const long SlowMilliseconds = 250;
+
+    /// <summary>After a pause the next requests may be of another kind.</summary>
+    private const long IdleMilliseconds = 1_000;
+
+    private int _limit;
+    private int _requests;
+    private long _bytes;
+    private MonotonicTime _leftAt;
+
+    /// <summary>An empty lane takes a request of any size.</summary>
+    public bool TryEnter(long bytes, MonotonicTime now)
+    {
+        if (_requests == 0)
+        {
+            var isIdle = now.Milliseconds - _leftAt.Milliseconds > IdleMilliseconds;
+            _limit = isIdle ? requestsMin : Math.Max(_limit, requestsMin);
+        }
+        else if (_requests >= _limit || _bytes + bytes > bytesMax)
+        {
+            return false;
+        }
+
+        _requests++;
+        _bytes += bytes;
+        return true;
+    }
+
+    public void Leave(in AdmissionPlace place, MonotonicTime now)
+    {
+        var isSlow = now.Milliseconds - place.Since.Milliseconds >= SlowMilliseconds;
+        _limit = Math.Clamp(_limit + (isSlow ? -1 : _requests >= _limit ? 1 : 0), requestsMin, requestsMax);
+        _requests--;
+        _bytes -= place.Bytes;
+        _leftAt = now;
+    }
+}
+
+/// <summary>What an admitted request takes of its lane.</summary>
+/// <param name="Lane">Null if the request needs none.</param>
+internal readonly record struct AdmissionPlace(AdmissionLane? Lane, long Bytes, MonotonicTime Since = default);

@@ -1,0 +1,119 @@
+using System.Diagnostics.Metrics;
+using ShardedKv.Actors.Memory;
+using ShardedKv.Actors.Metrics;
+
+namespace ShardedKv.Node.Admission;
+
+/// <summary>What the HTTP interface's clients share: memory, places for requests that wait, and the connections.
+/// </summary>
+internal sealed class ClientLimits : IDisposable
+{
+    /// <summary>What an open connection takes with its buffers and a small request.</summary>
+    public const int ConnectionBytes = 32 * 1024;
+
+    /// <summary>So much of a body an application's Kestrel reads ahead, unless it is told otherwise.</summary>
+    public const int HostReadAheadBytes = 1024 * 1024;
+
+    private const int MemoryWaitersMin = 16;
+
+    private readonly RequestInstruments? _requests;
+    private int _longRequests;
+    private int _memoryWaiters;
+    private long _refused;
+    private long _disconnected;
+
+    /// <param name="connectionsMax">The setting of a stand-alone node; null in an application, which owns its
+    /// connections.</param>
+    public ClientLimits(NodeBudget? budget, int? connectionsMax)
+    {
+        Memory = (budget?.Memory ?? NodeMemory.Default()).Clients;
+        _requests = budget?.Requests;
+        Slow = new SlowClients(Memory);
+        Connections = connectionsMax is { } setting ? new ConnectionTable(Math.Min(setting, ConnectionsInMemory)) : null;
+        if (budget is not null)
+        {
+            Publish(budget.Meter);
+        }
+    }
+
+    public ClientMemory Memory { get; }
+
+    public SlowClients Slow { get; }
+
+    /// <summary>Null in an application.</summary>
+    public ConnectionTable? Connections { get; }
+
+    /// <summary>Watches and waits for a lock. They leave a quarter of the connections to other requests.</summary>
+    public int LongRequestsMax => Math.Max(1, ConnectionsMax / 4 * 3);
+
+    private int ConnectionsMax => Connections?.Limit ?? ConnectionsInMemory;
+
+    private int ConnectionsInMemory => (int)Math.Min(int.MaxValue, Memory.BytesMax / 5 * 2 / ConnectionBytes);
+
+    /// <summary>Each takes a connection, and in an application also what its server has read ahead.</summary>
+    private long MemoryWaitersMax =>
+        Math.Max(MemoryWaitersMin, Connections is null ? Memory.BytesMax / 4 / HostReadAheadBytes : ConnectionsMax / 8);
+
+    public bool TryBeginLongRequest() => TryCount(ref _longRequests, LongRequestsMax);
+
+    public void EndLongRequest() => Interlocked.Decrement(ref _longRequests);
+
+    public bool TryBeginMemoryWait() => TryCount(ref _memoryWaiters, MemoryWaitersMax);
+
+    public void EndMemoryWait() => Interlocked.Decrement(ref _memoryWaiters);
+
+    /// <summary>Counts a request that this interface, and not the store, has no room for.</summary>
+    /// <returns><paramref name="hasRoom"/>.</returns>
+    public bool Counted(bool hasRoom)
+    {
+        if (!hasRoom)
+        {
+            Interlocked.Increment(ref _refused);
+            _requests?.Refused();
+            Slow.NoteRefusal();
+        }
+
+        return hasRoom;
+    }
+
+    public void NoteDisconnect() => Interlocked.Increment(ref _disconnected);
+
+    public void Dispose() => Slow.Dispose();
+
+    private static bool TryCount(ref int count, long max)
+    {
+        if (Interlocked.Increment(ref count) <= max)
+        {
+            return true;
+        }
+
+        Interlocked.Decrement(ref count);
+        return false;
+    }
+
+    private void Publish(Meter meter)
+    {
+        var node = NodeMeter.TagOf(meter);
+        meter.CreateObservableGauge(
+            "shardedkv.http.long_requests", () => new Measurement<int>(Volatile.Read(ref _longRequests), node),
+            "{request}", "Open watches and waits for a lock");
+        meter.CreateObservableCounter(
+            "shardedkv.http.refused", () => new Measurement<long>(Volatile.Read(ref _refused), node),
+            "{request}", "HTTP requests that were refused for lack of memory or connections");
+        meter.CreateObservableCounter(
+            "shardedkv.http.disconnected", () => new Measurement<long>(Volatile.Read(ref _disconnected), node),
+            "{connection}", "Idle or slow clients that were disconnected to make room for others");
+        if (Connections is { } connections)
+        {
+            meter.CreateObservableGauge(
+                "shardedkv.http.connections", () => new Measurement<int>(connections.Count, node),
+                "{connection}", "Open HTTP connections");
+            meter.CreateObservableGauge(
+                "shardedkv.http.connections.limit", () => new Measurement<int>(connections.Limit, node),
+                "{connection}", "HTTP connections that the setting, the memory and the file descriptors allow");
+        }
+    }
+}
+
+/// <summary>The memory of the node or client that the HTTP interface serves, and where it reports.</summary>
+internal sealed record NodeBudget(NodeMemory Memory, Meter Meter, RequestInstruments Requests);

@@ -1,0 +1,61 @@
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Node.Admission;
+
+/// <summary>The store as one HTTP request uses it: each reply is charged to the request until the next is asked for.
+/// </summary>
+/// <param name="usualDeadline">Of a request that names none.</param>
+internal sealed class MeteredStore(IKvStore store, RequestMemory memory, TimeSpan usualDeadline) : IKvStore
+{
+    private static readonly Busy NoRoom = new(TimeSpan.FromSeconds(1));
+
+    public async Task<KvReply> AskAsync(
+        KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
+    {
+        memory.ReleaseReply();
+        if ((request is AcquireLock { Waits: true } && !memory.TryStayLong())
+            || (MemoryCosts.ReturnsValues(request)
+                && !await memory.WaitForReplyAsync(MemoryCosts.WriteReply).ConfigureAwait(false)))
+        {
+            return NoRoom;
+        }
+
+        var began = TimeProvider.System.GetTimestamp();
+        var time = Left(deadline ?? usualDeadline, memory.Waited);
+        var (reply, cost) = await TryAskAsync(request, time, request.IsWrite, cancellation).ConfigureAwait(false);
+        if (reply is not null)
+        {
+            return reply;
+        }
+
+        // The reply is not kept while the request waits for room. It is read again.
+        if (!await memory.WaitForReplyAsync(cost).ConfigureAwait(false))
+        {
+            return NoRoom;
+        }
+
+        time = Left(time, TimeProvider.System.GetElapsedTime(began));
+        return (await TryAskAsync(request, time, mustKeep: false, cancellation).ConfigureAwait(false)).Reply ?? NoRoom;
+    }
+
+    /// <summary>Waiting for memory takes at most half of a request's time.</summary>
+    private static TimeSpan Left(TimeSpan time, TimeSpan spent) => spent < time / 2 ? time - spent : time / 2;
+
+    /// <returns>No reply if there is no room for it.</returns>
+    private async ValueTask<(KvReply? Reply, long Cost)> TryAskAsync(
+        KvRequest request, TimeSpan deadline, bool mustKeep, CancellationToken cancellation)
+    {
+        var reply = await store.AskAsync(request, deadline, cancellation).ConfigureAwait(false);
+        var cost = MemoryCosts.OfReply(reply);
+        if (cost <= MemoryCosts.Covered)
+        {
+            memory.ReleaseReply();
+        }
+        else if (mustKeep)
+        {
+            memory.HoldReply(cost);
+        }
+
+        return (memory.TryHoldReply(cost) ? reply : null, cost);
+    }
+}

@@ -1,0 +1,231 @@
+using Microsoft.AspNetCore.Http.Features;
+using ShardedKv.Actors.Memory;
+
+namespace ShardedKv.Node.Admission;
+
+/// <summary>What one HTTP request holds of the node's memory and other limits. A connection's requests use it in turn.
+/// </summary>
+internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection features)
+{
+    /// <summary>Longer than <see cref="SlowClientRules.SlowMilliseconds"/>, so that slow clients make room in time.
+    /// </summary>
+    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(3);
+
+    /// <summary>The most that a response to a health check or a scrape gets when there is no room.</summary>
+    private const int ProbeBytesMax = 256 * 1024;
+
+    private readonly ClientConnection? _connection = features.Get<ClientConnection>();
+    private readonly MemoryLease _base = new(limits.Memory);
+    private readonly MemoryLease _body = new(limits.Memory);
+    private readonly MemoryLease _reply = new(limits.Memory);
+    private readonly Lock _ending = new();
+    private AdmissionKind _kind;
+    private TimeSpan _patience;
+    private bool _isBodyReserved;
+    private bool _isWatched;
+    private bool _isLong;
+
+    public ClientPace Pace { get; } = new();
+
+    /// <summary>How long the request has waited for memory.</summary>
+    public TimeSpan Waited { get; private set; }
+
+    public long Bytes => _body.Bytes + _reply.Bytes;
+
+    /// <summary>The connection is beyond the node's limit, and must end with this request.</summary>
+    public bool IsOnSpareConnection => _connection is { IsSpare: true };
+
+    private IHttpRequestLifetimeFeature Lifetime => features.GetRequiredFeature<IHttpRequestLifetimeFeature>();
+
+    /// <summary><see cref="End"/> has to follow, whatever the result.</summary>
+    /// <returns>False: the node has no room for another request.</returns>
+    public bool TryBegin(AdmissionKind kind, TimeSpan deadline)
+    {
+        (_kind, Waited, _isBodyReserved) = (kind, TimeSpan.Zero, false);
+        Pace.Reset();
+        var hasRoom = _connection?.TryBegin(Pace) ?? _base.TryResize(MemoryUse.Connections, ClientLimits.ConnectionBytes);
+        _patience = IsOnSpareConnection ? TimeSpan.Zero : deadline / 2 < WaitMax ? deadline / 2 : WaitMax;
+        return limits.Counted(hasRoom || kind == AdmissionKind.Probe);
+    }
+
+    public void End()
+    {
+        if (_isWatched)
+        {
+            limits.Slow.Remove(this);
+            lock (_ending)
+            {
+                _isWatched = false;
+            }
+        }
+
+        if (_isLong)
+        {
+            _isLong = false;
+            limits.EndLongRequest();
+        }
+
+        _reply.Release();
+        _body.Release();
+        _base.Release();
+        _connection?.End();
+    }
+
+    /// <summary>The request is a watch or waits for a lock, and so keeps its connection.</summary>
+    /// <returns>False: there are too many of those.</returns>
+    public bool TryStayLong()
+    {
+        _isLong = _isLong || (!IsOnSpareConnection && limits.TryBeginLongRequest());
+        return limits.Counted(_isLong);
+    }
+
+    /// <summary>The body's buffer is about to grow. A slow client holds no more than it has sent, while there is room
+    /// for that. Otherwise the request waits until all of it fits, so that half-read bodies cannot block each other.
+    /// </summary>
+    /// <param name="lengthMax">What the body can still grow to.</param>
+    /// <exception cref="NoRoomException">There was no room in time.</exception>
+    public async ValueTask GrowBodyAsync(long bufferBytes, long lengthMax)
+    {
+        if (!_isBodyReserved && bufferBytes > MemoryCosts.Covered && !_body.TryResize(MemoryUse.Arriving, bufferBytes))
+        {
+            await ReserveBodyAsync(lengthMax).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Reserves what a body of this length takes until its request is answered.</summary>
+    /// <inheritdoc cref="GrowBodyAsync" path="/exception"/>
+    public ValueTask ReserveBodyAsync(long length) => ReserveAsync(MemoryCosts.OfBody(length, _kind == AdmissionKind.Json));
+
+    /// <inheritdoc cref="GrowBodyAsync" path="/exception"/>
+    public ValueTask ReserveUploadAsync(long begunBytes) =>
+        ReserveAsync(begunBytes + MemoryCosts.Upload + (_connection is null ? ClientLimits.HostReadAheadBytes : 0));
+
+    /// <summary>Has at least so much for the reply.</summary>
+    /// <returns>False: there is no room now.</returns>
+    public bool TryHoldReply(long bytes) =>
+        Covers(_reply, bytes) || _reply.TryResize(MemoryShares.UseOf(bytes), bytes);
+
+    /// <summary>The same for a reply that cannot be refused.</summary>
+    public void HoldReply(long bytes)
+    {
+        if (!Covers(_reply, bytes))
+        {
+            _reply.Resize(MemoryShares.UseOf(bytes), bytes);
+        }
+    }
+
+    /// <returns>False: there was no room in time.</returns>
+    public async ValueTask<bool> WaitForReplyAsync(long bytes)
+    {
+        // Two requests that each hold a large body must not wait for each other's.
+        if (_body.Bytes >= bytes)
+        {
+            HoldReply(bytes);
+        }
+
+        return TryHoldReply(bytes) || limits.Counted(await WaitAsync(_reply, bytes).ConfigureAwait(false));
+    }
+
+    /// <summary>A stream has sent its last reply and asks for the next.</summary>
+    public void ReleaseReply() => _reply.Release();
+
+    /// <summary>A response has been written that may be larger than what was reserved for it.</summary>
+    /// <param name="mayRefuse">The request has changed nothing.</param>
+    public bool TryHoldResponse(long bytes, bool mayRefuse)
+    {
+        if (Covers(_reply, bytes))
+        {
+            return true;
+        }
+
+        if (!mayRefuse || (_kind == AdmissionKind.Probe && bytes <= ProbeBytesMax))
+        {
+            HoldReply(bytes);
+            return true;
+        }
+
+        // Status and console are not kept waiting by large values.
+        var use = _reply.Bytes > MemoryShares.SmallBytesMax ? MemoryUse.Large : MemoryUse.Small;
+        return limits.Counted(_reply.TryResize(use, bytes));
+    }
+
+    /// <summary>The request is answered busy, for whatever reason. Slow clients may be the cause.</summary>
+    public void NoteBusy() => limits.Slow.NoteRefusal();
+
+    /// <summary>Waits for the client, and counts that time against it.</summary>
+    public async ValueTask<T> WaitForClientAsync<T>(ValueTask<T> transfer)
+    {
+        Pace.BeginWait(Environment.TickCount64);
+        if (!_isWatched)
+        {
+            _isWatched = true;
+            limits.Slow.Add(this);
+        }
+
+        try
+        {
+            return await transfer.ConfigureAwait(false);
+        }
+        finally
+        {
+            Pace.EndWait(Environment.TickCount64);
+        }
+    }
+
+    /// <summary>From any thread. The server reuses a request's objects, so one that has ended is left alone.</summary>
+    public void DisconnectIfSlow(long now)
+    {
+        lock (_ending)
+        {
+            if (_isWatched && Pace.LagAt(now) >= SlowClientRules.SlowMilliseconds)
+            {
+                limits.NoteDisconnect();
+                Lifetime.Abort();
+            }
+        }
+    }
+
+    private static bool Covers(MemoryLease lease, long bytes) => bytes <= Math.Max(MemoryCosts.Covered, lease.Bytes);
+
+    private async ValueTask ReserveAsync(long bytes)
+    {
+        var isReserved = bytes <= MemoryCosts.Covered || (_isBodyReserved && bytes <= _body.Bytes)
+            || _body.TryResize(MemoryShares.UseOf(bytes), bytes)
+            || await WaitAsync(_body, bytes).ConfigureAwait(false);
+        _isBodyReserved = limits.Counted(isReserved) ? true : throw new NoRoomException();
+    }
+
+    private async ValueTask<bool> WaitAsync(MemoryLease lease, long bytes)
+    {
+        if (Waited >= _patience || !limits.TryBeginMemoryWait())
+        {
+            return false;
+        }
+
+        var began = TimeProvider.System.GetTimestamp();
+        try
+        {
+            return await lease.ResizeAsync(MemoryShares.UseOf(bytes), bytes, _patience - Waited, Lifetime.RequestAborted)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            limits.EndMemoryWait();
+
+            // A stream waits anew for each of its replies.
+            Waited += _isLong ? TimeSpan.Zero : TimeProvider.System.GetElapsedTime(began);
+        }
+    }
+}
+
+/// <summary>What the limits need to know of a request before it is read.</summary>
+internal enum AdmissionKind
+{
+    Plain,
+
+    /// <summary>Its body is parsed.</summary>
+    Json,
+
+    /// <summary>Health, status or metrics, which are answered when nothing else is.</summary>
+    Probe,
+}

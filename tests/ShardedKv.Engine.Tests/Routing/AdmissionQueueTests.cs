@@ -1,0 +1,133 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Raft;
+using Admission = ShardedKv.Core.Routing.AdmissionQueue<int>;
+
+namespace ShardedKv.Engine.Tests.Routing;
+
+/// <summary>Which requests a region sends at once, and which wait or are refused. A key's length is its group.</summary>
+public sealed class AdmissionQueueTests
+{
+    private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
+    private static readonly Key First = Key.FromText("a");
+    private static readonly Key Second = Key.FromText("bb");
+
+    private readonly Admission _queue = new(16L << 20, request => new GroupId(request.Key.Memory.Length));
+    private readonly Queue<AdmissionPlace> _admitted = new();
+    private MonotonicTime _now = new(0);
+    private int _clients;
+
+    [Fact]
+    public void A_full_group_holds_up_no_other_and_its_requests_follow_in_order()
+    {
+        Assert.Equal(Admission.LaneRequestsMax, Offer(new Get(First), Admission.LaneRequestsMax + 2));
+        Assert.Equal(1, Offer(new Get(Second), 1));
+
+        Answer(2);
+
+        Assert.Equal([Admission.LaneRequestsMax + 1, Admission.LaneRequestsMax + 2], Turns().Select(turn => turn.Client));
+        Assert.Equal(0, _queue.Waiting);
+    }
+
+    [Fact]
+    public void Large_requests_are_limited_by_their_bytes_and_one_of_any_size_is_sent()
+    {
+        Assert.Equal(5, Offer(new Put(First, new byte[1 << 20]), 20));
+        Assert.Equal(1, Offer(new Put(Second, new byte[8 << 20]), 2));
+    }
+
+    [Fact]
+    public void A_request_is_refused_after_half_of_its_time_also_behind_a_more_patient_one()
+    {
+        Offer(new Get(First), Admission.LaneRequestsMax + 1);
+        Offer(new Get(First), 1, TimeSpan.FromSeconds(1));
+
+        _queue.Tick(new MonotonicTime(499));
+        Assert.Empty(Turns());
+        _queue.Tick(new MonotonicTime(500));
+        Assert.Equal([(_clients, false)], Turns().Select(turn => (turn.Client, turn.Place is not null)));
+
+        _now = new MonotonicTime(4_000);
+        Answer(1);
+        Assert.Equal([(TimeSpan.FromSeconds(6), true)], Turns().Select(turn => (turn.Deadline, turn.Place is not null)));
+    }
+
+    [Fact]
+    public void Scans_wait_for_the_memory_that_their_shards_replies_can_take()
+    {
+        Assert.Equal(2, Offer(new Scan(KeyRange.All), 3));
+        Assert.Equal(0, Offer(new GetMany([First]), 1));
+        Assert.Equal(1, Offer(new Get(First), 1));
+    }
+
+    [Fact]
+    public void Renewals_and_watches_never_wait()
+    {
+        Offer(new Get(First), Admission.LaneRequestsMax + 1);
+
+        Assert.Equal(1, Offer(new RenewLock(First, LockHolder.FromText("h"), Deadline), 1));
+        Assert.Equal(5_000, Offer(new Watch(KeyRange.All), 5_000));
+    }
+
+    [Theory]
+    [InlineData(1, Admission.LaneRequestsMax), InlineData(AdmissionLane.SlowMilliseconds, Admission.RewritesMin)]
+    public void Appends_are_sent_in_numbers_only_while_they_are_quick(long milliseconds, int expected)
+    {
+        Assert.Equal(Admission.RewritesMin, Offer(new Append(First, new byte[1]), 10_000));
+        Assert.Equal(1, Offer(new Put(First, new byte[1]), 1));
+
+        for (var round = 0; round < 8; round++)
+        {
+            _now = new MonotonicTime(_now.Milliseconds + milliseconds);
+            Answer(_admitted.Count);
+            Turns().ForEach(turn => _admitted.Enqueue(turn.Place!.Value));
+        }
+
+        Assert.Equal(expected, _queue.Admitted);
+    }
+
+    [Fact]
+    public void Closing_refuses_every_request_that_waits()
+    {
+        Offer(new Get(First), Admission.LaneRequestsMax + 3);
+
+        _queue.Close(_now);
+
+        Assert.Equal([null, null, null], Turns().Select(turn => turn.Place));
+    }
+
+    /// <returns>How many were admitted at once.</returns>
+    private int Offer(KvRequest request, int count, TimeSpan? deadline = null)
+    {
+        var before = _admitted.Count;
+        for (var i = 0; i < count; i++)
+        {
+            if (_queue.TryAdmit(++_clients, request, PayloadSize.Of(request), deadline ?? Deadline, _now, out var place))
+            {
+                _admitted.Enqueue(place);
+            }
+        }
+
+        return _admitted.Count - before;
+    }
+
+    private void Answer(int count)
+    {
+        for (var i = 0; i < count; i++)
+        {
+            _queue.Leave(_admitted.Dequeue(), _now);
+        }
+    }
+
+    private List<AdmissionTurn<int>> Turns()
+    {
+        List<AdmissionTurn<int>> turns = [];
+        while (_queue.TryNextTurn(out var turn))
+        {
+            turns.Add(turn);
+        }
+
+        return turns;
+    }
+}
