@@ -4,6 +4,7 @@ using ShardedKv.EndToEnd.Benchmarks;
 using ShardedKv.EndToEnd.Benchmarks.Bank;
 using ShardedKv.EndToEnd.Benchmarks.Entities;
 using ShardedKv.EndToEnd.Benchmarks.Etcd;
+using ShardedKv.EndToEnd.Benchmarks.Floods;
 using ShardedKv.EndToEnd.Benchmarks.Gaps;
 using ShardedKv.EndToEnd.Benchmarks.Mixed;
 using ShardedKv.EndToEnd.Benchmarks.Shops;
@@ -133,6 +134,10 @@ switch (args)
 
     case [ShopProcess.Command, .. var rest]:
         ShopProcess.Run(rest);
+        return 0;
+
+    case [FloodingApplication.Command, var role, "node", "--config", var file, ..]:
+        await FloodingApplication.RunAsync(isClient: role == "client", file);
         return 0;
 
     case ["node", ..]:
