@@ -223,3 +223,12 @@ tests:
     promql_expr_test:
       - { eval_time: 70m, expr: *firing, exp_samples: [] }
       - { eval_time: 90m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvScrubBehind"}', value: 1 }] }
+
+  - name: a node refuses a short burst of clients, and later refuses them for minutes
+    interval: 1m
+    input_series:
+      - *led
+      - { series: 'shardedkv_http_refused_total{node="n1"}', values: '0x5 900x14 900+60x20' }
+    promql_expr_test:
+      - { eval_time: 11m, expr: *firing, exp_samples: [] }
+      - { eval_time: 30m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvClientsRefused"}', value: 1 }] }

@@ -35,6 +35,16 @@ groups:
           description: >-
             See the dashboard's requests by outcome. no-room: make room on the disks. busy: send fewer requests at a time, or add nodes. unavailable and unknown: start what `skv health` misses.
 
+      - alert: SkvClientsRefused
+        expr: rate(shardedkv_http_refused_total[2m]) > 0.1
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $labels.node }} has no memory or connections for {{ $value | humanize }} requests a second."
+          description: >-
+            Compare shardedkv_http_connections and shardedkv_memory_clients_bytes with their limits. Find the client that takes them, or give the node more memory and file descriptors.
+
       - alert: SkvRequestsSlow
         expr: |
           histogram_quantile(0.99, sum by (le) (rate(shardedkv_request_duration_seconds_bucket{kind!~"get-many|put-many|restore|scan"}[5m]))) > 0.5
