@@ -17,12 +17,12 @@ internal static class Preloading
         "System.Text.Json", "System.Net.Sockets", "System.Diagnostics.StackTrace", "System.Reflection.Metadata",
     ];
 
-    private static readonly string[] OnlyForSql = ["Akka.Persistence.Sql", "linq2db", "Npgsql"];
+    private static readonly string[] OnlyForSql = ["Akka.Persistence.Sql", "Akka.Streams", "linq2db", "Npgsql"];
 
     public static void Run(JournalKind journal)
     {
-        var skipped = journal == JournalKind.SegmentedLog ? OnlyForSql : [];
-        foreach (var name in WithTheirReferences)
+        var skipped = journal == JournalKind.Sqlite || journal == JournalKind.PostgreSql ? [] : OnlyForSql;
+        foreach (var name in WithTheirReferences.Concat(OnlyForSql.Except(skipped)))
         {
             foreach (var reference in Load(new AssemblyName(name))?.GetReferencedAssemblies() ?? [])
             {
