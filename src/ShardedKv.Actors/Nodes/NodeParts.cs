@@ -7,6 +7,7 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Failures;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
@@ -211,8 +212,20 @@ internal sealed class NodeParts : IDisposable
         Stop.Look();
     }
 
-    /// <summary>A replica's end follows with Terminated.</summary>
-    public void Take(ChildFailed failed) => Replicas.Take(failed);
+    /// <summary>A link is made anew with the next tick. A replica's end follows with Terminated.</summary>
+    public void Take(ChildFailed failed)
+    {
+        if (Connections.Failed(failed.Child) is not { } peer)
+        {
+            Replicas.Take(failed);
+            return;
+        }
+
+        var reason = ResourceShortage.Describe(failed.Failure);
+        _log.Error("The link to {0} has failed and is made anew: {1}", peer, reason);
+        _spec.Region.Tell(new PeerLost(peer));
+        Lose(peer);
+    }
 
     /// <summary>For a region that has begun again.</summary>
     public void TellRegionAll()

@@ -64,8 +64,14 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         Context.System.EventStream.Unsubscribe(Self);
-        _post.Send();
-        _ways.Close();
+        try
+        {
+            _post.Send();
+        }
+        finally
+        {
+            _ways.Close();
+        }
     }
 
     protected override void OnReceive(object message)

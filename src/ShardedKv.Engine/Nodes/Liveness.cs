@@ -1,4 +1,4 @@
-using ShardedKv.Core.Keys;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
@@ -15,11 +15,11 @@ internal sealed class Liveness(TimeSpan shortageMax)
     /// <summary>Failures that lie further apart belong to different shortages.</summary>
     public static readonly TimeSpan GapMax = TimeSpan.FromMinutes(1);
 
-    /// <summary>A shortage counts as over when no replica has met it for this long, which is several restarts.
+    /// <summary>A shortage counts as over when nothing has met it for this long, which is several restarts.
     /// </summary>
     public static readonly TimeSpan OverAfter = 4 * Restart.ShortagePauseMax;
 
-    private readonly SortedDictionary<GroupId, Shortage> shortages = [];
+    private readonly SortedDictionary<string, Shortage> shortages = new(StringComparer.Ordinal);
     private readonly SortedDictionary<GroupId, string> unexpected = [];
 
     /// <param name="hadCaughtUp">The replica had caught up with its group. One that fails before that would fail at
@@ -28,8 +28,7 @@ internal sealed class Liveness(TimeSpan shortageMax)
     {
         if (stopped.End == LifeEnd.ResourceShortage)
         {
-            var goesOn = shortages.TryGetValue(stopped.Group, out var before) && Between(before.Last, now) <= GapMax;
-            shortages[stopped.Group] = new Shortage(goesOn ? before!.First : now, now, stopped.Reason);
+            MetShortage($"the replica of {stopped.Group}", stopped.Reason, now);
         }
         else if (stopped.IsUnexpected && hadCaughtUp)
         {
@@ -38,11 +37,10 @@ internal sealed class Liveness(TimeSpan shortageMax)
     }
 
     /// <summary>The node hosts the group's replica no more.</summary>
-    public void Forget(GroupId group)
-    {
-        shortages.Remove(group);
-        unexpected.Remove(group);
-    }
+    public void Forget(GroupId group) => unexpected.Remove(group);
+
+    public void LinkMetShortage(NodeName peer, string reason, MonotonicTime now) =>
+        MetShortage($"the link to {peer}", reason, now);
 
     /// <returns>Why the process should be restarted; null: it should not.</returns>
     public string? RestartReason(MonotonicTime now)
@@ -52,16 +50,25 @@ internal sealed class Liveness(TimeSpan shortageMax)
             return $"the replica of {group} failed unexpectedly and stays down in this process: {reason}";
         }
 
-        foreach (var (group, shortage) in shortages)
+        foreach (var (part, shortage) in shortages)
         {
             if (Between(shortage.First, shortage.Last) >= shortageMax && Between(shortage.Last, now) < OverAfter)
             {
-                return $"the replica of {group} has been failing for more than {shortageMax.TotalSeconds:0} s: "
-                    + shortage.Reason;
+                return $"{part} has been failing for more than {shortageMax.TotalSeconds:0} s: {shortage.Reason}";
             }
         }
 
         return null;
+    }
+
+    private void MetShortage(string part, string reason, MonotonicTime now)
+    {
+        foreach (var over in shortages.Where(known => Between(known.Value.Last, now) > GapMax).ToList())
+        {
+            shortages.Remove(over.Key);
+        }
+
+        shortages[part] = new Shortage(shortages.GetValueOrDefault(part)?.First ?? now, now, reason);
     }
 
     private static TimeSpan Between(MonotonicTime from, MonotonicTime to) =>

@@ -29,6 +29,23 @@ public sealed class MemoryShortageTests
     }
 
     [Fact]
+    public async Task Links_whose_actors_fail_are_made_anew()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, groups: 1);
+        Assert.IsType<Done>(await cluster.AskAsync(0, Before));
+
+        foreach (var peer in (string[])["n2", "n3"])
+        {
+            var path = $"/system/{NodeActor.ActorName}/peer-{peer}";
+            var link = await cluster.System(0).ActorSelection(path).ResolveOne(TestCluster.Patience);
+            link.Tell(Kill.Instance);
+            await link.WatchAsync().WaitAsync(TestCluster.Patience);
+        }
+
+        await TestCluster.UntilAsync(async () => await cluster.AskAsync(0, After) is Done);
+    }
+
+    [Fact]
     public async Task A_replica_that_ends_with_an_unexpected_exception_fails_liveness_and_the_node_goes_on()
     {
         await using var cluster = await TestCluster.StartAsync(1, groups: 1);

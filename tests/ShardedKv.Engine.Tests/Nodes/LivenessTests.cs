@@ -32,6 +32,17 @@ public sealed class LivenessTests
     }
 
     [Fact]
+    public void A_link_that_keeps_meeting_a_shortage_calls_for_a_restart_too()
+    {
+        for (var second = 0; second <= 120; second++)
+        {
+            _liveness.LinkMetShortage(new("n2"), "why", At(second));
+        }
+
+        Assert.Equal("the link to n2 has been failing for more than 120 s: why", _liveness.RestartReason(At(121)));
+    }
+
+    [Fact]
     public void Shortages_that_lie_far_apart_do_not_add_up()
     {
         for (var second = 0; second < 600; second += 61)
