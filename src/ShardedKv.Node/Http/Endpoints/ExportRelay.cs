@@ -123,8 +123,8 @@ internal static class ExportRelay
                 var read = await source.ReadAsync(buffer, silence.Token).ConfigureAwait(false);
                 silence.CancelAfter(Timeout.InfiniteTimeSpan);
                 body.Advance(read);
-                if (read == 0 || await body.FlushAsync().ConfigureAwait(false) is
-                    { IsCompleted: true } or { IsCanceled: true })
+                var sent = await body.FlushAsync().ConfigureAwait(false);
+                if (read == 0 || sent.IsCompleted || sent.IsCanceled)
                 {
                     return;
                 }
