@@ -43,18 +43,21 @@ public sealed class CertificateTests : IDisposable
         Assert.Equal(5, (expiry - DateTimeOffset.UtcNow).Days);
     }
 
-    [Theory, InlineData("--check"), InlineData("--supervised")]
-    public async Task A_certificate_without_its_intermediate_is_refused_by_the_check_and_at_the_start(string option)
+    [Fact]
+    public async Task A_certificate_without_its_intermediate_fails_the_check_and_a_start_warns_of_it()
     {
         var ports = FreePorts.Blocks(1);
         var tls = new Issuer("team", _root).Install(_folder.Path, "n1", _root.Pem, withChain: false);
         var nodes = $"sharded-kv.bootstrap.nodes = [\"n1@127.0.0.1:{ports.Remote}\"]";
         await using var node = new TestNode("n1", _folder.Path, ports.Http, ports.Remote, tls + nodes);
 
-        var (code, _, error) = await SkvProcess.RunAsync("node", option, "--config", _folder.Sub("node.conf"));
+        var (code, _, error) = await SkvProcess.RunAsync("node", "--check", "--config", _folder.Sub("node.conf"));
+        node.Start();
 
         Assert.Equal(8, code);
         Assert.Contains("its chain ends at the issuer CN=team", error, StringComparison.Ordinal);
+        await node.SaysAsync("its chain ends at the issuer CN=team");
+        Assert.Contains("its chain ends at the issuer CN=team", await node.HealthyAsync(), StringComparison.Ordinal);
     }
 
     [Trait("Category", "Long")]

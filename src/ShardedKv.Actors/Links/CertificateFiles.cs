@@ -45,8 +45,8 @@ internal sealed class CertificateFiles
 
     public NodeCertificate Current => _current;
 
-    /// <summary>Null unless a certificate in use expires soon, or has expired.</summary>
-    public string? ExpiryWarning => _current.Expiry.Warning(_clock.GetUtcNow(), _settings.ExpiryWarning);
+    /// <summary>Null unless a certificate in use expires soon, has expired, or is not of the node's authority.</summary>
+    public string? Warning => _current.Distrust ?? _current.Expiry.Warning(_clock.GetUtcNow(), _settings.ExpiryWarning);
 
     public void Refresh()
     {
@@ -67,7 +67,13 @@ internal sealed class CertificateFiles
 
         try
         {
-            (_current, _used, _refused) = (load(), contents, null);
+            var loaded = load();
+            if (loaded.Distrust is { } distrust && _current.Distrust is null)
+            {
+                throw new CryptographicException(distrust);
+            }
+
+            (_current, _used, _refused) = (loaded, contents, null);
             _log.Info(
                 "New connections between nodes have the new certificate of {0}, valid until {1:u}.",
                 _settings.Certificate, _current.Expiry.At);
@@ -92,7 +98,7 @@ internal sealed class CertificateFiles
         var isOver = now >= expiry.At;
         var isRepeat = _warned is { } last && (last.Expiry, last.IsOver) == (expiry, isOver)
             && now - last.At < WarningInterval;
-        if (!isRepeat && ExpiryWarning is { } warning)
+        if (!isRepeat && Warning is { } warning)
         {
             _warned = (expiry, isOver, now);
             _log.Warning("TLS between nodes: {0}.", warning);

@@ -11,15 +11,20 @@ internal sealed class NodeCertificate
     private const string Pem = "-----BEGIN ";
 
     private NodeCertificate(
-        X509Certificate2 own, X509Certificate2Collection between, Authorities authorities, CertificateExpiry expiry)
+        X509Certificate2 own, X509Certificate2Collection between, Authorities authorities, DateTimeOffset now)
     {
-        (Own, Authorities, Expiry) = (own, authorities, expiry);
+        (Own, Authorities) = (own, authorities);
+        (Expiry, Distrust) = CheckChain(own, authorities, now);
         Shown = SslStreamCertificateContext.Create(own, between, offline: true);
     }
 
     public Authorities Authorities { get; }
 
     public CertificateExpiry Expiry { get; }
+
+    /// <summary>Why the node's own authorities would not admit it; null if they would. It does not stop a start,
+    /// because the other nodes may trust more authorities, such as one for client nodes.</summary>
+    public string? Distrust { get; }
 
     public X509Certificate2 Own { get; }
 
@@ -41,28 +46,29 @@ internal sealed class NodeCertificate
         }
 
         var authorities = new Authorities(trusted, between);
-        return new NodeCertificate(own, [.. between, .. trusted], authorities, CheckChain(own, authorities, now));
+        return new NodeCertificate(own, [.. between, .. trusted], authorities, now);
     }
 
     /// <summary>Builds the node's own chain as the other nodes will.</summary>
-    private static CertificateExpiry CheckChain(X509Certificate2 own, Authorities authorities, DateTimeOffset now)
+    private static (CertificateExpiry Expiry, string? Distrust) CheckChain(
+        X509Certificate2 own, Authorities authorities, DateTimeOffset now)
     {
         using var chain = new X509Chain { ChainPolicy = authorities.Policy() };
         chain.ChainPolicy.VerificationTime = now.LocalDateTime;
         chain.Build(own);
         var path = authorities.PathOf(chain);
-        if (authorities.Fault(chain) is { } fault)
+        var distrust = authorities.Fault(chain) is { } fault
+            ? $"nodes with the same authority file refuse the node's certificate: {fault}"
+            : null;
+        if (path.Count == 0)
         {
-            var remedy = path.Count > 0 ? "" : " Append the missing intermediate certificates to the certificate's "
-                + "file, or add the issuer's certificate to the authority's file.";
-            throw new CryptographicException($"Other nodes would refuse this certificate: {fault}.{remedy}");
+            distrust += ". Append the missing intermediate certificates to the certificate's file, or add the issuer's "
+                + "certificate to the authority's file";
         }
 
-        var first = path.MinBy(element => element.Certificate.NotAfter)!;
-        var which = first == path[0] ? "the node's certificate" : "the certificate of the authority";
-        return new CertificateExpiry(
-            $"{which} {PeerCertificate.Shown(first.Certificate.Subject)}",
-            first.Certificate.NotAfter.ToUniversalTime());
+        var first = path.Skip(1).Select(element => element.Certificate).Prepend(own).MinBy(one => one.NotAfter)!;
+        var which = ReferenceEquals(first, own) ? "the node's certificate" : "the certificate of the authority";
+        return (new($"{which} {PeerCertificate.Shown(first.Subject)}", first.NotAfter.ToUniversalTime()), distrust);
     }
 
     private static bool IsPem(byte[] file) => file.AsSpan().IndexOf(Encoding.ASCII.GetBytes(Pem)) >= 0;

@@ -45,11 +45,17 @@ public static class RemotingTls
             new RemotingTlsSetup(new LinkTls(files, tls.ChecksHostNames, welcomes: false), forAkka));
     }
 
-    /// <summary>Checks the certificates as the start of a node does.</summary>
+    /// <summary>Checks the certificates as the start of a node does, and also refuses one that a start only warns of
+    /// because it does not lead to the node's own authority.</summary>
     /// <returns>A warning if one of them expires soon, otherwise null.</returns>
     /// <exception cref="SettingsException">The section is incomplete, or its files cannot be used.</exception>
-    internal static string? Check(Config config) =>
-        SettingsIn(config) is { } tls ? new CertificateFiles(tls, NoLogger.Instance).ExpiryWarning : null;
+    internal static string? Check(Config config)
+    {
+        var files = SettingsIn(config) is { } tls ? new CertificateFiles(tls, NoLogger.Instance) : null;
+        return files?.Current.Distrust is { } distrust
+            ? throw new SettingsException($"{TlsSettings.Section}.certificate", distrust)
+            : files?.Warning;
+    }
 
     private static TlsSettings? SettingsIn(Config config) =>
         TlsSettings.Read(new SettingsReader(config.WithFallback(ShardedKvSettings.Defaults), TlsSettings.Section));

@@ -262,7 +262,7 @@ internal sealed class NodeParts : IDisposable
         Heard = Peers.Heard,
         Fault = _spec.Fence.Now.Fault,
         Detour = Peers.Detour,
-        CertificateWarning = _spec.Door?.Links.Certificates?.ExpiryWarning,
+        CertificateWarning = _spec.Door?.Links.Certificates?.Warning,
         Load = _spec.Meter.Requests.Load(),
     };
 

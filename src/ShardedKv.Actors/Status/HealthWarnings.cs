@@ -7,7 +7,7 @@ internal static class HealthWarnings
 {
     /// <param name="certificates">Null: the links have no TLS.</param>
     public static NodeHealth WarningOf(this NodeHealth health, CertificateFiles? certificates) =>
-        (health, certificates?.ExpiryWarning) switch
+        (health, certificates?.Warning) switch
         {
             (NodeHealth.Serving serving, { } warning) => serving with { Warning = warning },
             (NodeHealth.NotServing not, { } warning) => new NodeHealth.NotServing($"{not.Reason}; {warning}"),

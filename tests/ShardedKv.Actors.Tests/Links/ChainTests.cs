@@ -1,7 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
 using ShardedKv.Actors.Links;
-using ShardedKv.Actors.Settings;
 using ShardedKv.Testing.Certificates;
 using ShardedKv.Testing.Processes;
 
@@ -46,7 +45,7 @@ public sealed class ChainTests : IDisposable
     }
 
     [Fact]
-    public void A_node_does_not_start_with_a_chain_that_others_would_refuse()
+    public void A_node_warns_of_a_chain_that_its_own_authorities_would_refuse()
     {
         var expired = new Issuer("old", _root, days: -1);
 
@@ -57,10 +56,23 @@ public sealed class ChainTests : IDisposable
     }
 
     [Fact]
+    public void A_renewal_that_does_not_lead_to_the_authority_leaves_the_old_certificate_in_use()
+    {
+        var files = Load(_team, _root);
+        var before = files.Current;
+
+        _team.Install(_folder.Path, "n1", _root.Pem, withChain: false);
+        files.Refresh();
+
+        Assert.Same(before, files.Current);
+        Assert.Contains("at the issuer CN=team", Assert.Single(_log.Lines), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_first_expiry_in_the_chain_is_logged_once_a_day_until_it_is_renewed()
     {
         var files = Load(new Issuer("short", _root, days: 40), _root);
-        Assert.Null(files.ExpiryWarning);
+        Assert.Null(files.Warning);
 
         foreach (var days in new[] { 9, 20, 20.5, 21, 41 })
         {
@@ -76,11 +88,11 @@ public sealed class ChainTests : IDisposable
 
         _team.Install(_folder.Path, "n1", _root.Pem);
         files.Refresh();
-        Assert.Null(files.ExpiryWarning);
+        Assert.Null(files.Warning);
     }
 
-    private string Refused(Issuer issuer, Issuer authority, bool withChain = true) =>
-        Assert.Throws<SettingsException>(() => Load(issuer, authority, withChain)).Message;
+    private string? Refused(Issuer issuer, Issuer authority, bool withChain = true) =>
+        Load(issuer, authority, withChain).Warning;
 
     private CertificateFiles Load(Issuer issuer, Issuer authority, bool withChain = true)
     {
