@@ -223,6 +223,11 @@ internal sealed class NodeParts : IDisposable
 
         var reason = ResourceShortage.Describe(failed.Failure);
         _log.Error("The link to {0} has failed and is made anew: {1}", peer, reason);
+        if (ResourceShortage.IsCauseOf(failed.Failure))
+        {
+            Replicas.Liveness.LinkMetShortage(peer, reason, _spec.Clock.Now);
+        }
+
         _spec.Region.Tell(new PeerLost(peer));
         Lose(peer);
     }

@@ -57,6 +57,8 @@ internal sealed class ReplicaHost : IDisposable
 
     public DiskMonitor Disks { get; }
 
+    public Liveness Liveness => _liveness.Rules;
+
     /// <summary>Other nodes are about to lead groups of this one.</summary>
     public bool IsHandingOver => Replicas.All.Any(replica => replica.IsHandingOver(Disks.Known.Reports));
 

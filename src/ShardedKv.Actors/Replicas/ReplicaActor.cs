@@ -136,6 +136,11 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case ReportDue or DeleteMessagesSuccess:
                 break;
+            case DeleteMessagesFailure { Cause: var cause } when ResourceShortage.IsCauseOf(cause):
+                // If the runtime remembers this failure, no deletion will ever work, and liveness has to learn of it.
+                _replica.Failed(
+                    LifeEnd.ResourceShortage, $"old events cannot be deleted: {ResourceShortage.Describe(cause)}");
+                break;
             case DeleteMessagesFailure failed:
                 // The next deletion makes up for it.
                 _log.Warning("Group {0}: deleting old events of {1} failed: {2}", _spec.Group, _spec.Replica, failed.Cause.Message);
