@@ -25,6 +25,12 @@ internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func
         var isCutByTests = config.HasPath(TransportAdapters) && config.GetStringList(TransportAdapters).Count > 0;
         if (!system.Settings.Setup.Get<LinkSetup>().HasValue && (isCutByTests || system.Provider is not IRemoteActorRefProvider))
         {
+            if (system.Provider is not IRemoteActorRefProvider && settings.BootstrapNodes.Length > 1)
+            {
+                Logging.GetLogger(system, typeof(LinkDoor)).Error(
+                    "This node cannot reach the other nodes, because akka.actor.provider is local. Set it to remote or cluster.");
+            }
+
             return null;
         }
 

@@ -29,7 +29,8 @@ internal static class Serving
     {
         if (status.Groups.Where(group => group.RefusesWrites).Select(group => $"g{group.Group}").ToList() is [_, ..] groups)
         {
-            yield return $"writes are refused by {string.Join(", ", groups)}: delete keys or add disk space";
+            yield return $"writes are refused by {string.Join(", ", groups)}: delete keys or add disk space; "
+                + "a disk with no room at all refuses deletes, too";
         }
 
         if (status.Nodes.Where(node => node is { IsDiskFull: true, IsDrained: false }).ToList() is [_, ..] nodes)

@@ -93,6 +93,8 @@ public sealed class LockException(KvReply reply) : Exception(reply switch
     Rejected refused => $"The store gives no such lock: {refused.Detail}",
     Unavailable { Reason: var why } => $"Nobody can say who has the lock: {why}",
     OutcomeUnknown { Reason: var why } => $"Nobody can say who has the lock: {why}",
+    ReadOnly { Reason: var why } => $"The lock cannot be acquired: {why}",
+    Busy => "The lock cannot be acquired now, because the store is busy. Try again later.",
     _ => $"Nobody can say who has the lock: {reply}",
 })
 {
