@@ -20,7 +20,8 @@ internal sealed class RepliesInTransit(ClientMemory memory)
     private readonly Dictionary<object, (long Bytes, long Since)> _held = new(ReferenceEqualityComparer.Instance);
     private long _sweptAt;
 
-    public static Busy NoRoom { get; } = new(TimeSpan.FromMilliseconds(100));
+    /// <summary>Its time is above a router's pauses, so a request that ends in it is answered busy.</summary>
+    public static Busy NoRoom { get; } = new(TimeSpan.FromMilliseconds(500));
 
     /// <summary>What may wait for one peer, so that a slow one leaves room for the others.</summary>
     public long PeerBytesMax => Math.Max(8L << 20, memory.BytesMax / 10);

@@ -75,7 +75,7 @@ internal sealed class PeerAtLink(TimeSpan proof, ILoggingAdapter log)
             log.Info(
                 _known!.Incarnation == peer.Incarnation
                     ? "Node {0} has moved to {1}; its replicas take part again once the meta group has the new address. "
-                        + "If most nodes have moved, put their new addresses into sharded-kv.bootstrap.nodes everywhere and restart them"
+                        + "If the others have no majority without it, restart them with that address in sharded-kv.bootstrap.nodes"
                     : "Node {0} has come back at {1} with a new data directory; it waits for the meta group to take it in as a new node",
                 peer.Node,
                 peer.Address);

@@ -74,6 +74,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
+        // One request can go to thousands of shards.
+        using var turn = RequestThreads.BeginLongTurn();
         switch (message)
         {
             case KvRequest request:

@@ -2,9 +2,9 @@ using Akka.Dispatch;
 
 namespace ShardedKv.Actors.Threads;
 
-/// <summary>A turn that waits for a thread: one of the pool or the <see cref="ReserveThread"/>, whichever is first.
+/// <summary>A turn that waits for a thread: its usual one or the <see cref="ReserveThread"/>, whichever is first.
 /// </summary>
-internal sealed class PooledTurn(IRunnable turn) : IThreadPoolWorkItem
+internal sealed class PooledTurn(IRunnable turn) : IRunnable
 {
     private IRunnable? _turn = turn;
 
@@ -13,7 +13,9 @@ internal sealed class PooledTurn(IRunnable turn) : IThreadPoolWorkItem
 
     public bool IsTaken => Volatile.Read(ref _turn) is null;
 
-    public void Execute()
+    public void Execute() => Run();
+
+    public void Run()
     {
         if (Interlocked.Exchange(ref _turn, null) is { } taken)
         {

@@ -21,6 +21,9 @@ internal static class RequestThreads
     [ThreadStatic]
     private static bool _runsOnlyActors;
 
+    [ThreadStatic]
+    private static bool _isInLongTurn;
+
     // Null: whoever is written to from this thread runs on another.
     [ThreadStatic]
     private static Queue<IRunnable>? _turns;
@@ -47,7 +50,7 @@ internal static class RequestThreads
     {
         if (_turns is { } turns && !(_runsOnlyActors && turn is ICallerTurn))
         {
-            turns.Enqueue(turn);
+            turns.Enqueue(_isInLongTurn ? Watched(turn) : turn);
         }
         else
         {
@@ -58,16 +61,45 @@ internal static class RequestThreads
     /// <summary>Runs it behind what waits in the pool, unless that takes too long.</summary>
     public static void RunLater(IRunnable turn)
     {
-        var pooled = new PooledTurn(turn);
+        var pooled = turn is ICallerTurn ? new PooledTurn(turn) : Watched(turn);
         ThreadPool.UnsafeQueueUserWorkItem(pooled, preferLocal: false);
-        if (turn is not ICallerTurn)
+    }
+
+    /// <summary>For an actor whose message can take long. Until the result is disposed, the
+    /// <see cref="ReserveThread"/> takes over the actors that wait for this thread when they have waited too long.
+    /// </summary>
+    public static LongTurn BeginLongTurn()
+    {
+        for (var left = _turns?.Count ?? 0; left > 0; left--)
         {
-            ReserveThread.Watch(pooled);
+            _turns!.Enqueue(Watched(_turns.Dequeue()));
         }
+
+        _isInLongTurn = true;
+        return default;
     }
 
     /// <summary>From now on this thread leaves every <see cref="ICallerTurn"/> to the pool.</summary>
     public static void RunOnlyActorsHere() => _runsOnlyActors = true;
+
+    private static IRunnable Watched(IRunnable turn)
+    {
+        if (turn is ICallerTurn or PooledTurn)
+        {
+            return turn;
+        }
+
+        var pooled = new PooledTurn(turn);
+        ReserveThread.Watch(pooled);
+        return pooled;
+    }
+
+    internal readonly ref struct LongTurn
+    {
+#pragma warning disable CA1822 // A using statement needs an instance method.
+        public void Dispose() => _isInLongTurn = false;
+#pragma warning restore CA1822
+    }
 
     /// <param name="turns">Null: within another one, which takes them.</param>
     internal readonly ref struct Stretch(Queue<IRunnable>? turns)
@@ -85,7 +117,7 @@ internal static class RequestThreads
                 for (var count = 0; count < TurnsMax && turns.TryDequeue(out var turn); count++)
                 {
                     turn.Run();
-                    if (turn is ICallerTurn && Environment.TickCount64 > end)
+                    if ((turn is ICallerTurn || _runsOnlyActors) && Environment.TickCount64 > end)
                     {
                         break;
                     }

@@ -6,22 +6,25 @@ namespace ShardedKv.Actors.Threads;
 /// <summary>Keeps Raft going while the thread pool is backed up, by a flood of clients or by the application.</summary>
 /// <remarks>
 /// Ticks and actors' turns go through the pool, which is fastest. But a leader whose heartbeats wait there behind a
-/// thousand requests is voted out. So one thread of the process looks on, takes the turns that have waited too long,
-/// and ticks the replicas whose timers are late. It runs while the process has a replica.
+/// thousand requests is voted out. So threads of the process's own look on, take the turns that have waited too long,
+/// and tick the replicas whose timers are late. They run while the process has a replica.
 /// </remarks>
 internal static class ReserveThread
 {
     private const int LookMilliseconds = 20;
 
+    /// <summary>One of them may be kept by a long turn of the region.</summary>
+    private const int Threads = 2;
+
     private static readonly Lock Gate = new();
     private static readonly ConcurrentQueue<PooledTurn> Turns = new();
     private static ImmutableList<BackupTicks> _ticks = [];
-    private static volatile bool _isRunning;
+    private static volatile int _running;
 
-    /// <summary>The turn has been queued to the pool.</summary>
+    /// <summary>The turn has been queued for another thread.</summary>
     public static void Watch(PooledTurn turn)
     {
-        if (_isRunning)
+        if (_running > 0)
         {
             Turns.Enqueue(turn);
         }
@@ -31,10 +34,9 @@ internal static class ReserveThread
     {
         lock (Gate)
         {
-            if (!_isRunning)
+            for (; _running < Threads; _running++)
             {
                 new Thread(Run) { IsBackground = true, Name = "sharded-kv.reserve" }.UnsafeStart();
-                _isRunning = true;
             }
 
             _ticks = _ticks.Add(ticks);
@@ -72,13 +74,14 @@ internal static class ReserveThread
     {
         lock (Gate)
         {
-            _isRunning = !_ticks.IsEmpty;
-            if (!_isRunning)
+            if (!_ticks.IsEmpty)
             {
-                Turns.Clear();
+                return _ticks;
             }
 
-            return _isRunning ? _ticks : null;
+            _running--;
+            Turns.Clear();
+            return null;
         }
     }
 
@@ -91,10 +94,10 @@ internal static class ReserveThread
             ticks.ForEach(replica => replica.TickIfLate(now));
         }
 
-        while (Turns.TryPeek(out var turn) && (turn.IsTaken || now - turn.QueuedAt >= LookMilliseconds))
+        while (Turns.TryPeek(out var first) && (first.IsTaken || now - first.QueuedAt >= LookMilliseconds)
+            && Turns.TryDequeue(out var turn))
         {
-            Turns.TryDequeue(out _);
-            turn.Execute();
+            turn.Run();
         }
     }
 }

@@ -24,6 +24,9 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
     /// <summary>An append of one byte can rewrite a megabyte. So many of them keep a group busy for a moment.</summary>
     public const int RewritesMin = 16;
 
+    /// <summary>What each operation of a request weighs beside its bytes, for the time that it takes.</summary>
+    private const long OperationBytes = 512;
+
     private readonly AdmissionLane _gathered = new(LaneRequestsMax, LaneRequestsMax, gatheredBytesMax);
     private readonly AdmissionLane _unplaced = new(LaneRequestsMax, LaneRequestsMax, LaneBytesMax);
     private readonly Dictionary<(GroupId Group, bool Rewrites), AdmissionLane> _groups = [];
@@ -113,6 +116,14 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
         _ => false,
     };
 
+    private static int OperationsOf(KvRequest request) => request switch
+    {
+        PutMany many => many.Puts.AsSpan().Length,
+        Batch batch => batch.Operations.AsSpan().Length,
+        Transaction transaction => Math.Max(transaction.Then.AsSpan().Length, transaction.Else.AsSpan().Length),
+        _ => 0,
+    };
+
     private AdmissionPlace PlaceOf(KvRequest request, long bytes)
     {
         // These wait by design, or end what others wait for.
@@ -138,7 +149,8 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
             _groups.Add((group, rewrites), lane);
         }
 
-        return new(lane, bytes);
+        var operationBytes = rewrites ? LaneBytesMax / Batch.OperationsMax : OperationBytes;
+        return new(lane, bytes + (OperationsOf(request) * operationBytes));
     }
 
     private bool TryEnter(AdmissionPlace place, MonotonicTime now)

@@ -34,7 +34,7 @@ internal sealed class WaitingWatch<TClient>(PendingRequest<TClient> request, Imm
     /// </summary>
     public Dictionary<ShardId, Revision> Behind { get; } = [];
 
-    /// <summary>When a shard was last asked for this client alone.</summary>
+    /// <summary>When a question for what this client has missed was last queued.</summary>
     public long AskedAt { get; set; }
 
     /// <summary>Whether the client has yet to be told of this change.</summary>

@@ -11,7 +11,7 @@ namespace ShardedKv.Core.Routing;
 /// <summary>Decides when the clients of this node that wait for changes are answered, and with what.</summary>
 /// <remarks>
 /// Nothing is kept of a client between two of its requests, so no client can be too slow. Changes come from the
-/// shards' feeds; a client that is further behind than a feed reaches has the shard asked for it alone. An answer
+/// shards' feeds; a client that is further behind than a feed reaches has the shard asked for what it missed. An answer
 /// without changes is only given when every watched shard's feed was recently confirmed.
 /// </remarks>
 internal sealed class WatchTable<TClient>
@@ -31,10 +31,10 @@ internal sealed class WatchTable<TClient>
     private static readonly Unavailable Silent = new(Watch.SilenceReason);
 
     private readonly RouterOptions _options;
-    private readonly Func<KvRequest, long, Action<KvReply, MonotonicTime>, MonotonicTime, PendingRequest<TClient>> _ask;
     private readonly Action<PendingRequest<TClient>, KvReply> _answer;
     private readonly WaitingWatches<TClient> _waiting = new();
     private readonly ShardFeeds<TClient> _feeds;
+    private readonly MissedChanges<(WaitingWatch<TClient> Watch, ShardId Shard)> _missed;
     private MonotonicTime _tickedAt;
 
     /// <param name="ask">Sends a request to its shard until a deadline, and passes the reply to a callback.</param>
@@ -44,8 +44,12 @@ internal sealed class WatchTable<TClient>
         Func<KvRequest, long, Action<KvReply, MonotonicTime>, MonotonicTime, PendingRequest<TClient>> ask,
         Action<PendingRequest<TClient>, KvReply> answer)
     {
-        (_options, _ask, _answer) = (options, ask, answer);
+        (_options, _answer) = (options, answer);
         _feeds = new ShardFeeds<TClient>(options, ask, TellChanges, FeedEnded);
+        _missed = new(
+            (question, take, now) => ask(question, now.Milliseconds + (long)_feeds.SilenceMax.TotalMilliseconds, take, now),
+            behind => _waiting.Contains(behind.Watch),
+            (behind, reply, now) => TakeMissed(behind.Watch, behind.Shard, reply, now));
     }
 
     public int Count => _waiting.Count;
@@ -70,6 +74,7 @@ internal sealed class WatchTable<TClient>
     public void Tick(MonotonicTime now)
     {
         _tickedAt = now;
+        _missed.Tick(now);
         foreach (var feed in _feeds.All.ToArray())
         {
             var isWatched = _waiting.AnyOf(feed.Shard);
@@ -193,18 +198,12 @@ internal sealed class WatchTable<TClient>
     {
         var from = SessionToken.Empty.With(KvReply.MarkOf(shard, watch.Behind[shard]));
         var question = new Watch(watch.Range) { Shard = _feeds[shard].Assignment.Range, From = from };
-        var deadline = now.Milliseconds + (long)_feeds.SilenceMax.TotalMilliseconds;
         watch.AskedAt = now.Milliseconds;
-        _ask(question, deadline, (reply, at) => TakeMissed(watch, shard, reply, at), now);
+        _missed.Add((watch, shard), question, now);
     }
 
     private void TakeMissed(WaitingWatch<TClient> watch, ShardId shard, KvReply reply, MonotonicTime now)
     {
-        if (!_waiting.Contains(watch))
-        {
-            return;
-        }
-
         if (reply is not Watched told)
         {
             Answer(watch, reply.MaySendAgain ? Silent : reply);

@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ShardedKv.Core.Failures;
 
 namespace ShardedKv.Node.Admission;
 
@@ -31,6 +32,10 @@ internal static class Descriptors
         {
             var open = Directory.EnumerateFileSystemEntries("/dev/fd").Count();
             return ConnectionsWithin((long)Math.Min(limit.Soft, int.MaxValue), open - connections);
+        }
+        catch (IOException failure) when (ResourceShortage.IsCauseOf(failure))
+        {
+            return ConnectionsWithin((long)limit.Soft, (long)limit.Soft - connections);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -24,18 +24,22 @@ internal sealed class LimitedTransport(IConnectionListenerFactory sockets, Clien
     private sealed class Listener : IConnectionListener
     {
         private static readonly TimeSpan FullPause = TimeSpan.FromMilliseconds(10);
-        private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(2);
+        private static readonly TimeSpan CountInterval = TimeSpan.FromSeconds(1);
 
         private readonly IConnectionListener _sockets;
         private readonly ClientLimits _limits;
         private readonly ConnectionTable _table;
         private readonly Timer _counting;
+        private long _countedAt;
         private volatile bool _isUnbound;
 
         public Listener(IConnectionListener sockets, ClientLimits limits)
         {
             (_sockets, _limits, _table) = (sockets, limits, limits.Connections!);
             FollowDescriptors();
+
+            // The replicas may not have opened their stores yet, so the first connection counts again.
+            _countedAt = 0;
             _counting = new Timer(_ => FollowDescriptorsUnlessIdle(), null, CountInterval, CountInterval);
         }
 
@@ -50,6 +54,12 @@ internal sealed class LimitedTransport(IConnectionListenerFactory sockets, Clien
             }
 
             var connection = await _sockets.AcceptAsync(cancellationToken).ConfigureAwait(false);
+            if (Environment.TickCount64 - Volatile.Read(ref _countedAt) > 2 * CountInterval.TotalMilliseconds)
+            {
+                // Nobody has counted while there was no connection, and this may be the first of a burst.
+                FollowDescriptors();
+            }
+
             connection?.Features.Set(new ClientConnection(connection, _limits));
             return connection;
         }
@@ -78,6 +88,7 @@ internal sealed class LimitedTransport(IConnectionListenerFactory sockets, Clien
         /// <summary>The node opens more files when it gets more replicas, and an operator can change the limit.</summary>
         private void FollowDescriptors()
         {
+            Volatile.Write(ref _countedAt, Environment.TickCount64);
             if (Descriptors.ConnectionsAllowed(_table.Count) is { } allowed)
             {
                 _table.LimitTo(allowed, Environment.TickCount64).ForEach(surplus => surplus.Close());

@@ -6,7 +6,7 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.EndToEnd.Benchmarks.Floods;
 
 /// <summary>Sends requests through the embedded API at a fixed rate, whether or not they are answered.</summary>
-/// <param name="kind">put, or a kind of request for the keys <c>big/0</c> to <c>big/63</c>.</param>
+/// <param name="kind">put, put-many, or a kind of request for the keys <c>big/0</c> to <c>big/63</c>.</param>
 /// <param name="bytes">Of the values of puts.</param>
 internal sealed class Flood(IKvStore store, string kind, int bytes)
 {
@@ -59,6 +59,8 @@ internal sealed class Flood(IKvStore store, string kind, int bytes)
             kind switch
             {
                 "put" => new Put(Key.FromText($"flood/{number % (4 * Keys)}"), _value),
+                "put-many" => new PutMany(
+                    [.. Enumerable.Range(0, PutMany.PutsMax).Select(key => new Put(Key.FromText($"tiny/{key}"), _value))]),
                 "get" => new Get(Big(number)),
                 "mixed" => (number % 4) switch
                 {

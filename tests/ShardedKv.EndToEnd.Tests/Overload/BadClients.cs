@@ -24,10 +24,13 @@ internal sealed class BadClients : IAsyncDisposable
 
     private readonly CancellationTokenSource _end = new();
     private readonly IPEndPoint _node;
+    private readonly string _since;
     private readonly Task _all;
 
-    public BadClients(Uri node, Misbehaviour how, int count)
+    /// <param name="since">The token for <see cref="Misbehaviour.FarBehind"/>.</param>
+    public BadClients(Uri node, Misbehaviour how, int count, string since = "")
     {
+        _since = since;
         _node = new IPEndPoint(IPAddress.Loopback, node.Port);
         _all = Task.WhenAll(Enumerable.Range(0, count).Select(number => Task.Run(() => RunAsync(how, number))));
     }
@@ -117,6 +120,10 @@ internal sealed class BadClients : IAsyncDisposable
                 var acquire = $$"""{"op":"acquire","lock":"l","holder":"{{number}}","expiresAfterMs":3000}""";
                 await SendAsync(socket, Json("/v1/lock?timeout=5s", acquire));
                 break;
+            case (Misbehaviour.FarBehind, _):
+                await SendAsync(socket, Head($"GET /v1/watch?since={_since}"));
+                await UntilBrokenAsync(socket);
+                return;
             case (Misbehaviour.Gone, var kind):
                 string[] requests = [Head("GET /v1/watch?prefix=medium"), Reads[0], Upload("PUT /v1/kv/gone", 9), ""];
                 await SendAsync(socket, requests[kind]);
@@ -179,6 +186,9 @@ public enum Misbehaviour
 
     /// <summary>They watch a key that changes and do not read, or wait for a lock.</summary>
     StalledWatchers,
+
+    /// <summary>They continue a watch of all keys from long ago, and do not read.</summary>
+    FarBehind,
 
     /// <summary>Their machines disappear in the middle of a request.</summary>
     Gone,

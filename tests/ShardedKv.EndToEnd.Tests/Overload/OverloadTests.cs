@@ -1,5 +1,8 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using ShardedKv.Client;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using Xunit.Abstractions;
 
 namespace ShardedKv.EndToEnd.Tests.Overload;
@@ -53,6 +56,26 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
             Report(await flood);
             Assert.Contains("Found", await flood);
         });
+
+    [SkippableFact]
+    public Task Watchers_that_are_far_behind_hold_up_nobody() => WithstandsAsync(() => _cluster.StandAlone, async node =>
+    {
+        using var client = new KvClient(new KvClientOptions([node.Address]));
+        var begun = (Watched)await client.Store.AskAsync(new Watch(KeyRange.All));
+        await _cluster.FloodAsync(_cluster.Embedded, "put", 60_000, rate: 0, TimeSpan.FromSeconds(1));
+
+        await using var behind = new BadClients(node.Address, Misbehaviour.FarBehind, 150, begun.Next.ToText());
+        _output.WriteLine(await GoodClients.AreServedAsync(node.Address, Time));
+    });
+
+    [SkippableFact]
+    public Task Requests_with_thousands_of_keys_cause_no_election() => WithstandsAsync(() => _cluster.StandAlone, async node =>
+    {
+        var flood = _cluster.FloodAsync(_cluster.Embedded, "put-many", 1, rate: 40, Time / 4);
+        _output.WriteLine(await GoodClients.AreServedAsync(node.Address, Time));
+        Report(await flood);
+        Assert.Contains("ManyAnswered", await flood);
+    });
 
     [SkippableFact]
     public Task A_client_node_that_stops_reading_holds_up_nobody() => WithstandsAsync(() => _cluster.StandAlone, async node =>

@@ -15,6 +15,9 @@ internal sealed class StatusEndpoint(IStoreDoor door)
     /// <summary>A node that does not answer within this time is shown without figures.</summary>
     private static readonly TimeSpan StatusDeadline = TimeSpan.FromSeconds(2);
 
+    /// <summary>Collecting metrics takes milliseconds. One at a time, many scrapers cannot take all threads.</summary>
+    private static readonly SemaphoreSlim Collecting = new(1);
+
     private static readonly byte[] LiveText = Encoding.UTF8.GetBytes("live\n");
     private static readonly byte[] ReadyText = Encoding.UTF8.GetBytes("ready\n");
 
@@ -26,7 +29,8 @@ internal sealed class StatusEndpoint(IStoreDoor door)
                 await StatusAsync(exchange, target.Timeout ?? StatusDeadline).ConfigureAwait(false);
                 break;
             case Resource.Metrics:
-                await exchange.ContentAsync(door.Metrics(), PrometheusText.MediaType).ConfigureAwait(false);
+                await exchange.ContentAsync(await MetricsAsync(exchange.Gone).ConfigureAwait(false), PrometheusText.MediaType)
+                    .ConfigureAwait(false);
                 break;
             case Resource.OpenApi:
                 await exchange.ContentAsync(OpenApiText.Utf8, "application/json").ConfigureAwait(false);
@@ -41,6 +45,21 @@ internal sealed class StatusEndpoint(IStoreDoor door)
             default:
                 await ReadinessAsync(exchange).ConfigureAwait(false);
                 break;
+        }
+    }
+
+    private async Task<byte[]> MetricsAsync(CancellationToken gone)
+    {
+        await Collecting.WaitAsync(gone).ConfigureAwait(false);
+        try
+        {
+            // Otherwise a connection with many scrapes in a row would keep its thread.
+            await Task.Yield();
+            return door.Metrics();
+        }
+        finally
+        {
+            Collecting.Release();
         }
     }
 
