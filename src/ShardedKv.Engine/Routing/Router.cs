@@ -265,7 +265,7 @@ public sealed class Router<TClient>
 
         if (request.Attempts == 0 && Gathering.Of(request.Request, _newId, _meta.FeatureLevel) is { } gathering)
         {
-            if (!gathering.IsScan || _scans < _options.ScansMax)
+            if (!gathering.IsScan || _scans < _options.ScansMaxOver(_configuration.Shards.Length))
             {
                 Begin(request, gathering, now);
             }

@@ -20,6 +20,9 @@ public sealed record RouterOptions
     /// <summary>Scans under way at once, each a request to every shard; the next one waits. What they show is in memory until it is answered.</summary>
     public int ScansMax { get; init; } = 16;
 
+    /// <summary>With more than 256 shards fewer scans run at once, so that their parts do not flood the replicas.</summary>
+    internal int ScansMaxOver(int shards) => (int)Math.Min(ScansMax, Math.Max(2, 256L * ScansMax / shards));
+
     /// <summary>As <see cref="AttemptTimeout"/>, for a part of a scan, or one of many keys: it may wait for others, and asked again it would only be done twice.</summary>
     public TimeSpan ScanTimeout { get; init; } = TimeSpan.FromSeconds(5);
 
