@@ -7,6 +7,7 @@ using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Nodes;
 
@@ -19,6 +20,7 @@ internal sealed class ReplicaStarter(
 
     private readonly Action<Action> _onDisk = DiskThreads.Of(context.System);
     private readonly Action<Action> _onScan = new FewAtOnce(DiskThreads.Of(context.System), ScansAtOnce).Do;
+    private readonly DiskRoom _room = new(settings.Node.Value, settings.DiskFreeBytesMin);
     private readonly Dictionary<GroupId, ReplicaLocations> _locations = [];
     private MetaState? _meta;
 
@@ -45,6 +47,7 @@ internal sealed class ReplicaStarter(
             Counters = meter.Group(group),
             OnDisk = _onDisk,
             OnScan = _onScan,
+            Room = _room,
         };
         if (replica.Restarts > 0)
         {

@@ -12,6 +12,7 @@ using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -113,14 +114,14 @@ internal sealed class GroupStore : IDisposable
     /// <summary>From any thread; the caller has made sure that the store is new enough.</summary>
     /// <returns>Null when the shard is not served here. What it is of is this moment, whatever happens to the store.</returns>
     /// <exception cref="StoreException">The store cannot be read, or the disk refused the export's file.</exception>
-    public OpenExport? OpenExport(ShardId shard, ClusterId cluster)
+    public OpenExport? OpenExport(ShardId shard, ClusterId cluster, DiskRoom room)
     {
         var held = HoldLong();
         try
         {
             if (held.Generation.Shards?.Export(shard, cluster, held.Snapshot) is { } export)
             {
-                return new OpenExport(export, held, Files.Export());
+                return Exports.OpenExport.Within(room, export, held, Files.Export());
             }
         }
         catch

@@ -4,6 +4,7 @@ using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -30,6 +31,9 @@ internal sealed record ReplicaSpec(
 
     /// <summary>The same for scans, of which a node does few at a time.</summary>
     public Action<Action> OnScan { get; init; } = work => _ = Task.Run(work);
+
+    /// <summary>The disk space for snapshots and exports, which all replicas of a node share.</summary>
+    public DiskRoom Room { get; init; } = DiskRoom.Unlimited;
 
     public GroupReplicaOptions Options => OptionsOf(Settings);
 

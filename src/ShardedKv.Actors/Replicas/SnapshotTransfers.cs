@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Snapshots;
@@ -13,6 +14,8 @@ namespace ShardedKv.Actors.Replicas;
 /// the replica. Nothing here waits.</summary>
 internal sealed class SnapshotTransfers
 {
+    private static readonly TimeSpan NoRoomLogInterval = TimeSpan.FromMinutes(5);
+
     private readonly ReplicaSpec _spec;
     private readonly GroupStore _store;
     private readonly IActorRef _applier;
@@ -22,6 +25,7 @@ internal sealed class SnapshotTransfers
     private IActorRef _fetcher = ActorRefs.Nobody;
     private string? _staged;
     private int _fetches;
+    private long? _noRoomLoggedAt;
 
     public SnapshotTransfers(ReplicaSpec spec, GroupStore store, IActorRef applier, IActorContext context, ILoggingAdapter log)
     {
@@ -33,7 +37,7 @@ internal sealed class SnapshotTransfers
         Func<HeldStore> hold = store.HoldLong;
         Func<SnapshotId, string> pathOf = store.Files.Snapshot;
         _source = context.ActorOf(
-            Props.Create(() => new SnapshotSource(spec.Group, spec.Replica, hold, pathOf, spec.Settings.Snapshot)).OnDiskThreads(), "snapshots");
+            Props.Create(() => new SnapshotSource(spec.Group, spec.Replica, hold, pathOf, spec.Settings.Snapshot, spec.Room)).OnDiskThreads(), "snapshots");
     }
 
     /// <param name="effect">Of those that are about snapshots.</param>
@@ -85,6 +89,10 @@ internal sealed class SnapshotTransfers
                 _spec.Counters.SnapshotsMade.Add();
                 replica.SnapshotMade(made.Id, made.Position);
                 break;
+            case StoreEvent.SnapshotNotMade { LacksRoom: true } notMade:
+                LogNoRoom(notMade.Reason);
+                replica.SnapshotNotMade(notMade.Id);
+                break;
             case StoreEvent.SnapshotNotMade notMade:
                 _log.Warning("Group {0}: {1} was not made, and is tried again while a replica wants it: {2}", _spec.Group, notMade.Id, notMade.Reason);
                 replica.SnapshotNotMade(notMade.Id);
@@ -92,6 +100,11 @@ internal sealed class SnapshotTransfers
             case StoreEvent.Staged staged:
                 EndFetch(staged.Path);
                 replica.SnapshotStaged(staged.Id);
+                break;
+            case StoreEvent.NotInstalled { LacksRoom: true } failed:
+                LogNoRoom(failed.Reason);
+                EndFetch(null);
+                replica.SnapshotFailed(failed.Id);
                 break;
             case StoreEvent.NotInstalled failed:
                 _log.Error("Replica {0} of {1} could not take {2}; its store is as before: {3}", _spec.Replica, _spec.Group, failed.Id, failed.Reason);
@@ -115,11 +128,21 @@ internal sealed class SnapshotTransfers
         {
             var (spec, path, wanted) = (_spec, _store.Files.Stage(snapshot.Id), WantedSnapshot.Of(snapshot));
             _fetcher = _context.ActorOf(
-                Props.Create(() => new SnapshotFetcher(spec.Group, spec.Replica, wanted, link, path, spec.Settings.Snapshot, spec.Settings.Store.MayUpgrade())).OnDiskThreads(), $"fetch-{++_fetches}");
+                Props.Create(() => new SnapshotFetcher(spec.Group, spec.Replica, wanted, link, path, spec.Settings.Snapshot, spec.Settings.Store.MayUpgrade(), spec.Room)).OnDiskThreads(), $"fetch-{++_fetches}");
         }
         else
         {
             _context.Self.Tell(new StoreEvent.NotInstalled(snapshot.Id, $"this node has no link to the node of {snapshot.Source}"));
+        }
+    }
+
+    private void LogNoRoom(string reason)
+    {
+        if (_noRoomLoggedAt is not { } last || Stopwatch.GetElapsedTime(last) >= NoRoomLogInterval)
+        {
+            _noRoomLoggedAt = Stopwatch.GetTimestamp();
+            var pause = _spec.Settings.Snapshot.NoRoomPause.TotalSeconds;
+            _log.Warning("{0} Make room there; the node tries again every {1} s.", reason, pause);
         }
     }
 

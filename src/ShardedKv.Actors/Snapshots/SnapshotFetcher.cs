@@ -13,13 +13,15 @@ namespace ShardedKv.Actors.Snapshots;
 /// <param name="mayUpgrade">The store's file may have the newest format.</param>
 #pragma warning disable CA1001 // An actor disposes in PostStop.
 internal sealed class SnapshotFetcher(
-    GroupId group, ReplicaId self, WantedSnapshot snapshot, IActorRef link, string stagedPath, SnapshotSettings settings, bool mayUpgrade)
+    GroupId group, ReplicaId self, WantedSnapshot snapshot, IActorRef link, string stagedPath, SnapshotSettings settings, bool mayUpgrade,
+    DiskRoom room)
     : UntypedActor, IWithTimers
 #pragma warning restore CA1001
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly SnapshotFetch _fetch = new(settings.Fetch);
     private SnapshotStaging? _staging;
+    private DiskRoom.Claimed? _claim;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -30,7 +32,7 @@ internal sealed class SnapshotFetcher(
     }
 
     // Unfinished, it is deleted: the process may go on without this replica.
-    protected override void PostStop() => _staging?.Dispose();
+    protected override void PostStop() => Release();
 
     protected override void OnReceive(object message)
     {
@@ -50,6 +52,10 @@ internal sealed class SnapshotFetcher(
                     Unhandled(message);
                     break;
             }
+        }
+        catch (StoreException failure) when (failure.InnerException is NoRoomException noRoom)
+        {
+            FailAfterPause(noRoom.Message);
         }
         catch (Exception failure) when (failure is StoreException or IOException or UnauthorizedAccessException)
         {
@@ -76,6 +82,7 @@ internal sealed class SnapshotFetcher(
             case FetchEffect.Begin begin:
                 return Begin(begin.Manifest);
             case FetchEffect.Add add:
+                _claim!.Take(add.Record.Length);
                 return _staging!.TryAdd(add.Record) ? _fetch.Added() : Damaged($"chunk {add.Number}");
             case FetchEffect.Finish:
                 _staging!.Finish();
@@ -107,6 +114,7 @@ internal sealed class SnapshotFetcher(
             return new FetchEffect.Fail($"its source calls {manifest} by that name");
         }
 
+        _claim = room.Claim(stagedPath, manifest.Bytes, $"receive a copy of group {group}");
         _staging = new SnapshotStaging(manifest, stagedPath, mayUpgrade);
         _log.Info("Replica {0} of {1} fetches {2}: {3} bytes in {4} chunks", self, group, snapshot, manifest.Bytes, manifest.Chunks);
         return _fetch.Begun(manifest.Chunks);
@@ -122,6 +130,30 @@ internal sealed class SnapshotFetcher(
     {
         Context.Parent.Tell(new StoreEvent.NotInstalled(snapshot.Id, reason));
         Context.Stop(Self);
+    }
+
+    /// <summary>The next fetch begins as soon as this one has failed, so the failure is reported late.</summary>
+    private void FailAfterPause(string reason)
+    {
+        Release();
+        Timers.CancelAll();
+        var failed = new StoreEvent.NotInstalled(snapshot.Id, reason, LacksRoom: true);
+        Timers.StartSingleTimer(nameof(FailAfterPause), failed, settings.NoRoomPause);
+        Become(message =>
+        {
+            if (message is StoreEvent.NotInstalled)
+            {
+                Context.Parent.Tell(message);
+                Context.Stop(Self);
+            }
+        });
+    }
+
+    private void Release()
+    {
+        _claim?.Dispose();
+        _staging?.Dispose();
+        _staging = null;
     }
 
     private sealed class RetryDue

@@ -22,6 +22,9 @@ internal sealed record SnapshotSettings
     /// <summary>Damaged chunks in one fetch that are fetched again; one more, and the fetch fails.</summary>
     public int DamagedMax { get; init; } = 8;
 
+    /// <summary>The pause after a snapshot for which the disk had no room. It has no setting.</summary>
+    public TimeSpan NoRoomPause { get; init; } = TimeSpan.FromSeconds(10);
+
     public FetchOptions Fetch => new() { WindowChunks = WindowChunks, Retry = Retry, TriesMax = TriesMax, DamagedMax = DamagedMax };
 
     /// <exception cref="SettingsException">A value is missing or out of range.</exception>

@@ -14,7 +14,8 @@ namespace ShardedKv.Actors.Snapshots;
 /// <param name="pathOf">Of a snapshot's file.</param>
 #pragma warning disable CA1001 // An actor disposes in PostStop.
 internal sealed class SnapshotSource(
-    GroupId group, ReplicaId self, Func<HeldStore> hold, Func<SnapshotId, string> pathOf, SnapshotSettings settings)
+    GroupId group, ReplicaId self, Func<HeldStore> hold, Func<SnapshotId, string> pathOf, SnapshotSettings settings,
+    DiskRoom room)
     : UntypedActor, IWithTimers
 #pragma warning restore CA1001
 {
@@ -26,6 +27,7 @@ internal sealed class SnapshotSource(
     private readonly Queue<SnapshotId> _toMake = new();
     private Task? _making;
     private bool _serves;
+    private bool _waitsForRoom;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -52,6 +54,10 @@ internal sealed class SnapshotSource(
             case Written written:
                 Take(written);
                 break;
+            case PauseIsOver:
+                _waitsForRoom = false;
+                MakeNext();
+                break;
             case Drop drop:
                 Forget(drop.Id);
                 break;
@@ -73,7 +79,7 @@ internal sealed class SnapshotSource(
 
     private void MakeNext()
     {
-        if (_making is not null || !_toMake.TryDequeue(out var id))
+        if (_making is not null || _waitsForRoom || !_toMake.TryDequeue(out var id))
         {
             return;
         }
@@ -88,7 +94,13 @@ internal sealed class SnapshotSource(
         try
         {
             using var held = hold();
-            return new Written(id, SnapshotWriter.Write(held.Snapshot, id, group, pathOf(id), settings.ChunkBytes, stop), null);
+            using var claim = room.Claim(held.Generation.Path, CopySize.OfStore(held), $"send a copy of group {group}");
+            var file = SnapshotWriter.Write(held.Snapshot, id, group, pathOf(id), settings.ChunkBytes, claim, stop);
+            return new Written(id, file, null);
+        }
+        catch (StoreException failure) when (failure.InnerException is NoRoomException noRoom)
+        {
+            return new Written(id, null, noRoom.Message, LacksRoom: true);
         }
         catch (Exception failure)
         {
@@ -100,6 +112,12 @@ internal sealed class SnapshotSource(
     private void Take(Written written)
     {
         _making = null;
+        if (written.LacksRoom)
+        {
+            _waitsForRoom = true;
+            Timers.StartSingleTimer(nameof(PauseIsOver), PauseIsOver.Instance, settings.NoRoomPause);
+        }
+
         var isAsked = AskedSnapshot.Is(written.Id);
         if (written.File is { } file)
         {
@@ -121,7 +139,7 @@ internal sealed class SnapshotSource(
         {
             Context.Parent.Tell(written.File is { } made
                 ? new StoreEvent.SnapshotMade(written.Id, made.Manifest.Position)
-                : new StoreEvent.SnapshotNotMade(written.Id, written.Reason!));
+                : new StoreEvent.SnapshotNotMade(written.Id, written.Reason!, written.LacksRoom));
         }
 
         MakeNext();
@@ -205,7 +223,12 @@ internal sealed class SnapshotSource(
 
     internal sealed record Drop(SnapshotId Id);
 
-    private sealed record Written(SnapshotId Id, SnapshotFile? File, string? Reason);
+    private sealed record Written(SnapshotId Id, SnapshotFile? File, string? Reason, bool LacksRoom = false);
+
+    private sealed class PauseIsOver
+    {
+        public static readonly PauseIsOver Instance = new();
+    }
 
     private sealed class AskedIsOver
     {

@@ -17,12 +17,12 @@ internal abstract record StoreEvent : IDeadLetterSuppression
 
     internal sealed record SnapshotMade(SnapshotId Id, LogPosition Position) : StoreEvent;
 
-    internal sealed record SnapshotNotMade(SnapshotId Id, string Reason) : StoreEvent;
+    internal sealed record SnapshotNotMade(SnapshotId Id, string Reason, bool LacksRoom = false) : StoreEvent;
 
     /// <param name="Path">Of the staged store.</param>
     internal sealed record Staged(SnapshotId Id, string Path) : StoreEvent;
 
-    internal sealed record NotInstalled(SnapshotId Id, string Reason) : StoreEvent;
+    internal sealed record NotInstalled(SnapshotId Id, string Reason, bool LacksRoom = false) : StoreEvent;
 
     internal sealed record Swapped(SnapshotId Id) : StoreEvent;
 }

@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Globalization;
 using System.Text.Json;
 using ShardedKv.Client;
@@ -14,8 +15,16 @@ namespace ShardedKv.Cli.Backups;
 /// as long as <paramref name="patience"/> passes without success.</summary>
 internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) : IDisposable
 {
+    /// <summary>A refusal that names one of these settings may last until the operator acts.</summary>
+    private static readonly string[] SettingsToWarnOf =
+        ["sharded-kv.node.http-address", "sharded-kv.disk.free-bytes-min"];
+
+    private readonly ConcurrentDictionary<string, bool> _warnedOf = new();
     private readonly ClusterHttp _cluster = new(options);
     private readonly KvClient _keys = new(options with { Timeout = patience });
+
+    /// <summary>Is told at once of a refusal that may need the operator, once for each cause. Retries go on.</summary>
+    public Func<string, Task> Warn { get; init; } = _ => Task.CompletedTask;
 
     /// <exception cref="TransferException">No node can be reached, which is said at once; or none knows it for longer than the patience lasts.</exception>
     public async Task<ConfigurationDocument> ConfigurationAsync(CancellationToken cancellation)
@@ -117,11 +126,25 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     {
         var leader = shard is { } number ? _cluster.Nodes.LeaderOf(number) : null;
         leader = options.Nodes.Select(NodeAddress.RootOf).FirstOrDefault(given => given == leader);
-        var verdict = await _cluster.AskAsync(patience, attempt => TryAsync(ask, attempt), cancellation, leader).ConfigureAwait(false);
+        var verdict = await _cluster.AskAsync(patience, AskAndWarnAsync, cancellation, leader).ConfigureAwait(false);
         return verdict is Verdict<T>.Settled settled
             ? settled.Value
             : throw new TransferException(
                 ExitCode.Unavailable, $"no node served {what} within {patience.TotalSeconds} s: {verdict.Said}");
+
+        async Task<Verdict<T>> AskAndWarnAsync(Attempt attempt)
+        {
+            var outcome = await TryAsync(ask, attempt).ConfigureAwait(false);
+            if (outcome is Verdict<T>.Elsewhere { Said: { } said }
+                && SettingsToWarnOf.FirstOrDefault(name => said.Contains(name, StringComparison.Ordinal)) is { } setting
+                && _warnedOf.TryAdd(setting, true))
+            {
+                await Warn($"Still trying to get {what}, for up to {patience.TotalSeconds} s: {said}")
+                    .ConfigureAwait(false);
+            }
+
+            return outcome;
+        }
     }
 
     /// <summary>What came is not whole: the connection was broken off, or a proxy's page came instead.</summary>

@@ -37,7 +37,7 @@ internal static class BackupVerb
     {
         var time = TimeProvider.System;
         var began = time.GetTimestamp();
-        using var cluster = new ClusterClient(options, patience);
+        using var cluster = new ClusterClient(options, patience) { Warn = ErrorOutput.WarnAsync };
         var run = new BackupRun(cluster, ProgressView.ForConsole(), time);
         var manifest = await run.RunAsync(path, cancellation).ConfigureAwait(false);
         await Output.LineAsync(string.Create(

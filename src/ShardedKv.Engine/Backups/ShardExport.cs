@@ -24,6 +24,9 @@ public sealed class ShardExport
 
     public BackupHeader Header { get; }
 
+    /// <summary>What the stored keys of all its rows begin with.</summary>
+    internal byte[] ValuePrefix => valuePrefix;
+
     /// <summary>In rising order of their keys. Lazy; ends with the snapshot. One whose time is over is there until the log has removed it, so that the shard's revision says which rows
     /// there are.</summary>
     public IEnumerable<BackupRow> Rows() =>

@@ -16,14 +16,16 @@ public sealed class SnapshotWriter : IDisposable
 
     private readonly SafeFileHandle file;
     private readonly int chunkBytes;
+    private readonly DiskRoom.Claimed? room;
     private readonly byte[] buffer;
     private readonly IncrementalHash hash = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
     private int filled;
     private int chunks;
     private long bytes;
 
-    private SnapshotWriter(SafeFileHandle file, int chunkBytes)
+    private SnapshotWriter(SafeFileHandle file, int chunkBytes, DiskRoom.Claimed? room)
     {
+        this.room = room;
         this.file = file;
         this.chunkBytes = chunkBytes;
         buffer = new byte[SnapshotChunk.HeaderBytes + chunkBytes];
@@ -34,7 +36,13 @@ public sealed class SnapshotWriter : IDisposable
     /// <exception cref="StoreException">The store or the disk refused; <see cref="StoreFailure.DiskFull"/> when there is no space.</exception>
     /// <exception cref="OperationCanceledException">Nobody waits for it any more.</exception>
     public static SnapshotFile Write(
-        IStoreSnapshot snapshot, SnapshotId id, GroupId group, string path, int chunkBytes, CancellationToken stop)
+        IStoreSnapshot snapshot, SnapshotId id, GroupId group, string path, int chunkBytes, CancellationToken stop) =>
+        Write(snapshot, id, group, path, chunkBytes, null, stop);
+
+    /// <summary>The same within the room that was claimed for it; null: there is no limit.</summary>
+    internal static SnapshotFile Write(
+        IStoreSnapshot snapshot, SnapshotId id, GroupId group, string path, int chunkBytes, DiskRoom.Claimed? room,
+        CancellationToken stop)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(chunkBytes, SnapshotManifest.ChunkBytesMin);
         ArgumentOutOfRangeException.ThrowIfGreaterThan(chunkBytes, SnapshotManifest.ChunkBytesMax);
@@ -43,7 +51,7 @@ public sealed class SnapshotWriter : IDisposable
         {
             PrivateFiles.CreateDirectory(Path.GetDirectoryName(path)!);
             file = PrivateFiles.CreateHandle(path, FileMode.Create, FileShare.Read);
-            using var writer = new SnapshotWriter(file, chunkBytes);
+            using var writer = new SnapshotWriter(file, chunkBytes, room);
             var hash = writer.Copy(snapshot, stop);
             return new SnapshotFile(path, file, new SnapshotManifest(id, group, snapshot.Applied, chunkBytes, writer.bytes, hash));
         }
@@ -105,6 +113,7 @@ public sealed class SnapshotWriter : IDisposable
         var record = buffer.AsSpan(0, SnapshotChunk.HeaderBytes + filled);
         SnapshotChunk.Seal(chunks, record);
         hash.AppendData(record[SnapshotChunk.HeaderBytes..]);
+        room?.Take(record.Length);
         RandomAccess.Write(file, record, (long)chunks * buffer.Length);
         chunks++;
         bytes += filled;

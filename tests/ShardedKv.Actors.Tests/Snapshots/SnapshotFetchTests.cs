@@ -12,6 +12,8 @@ namespace ShardedKv.Actors.Tests.Snapshots;
 /// <summary>A snapshot's way between two replicas, over a wire that loses and damages.</summary>
 public sealed class SnapshotFetchTests : IAsyncLifetime
 {
+    private const long Reserve = 256 << 20;
+
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private static readonly SnapshotId Id = new(9);
     private static readonly SnapshotSettings Settings = new()
@@ -21,6 +23,7 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
         Retry = TimeSpan.FromMilliseconds(100),
         TriesMax = 600,
         DamagedMax = 2,
+        NoRoomPause = TimeSpan.FromMilliseconds(500),
     };
 
     private readonly ActorSystem _system = ActorSystem.Create("snapshots", "akka.loglevel = OFF");
@@ -28,6 +31,8 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
     private readonly List<GroupUnderTest> _fetching = [];
     private readonly Channel<StoreEvent> _sourceNews = Channel.CreateUnbounded<StoreEvent>();
     private readonly List<SnapshotStep.AskChunks> _asked = [];
+    private long _freeBytes = Reserve;
+    private DiskRoom _room = null!;
     private IActorRef _source = null!;
     private SnapshotReference _snapshot = null!;
 
@@ -38,9 +43,11 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
             _held.Put(1, i, $"key{i}", new string((char)('a' + (i % 26)), 2_000));
         }
 
+        await FlushAsync();
+        _room = new DiskRoom("n1", Reserve, _ => Interlocked.Read(ref _freeBytes));
         Func<HeldStore> hold = _held.Store.Hold;
         Func<SnapshotId, string> pathOf = _held.Store.Files.Snapshot;
-        _source = Host(_sourceNews, Props.Create(() => new SnapshotSource(GroupUnderTest.Group, new ReplicaId(1), hold, pathOf, Settings)));
+        _source = Host(_sourceNews, Props.Create(() => new SnapshotSource(GroupUnderTest.Group, new ReplicaId(1), hold, pathOf, Settings, _room)));
         _source.Tell(new SnapshotSource.Make(Id));
         var made = Assert.IsType<StoreEvent.SnapshotMade>(await NextAsync(_sourceNews));
         Assert.Equal((Id, _held.Applied), (made.Id, made.Position));
@@ -62,6 +69,44 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
         AssertInstalls(group, await NextAsync(news));
 
         Assert.All(_asked, ask => Assert.InRange(ask.Count, 1, 4));
+    }
+
+    [Fact]
+    public async Task A_snapshot_without_room_is_refused_and_is_made_after_a_pause_when_there_is_room()
+    {
+        Interlocked.Exchange(ref _freeBytes, (Reserve / 2) + 50_000);
+        var began = TimeProvider.System.GetTimestamp();
+        _source.Tell(new SnapshotSource.Make(new SnapshotId(10)));
+
+        var refused = Assert.IsType<StoreEvent.SnapshotNotMade>(await NextAsync(_sourceNews));
+        Assert.True(refused.LacksRoom);
+        Assert.Contains("n1 needs about 129 MiB of free disk space to send a copy of group g1", refused.Reason);
+        Assert.False(File.Exists(_held.Store.Files.Snapshot(refused.Id)));
+
+        Interlocked.Exchange(ref _freeBytes, Reserve);
+        _source.Tell(new SnapshotSource.Make(new SnapshotId(11)));
+        Assert.IsType<StoreEvent.SnapshotMade>(await NextAsync(_sourceNews));
+        Assert.True(TimeProvider.System.GetElapsedTime(began) > Settings.NoRoomPause / 2);
+    }
+
+    [Theory, InlineData(0), InlineData(5)]
+    public async Task A_fetch_that_runs_out_of_room_fails_and_leaves_nothing(int chunk)
+    {
+        var (group, news) = Fetch(sent =>
+        {
+            if (chunk == 0 || (sent.Step as SnapshotStep.Chunk)?.Number == chunk)
+            {
+                Interlocked.Exchange(ref _freeBytes, Reserve / 2);
+            }
+
+            return sent;
+        });
+
+        var refused = Assert.IsType<StoreEvent.NotInstalled>(await NextAsync(news));
+
+        Assert.True(refused.LacksRoom);
+        Assert.Contains("to receive a copy of group g1", refused.Reason);
+        await AssertNothingStagedAsync(group);
     }
 
     [Fact]
@@ -228,8 +273,14 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
         var wire = _system.ActorOf(Props.Create(() => new FaultyWire(noting, source, receiver)));
         var path = group.Store.Files.Stage(Id);
         fetcher.SetResult(Host(news, Props.Create(
-            () => new SnapshotFetcher(GroupUnderTest.Group, new ReplicaId(2), WantedSnapshot.Of(snapshot), wire, path, settings, true))));
+            () => new SnapshotFetcher(GroupUnderTest.Group, new ReplicaId(2), WantedSnapshot.Of(snapshot), wire, path, settings, true, _room))));
         return (group, news);
+    }
+
+    private async Task FlushAsync()
+    {
+        using var held = _held.Store.Hold();
+        await held.Generation.Store.FlushAsync();
     }
 
     private IActorRef Host(Channel<StoreEvent> news, Props child)

@@ -107,6 +107,29 @@ public sealed class BackupTests : IDisposable
     }
 
     [Fact]
+    public async Task A_missing_http_address_is_named_once_while_the_backup_keeps_trying()
+    {
+        await using var source = await StoreInProcess.StartAsync(1);
+        var asked = 0;
+        source.ExportInstead = _ => Interlocked.Increment(ref asked) <= 3 ? new ExportAnswer.Elsewhere(null) : null;
+        var warnings = new List<(int Asked, string Line)>();
+        using var cluster = new ClusterClient(new([source.Address]), Patience)
+        {
+            Warn = line =>
+            {
+                warnings.Add((asked, line));
+                return Task.CompletedTask;
+            },
+        };
+
+        var view = new ProgressLines(TextWriter.Null, TimeProvider.System);
+        await new BackupRun(cluster, view, TimeProvider.System).RunAsync(Sub("b"), default);
+
+        Assert.Equal(1, Assert.Single(warnings).Asked);
+        Assert.Contains("set sharded-kv.node.http-address", warnings[0].Line, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_backup_that_cannot_be_made_is_given_up_and_is_none()
     {
         await using var source = await StoreInProcess.StartAsync(2);

@@ -1,6 +1,7 @@
 using System.Net;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Node.Tests.Fakes;
+using ShardedKv.Storage;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Node.Tests.Http;
@@ -30,6 +31,20 @@ public sealed class ExportRelayTests : IDisposable
 
         Assert.Equal(shard.Export().Pieces().SelectMany(piece => piece), export);
         Assert.Equal(HttpStatusCode.OK, head.StatusCode);
+    }
+
+    [Fact]
+    public async Task The_lack_of_room_on_the_other_node_is_passed_on()
+    {
+        await using var leader = await ServedDoor.StartAsync();
+        var full = new StoreException(StoreFailure.DiskFull, "store.db", "full", new IOException("n2 needs room."));
+        leader.Door.Export = _ => new ExportAnswer.Ready(() => throw full);
+        await using var asked = await PointingToAsync(leader.Address);
+
+        using var answer = await _http.GetAsync(new Uri(asked.Address, Export));
+
+        Assert.Equal(HttpStatusCode.ServiceUnavailable, answer.StatusCode);
+        Assert.Contains("now. n2 needs room.", await answer.Content.ReadAsStringAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using System.Text.Json;
 using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http.Endpoints;
@@ -15,6 +16,8 @@ internal static class ExportRelay
 
     /// <summary>A node without a replica names any node with one, and that node names the leader.</summary>
     private const int NodesAskedMax = 2;
+
+    private const int ProblemBytesMax = 4096;
 
     /// <summary>How long the other node may send nothing. It is below the 30 s that <c>skv</c> waits.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(20);
@@ -50,7 +53,8 @@ internal static class ExportRelay
                 await CopyAsync(answer.Content, exchange, silence).ConfigureAwait(false);
                 return true;
             case HttpStatusCode.ServiceUnavailable:
-                var later = ReplyProblems.NotServing("The node that has the shard cannot export it now. Try again.");
+                var reason = await DetailOfAsync(answer.Content, silence.Token).ConfigureAwait(false) ?? "Try again.";
+                var later = ReplyProblems.NotServing($"The node that has the shard cannot export it now. {reason}");
                 await exchange.ProblemAsync(later).ConfigureAwait(false);
                 return true;
             default:
@@ -82,6 +86,27 @@ internal static class ExportRelay
         }
 
         return null;
+    }
+
+    /// <returns>Null if the body is no problem document with a detail.</returns>
+    private static async Task<string?> DetailOfAsync(HttpContent content, CancellationToken stop)
+    {
+        if (content.Headers.ContentType?.MediaType != Problem.MediaType)
+        {
+            return null;
+        }
+
+        try
+        {
+            await content.LoadIntoBufferAsync(ProblemBytesMax, stop).ConfigureAwait(false);
+            using var problem = JsonDocument.Parse(await content.ReadAsByteArrayAsync(stop).ConfigureAwait(false));
+            return problem.RootElement.TryGetProperty("detail", out var detail) ? detail.GetString() : null;
+        }
+        catch (Exception failure) when (failure is JsonException or InvalidOperationException
+            || IsOfConnection(failure))
+        {
+            return null;
+        }
     }
 
     /// <summary>Only the store's own redirect is followed, and not one to an application's login page.</summary>

@@ -110,6 +110,13 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         {
             open = ready.Open();
         }
+        catch (StoreException failure) when (failure.Failure == StoreFailure.DiskFull)
+        {
+            // Not 507, which ends a backup: the room may be back as soon as another export has ended.
+            var reason = (failure.InnerException ?? failure).Message;
+            await exchange.ProblemAsync(ReplyProblems.NotServing(reason)).ConfigureAwait(false);
+            return;
+        }
         catch (Exception failure) when (failure is StoreException or ObjectDisposedException)
         {
             await exchange.ProblemAsync(ReplyProblems.NotServing($"The store cannot be read: {failure.Message}")).ConfigureAwait(false);
