@@ -44,5 +44,11 @@ internal sealed class NodeMemory
         meter.CreateObservableGauge(
             "shardedkv.memory.logs", () => new Measurement<long>(Logs.Held, node), "By",
             "Memory that the replicas' logs take");
+        meter.CreateObservableGauge(
+            "shardedkv.memory.heap", () => new Measurement<long>(GC.GetTotalMemory(forceFullCollection: false), node),
+            "By", "The process's managed heap, with its garbage");
+        meter.CreateObservableCounter(
+            "shardedkv.memory.pause_time", () => new Measurement<double>(GC.GetTotalPauseDuration().TotalSeconds, node),
+            "s", "Time for which the garbage collector has stopped the process");
     }
 }

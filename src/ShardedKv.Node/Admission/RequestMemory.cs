@@ -86,7 +86,9 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
     /// <exception cref="NoRoomException">There was no room in time.</exception>
     public async ValueTask GrowBodyAsync(long bufferBytes, long lengthMax)
     {
-        if (!_isBodyReserved && bufferBytes > MemoryCosts.Covered && !_body.TryResize(MemoryUse.Arriving, bufferBytes))
+        // While others wait, a body that is read now would likely be refused in the end, and only make garbage.
+        if (!_isBodyReserved && bufferBytes > MemoryCosts.Covered
+            && (limits.Memory.HasWaiters || !_body.TryResize(MemoryUse.Arriving, bufferBytes)))
         {
             await ReserveBodyAsync(lengthMax).ConfigureAwait(false);
         }

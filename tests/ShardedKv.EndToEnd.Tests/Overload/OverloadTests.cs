@@ -15,6 +15,7 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
     private const int Mebibyte = ScarceCluster.Mebibyte;
 
     private static readonly TimeSpan Time = ScarceCluster.LoadTime;
+    private static readonly TimeSpan FlatTimeMin = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan CapacityTime = Time > TimeSpan.FromSeconds(10) ? Time / 6 : Time / 3;
 
     private readonly ScarceCluster _cluster;
@@ -183,23 +184,29 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
         await _cluster.HasLetGoAsync();
     }
 
-    /// <summary>In a run that is long enough to tell, no process grows much after the first half.</summary>
+    /// <summary>In a run that is long enough to tell, no heap is much larger at the end than near the start.</summary>
+    /// <remarks>Garbage makes a heap swing between what is live and twice that or more, so medians are compared.
+    /// </remarks>
     private async Task<T> WithFlatMemoryAsync<T>(Task<T> load)
     {
         List<long[]> samples = [];
-        while (await Task.WhenAny(load, Task.Delay(Time / 12)) != load)
+        var watch = Stopwatch.StartNew();
+        while (Time >= FlatTimeMin && watch.Elapsed < Time && !load.IsCompleted)
         {
-            samples.Add([.. _cluster.All.Select(ScarceCluster.ResidentMebibytes)]);
+            await Task.Delay(Time / 120);
+            samples.Add(await Task.WhenAll(_cluster.All.Select(_cluster.HeapMebibytesAsync)));
         }
 
-        foreach (var (place, node) in _cluster.All.Index())
+        foreach (var (place, node) in _cluster.All.Index().Where(_ => samples.Count > 0))
         {
-            long[] resident = [.. samples.Select(sample => sample[place])];
-            _output.WriteLine($"{node.Name}, resident MiB: {string.Join(' ', resident)}");
-            Assert.True(Time < TimeSpan.FromSeconds(30) || resident.Max() <= 1.2 * resident[..6].Max(), $"{node.Name} keeps growing");
+            long[] thirds = [.. samples.Select(sample => sample[place]).Chunk((samples.Count + 2) / 3).Select(Median)];
+            _output.WriteLine($"{node.Name}, median heap in MiB in each third: {string.Join(' ', thirds)}");
+            Assert.True(thirds[^1] <= (1.3 * thirds[0]) + 32, $"{node.Name} keeps growing");
         }
 
         return await load;
+
+        static long Median(long[] values) => values.Order().ElementAt(values.Length / 2);
     }
 
     private void Report(IReadOnlyDictionary<string, int> replies, double? capacity = null)

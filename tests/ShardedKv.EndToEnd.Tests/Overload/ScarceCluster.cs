@@ -105,6 +105,13 @@ public sealed partial class ScarceCluster : IAsyncLifetime, IDisposable
         return (await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<Dictionary<string, int>>())!;
     }
 
+    internal async Task<long> HeapMebibytesAsync(TestNode node)
+    {
+        var line = (await _http.GetStringAsync(new Uri(node.Address, "/metrics"))).Split('\n')
+            .Single(line => line.StartsWith("shardedkv_memory_heap_bytes", StringComparison.Ordinal));
+        return (long)double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture) / Mebibyte;
+    }
+
     internal static long ResidentMebibytes(TestNode node)
     {
         using var process = Process.GetProcessById(node.ProcessId);
