@@ -56,6 +56,7 @@ internal static class NodeVerb
         }
 
         var settings = await ReadAsync(file, overrides).ConfigureAwait(false);
+        await PoolThreads.StartAsync().ConfigureAwait(false);
         var host = await NodeHost.StartAsync(settings).ConfigureAwait(false);
         await Console.Out.WriteLineAsync(MessageText.Report(
             $"node {settings.Name} listens on {host.HttpAddress} and {settings.RemotingHost}:{settings.RemotingPort}, data in {settings.DataDirectory}"))
