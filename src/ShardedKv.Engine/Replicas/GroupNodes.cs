@@ -65,5 +65,5 @@ internal sealed class GroupNodes(ReplicaLife life)
 
     private ReadOnly RefusalOf(ImmutableArray<ReplicaId> full, Membership members) => new(
         $"no majority of the key's {members.Voters.Length} nodes has room on its disk: {string.Join(", ", full.Select(replica => NodeOf(replica)))} "
-        + $"{(full.Length == 1 ? "has" : "have")} less than sharded-kv.disk.free-bytes-min; delete keys or add disk space; reads go on and nothing was done");
+        + $"{(full.Length == 1 ? "has" : "have")} less than sharded-kv.disk.free-bytes-min; make room there or delete keys; reads go on and nothing was done");
 }
