@@ -9,7 +9,9 @@ namespace ShardedKv.EndToEnd.Tests.Overload;
 
 /// <summary>Clients that are too many, too slow, stalled or gone, and ten times the load that a cluster can take.
 /// </summary>
+/// <remarks>They load every core on purpose. Other work beside them can stop a leader for an election timeout.</remarks>
 [Collection(Alone.Name)]
+[Trait("Machine", "Whole")]
 public sealed class OverloadTests : IClassFixture<ScarceCluster>
 {
     private const int Mebibyte = ScarceCluster.Mebibyte;
