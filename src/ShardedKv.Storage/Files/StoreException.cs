@@ -16,5 +16,8 @@ public sealed class StoreException : Exception
 
     public StoreFailure Failure { get; }
 
+    /// <summary>Whether the disk had no room. The same work can succeed once it has.</summary>
+    public bool IsDiskFull => Failure == StoreFailure.DiskFull;
+
     public string Path { get; }
 }

@@ -110,7 +110,7 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         {
             open = ready.Open();
         }
-        catch (StoreException failure) when (failure.Failure == StoreFailure.DiskFull)
+        catch (StoreException failure) when (failure.IsDiskFull)
         {
             // Not 507, which ends a backup: the room may be back as soon as another export has ended.
             var reason = (failure.InnerException ?? failure).Message;
