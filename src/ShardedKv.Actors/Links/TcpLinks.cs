@@ -85,7 +85,7 @@ internal sealed class TcpLinks : ILinkTransport
         try
         {
             await socket.ConnectAsync(to.Host, to.Port, limit.Token).ConfigureAwait(false);
-            var stream = new NetworkStream(Open(socket));
+            var stream = new SendingStream(Open(socket));
             return Carry(socket, _tls is null ? stream : await _tls.ConnectAsync(stream, to.Host, limit.Token).ConfigureAwait(false), address);
         }
         catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or OperationCanceledException or ObjectDisposedException)
@@ -131,27 +131,28 @@ internal sealed class TcpLinks : ILinkTransport
 
         Open(socket);
         _open.TryUpdate(socket, _gate.Enter(socket.RemoteEndPoint, () => End(socket)), null);
+        var stream = new WaitingStream(socket);
         if (_tls is not null)
         {
-            _ = SecureAsync(_tls, socket, new NetworkStream(socket), peer, accept);
+            _ = SecureAsync(_tls, stream, peer, accept);
         }
         else
         {
-            accept(CarryIn(socket, peer));
+            accept(CarryIn(stream, stream, peer));
         }
     }
 
     /// <summary>Never fails: nobody waits for it.</summary>
-    private async Task SecureAsync(LinkTls tls, Socket socket, Stream stream, string peer, Action<LinkPipe> accept)
+    private async Task SecureAsync(LinkTls tls, WaitingStream stream, string peer, Action<LinkPipe> accept)
     {
         try
         {
             using var limit = new CancellationTokenSource(ConnectTimeMax);
-            accept(Carry(socket, await tls.AcceptAsync(stream, limit.Token).ConfigureAwait(false), peer));
+            accept(CarryIn(stream, await tls.AcceptAsync(stream, limit.Token).ConfigureAwait(false), peer));
         }
         catch (Exception failure)
         {
-            End(socket);
+            End(stream.Socket);
             if (Volatile.Read(ref _isOver) == 0)
             {
                 var cause = failure is OperationCanceledException ? $"it did not speak TLS within {ConnectTimeMax.TotalSeconds:0} s" : failure.Message;
@@ -178,10 +179,11 @@ internal sealed class TcpLinks : ILinkTransport
 
     private void Admit(Socket socket) => _open.GetValueOrDefault(socket)?.Dispose();
 
-    private LinkPipe CarryIn(Socket socket, string peer)
+    /// <param name="outer">The stream itself, or the TLS stream around it.</param>
+    private LinkPipe CarryIn(WaitingStream stream, Stream outer, string peer)
     {
-        var stream = new WaitingStream(socket);
-        return new LinkPipe(PipesOf(stream), peer, Over) { TryWaitOnReader = TryWait, Admit = () => Admit(socket) };
+        var socket = stream.Socket;
+        return new LinkPipe(PipesOf(outer), peer, Over) { TryWaitOnReader = TryWait, Admit = () => Admit(socket) };
 
         bool TryWait()
         {

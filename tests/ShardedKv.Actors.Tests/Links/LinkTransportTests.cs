@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using System.Threading.Channels;
 using ShardedKv.Actors.Links;
 
@@ -102,6 +103,33 @@ public abstract class LinkTransportTests : IAsyncLifetime
     }
 
     private protected abstract ILinkTransport Create();
+
+    /// <summary>A node that clients flood has a long queue in its pool, and a heartbeat must not wait in it.</summary>
+    private protected async Task AssertLargeFrameNeedsNoPoolThreadAsync()
+    {
+        var (dialled, accepted) = await ConnectAsync();
+        var sent = new byte[32 << 20];
+        new Random(1).NextBytes(sent);
+        sent.CopyTo(dialled.Output.GetMemory(sent.Length));
+        dialled.Output.Advance(sent.Length);
+        var endedOnPool = EndsOnPoolAsync(dialled.Output.FlushAsync());
+
+        Assert.True(accepted.TryWaitOnReader());
+        var received = await Task.Factory.StartNew(
+            () => ReceiveAsync(accepted, sent.Length) is { IsCompleted: true } all ? all : throw new InvalidOperationException("A read left its thread."),
+            CancellationToken.None,
+            TaskCreationOptions.LongRunning,
+            TaskScheduler.Default).Unwrap().WaitAsync(Patience);
+
+        Assert.True(sent.AsSpan().SequenceEqual(received));
+        Assert.False(await endedOnPool.WaitAsync(Patience));
+
+        static async Task<bool> EndsOnPoolAsync(ValueTask<FlushResult> flush)
+        {
+            await flush.ConfigureAwait(false);
+            return Thread.CurrentThread.IsThreadPoolThread;
+        }
+    }
 
     private protected async Task<(LinkPipe Dialled, LinkPipe Accepted)> ConnectAsync()
     {

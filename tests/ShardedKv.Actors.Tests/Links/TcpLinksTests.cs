@@ -28,6 +28,9 @@ public sealed class TcpLinksTests : LinkTransportTests
     }
 
     [Fact]
+    public Task A_large_frame_is_sent_and_received_without_the_thread_pool() => AssertLargeFrameNeedsNoPoolThreadAsync();
+
+    [Fact]
     public async Task A_derived_port_that_is_taken_gives_way_to_a_free_one()
     {
         using var other = Taken(out var port);

@@ -17,6 +17,9 @@ public sealed class TlsLinksTests : LinkTransportTests
     }
 
     [Fact]
+    public Task A_large_frame_is_sent_and_received_without_the_thread_pool() => AssertLargeFrameNeedsNoPoolThreadAsync();
+
+    [Fact]
     public async Task A_certificate_of_another_authority_lets_nobody_in()
     {
         using var others = new TestAuthority();
