@@ -404,15 +404,4 @@ public sealed class ObjectTests
         public override async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
             await base.ReadAsync(buffer, cancellationToken) is > 0 and var read ? read : throw new EndOfStreamException("the connection broke off");
     }
-
-    private sealed class TimeByHand : TimeProvider
-    {
-        private long _passed;
-
-        public override long TimestampFrequency => TimeSpan.TicksPerSecond;
-
-        public override long GetTimestamp() => Interlocked.Read(ref _passed);
-
-        public void Add(TimeSpan time) => Interlocked.Add(ref _passed, time.Ticks);
-    }
 }

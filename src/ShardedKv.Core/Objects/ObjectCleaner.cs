@@ -14,11 +14,11 @@ internal static class ObjectCleaner
 {
     private const int UrgentAtOnce = 8;
 
+    /// <summary>Longer than an upload may take between its last look at the record and the write of its key.</summary>
+    public static readonly TimeSpan ForUploader = TimeSpan.FromMinutes(6);
+
     private static readonly TimeSpan ForReaders = TimeSpan.FromHours(1);
     private static readonly TimeSpan ForReadersWhenUrgent = TimeSpan.FromSeconds(3);
-
-    // Longer than an upload may take between its last look at the record and the write of its key.
-    private static readonly TimeSpan ForUploader = TimeSpan.FromMinutes(6);
 
     // The value of an object's "alive" row when its wait is not to be shortened again. Other such rows are empty.
     private static readonly byte[] Shortened = [1];

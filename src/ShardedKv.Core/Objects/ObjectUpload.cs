@@ -109,6 +109,7 @@ internal sealed class ObjectUpload(ObjectRequests store, Key key, ObjectPut with
     {
         var sum = _hash.GetHashAndReset();
         CheckSum(sum);
+        await place.BeforeCommitAsync(cancellation).ConfigureAwait(false);
         var head = new ObjectHead(place.Id, length, KvStoreObjects.PartBytes, sum);
         var write = WriteOf(head.EncodeAsUploadEnd(place.IsRepeated));
         var reply = await SendAsync(write, cancellation).ConfigureAwait(false);

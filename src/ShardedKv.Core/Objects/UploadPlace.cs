@@ -18,6 +18,8 @@ internal sealed class UploadPlace
     private readonly Key _key;
     private readonly Guid? _named;
     private long? _signOfLife;
+    private Revision? _aliveAt;
+    private bool _isShared;
 
     private UploadPlace(ObjectRequests store, Key key, Guid? named, Guid id) =>
         (_store, _key, _named, Id, Parts) = (store, key, named, id, new ObjectParts(store, id));
@@ -72,6 +74,7 @@ internal sealed class UploadPlace
         var create = new CompareAndSet(record, new IfAbsent(), LiveRecord);
         var created = await _store.AskAsync(create, cancellation).ConfigureAwait(false);
         IsRepeated = _named is not null && created is ConditionFailed;
+        _isShared |= IsRepeated;
         return created switch
         {
             Done => true,
@@ -92,7 +95,19 @@ internal sealed class UploadPlace
 
     /// <summary>From now on the parts stay only while the key refers to them. If this fails, they stay for a day.
     /// </summary>
-    public Task EndAsync() => _store.TryAsync(new Delete(ObjectKeys.Alive(Id)));
+    /// <remarks>Another attempt under the same name may be about to write the key. On full disks the cleaner waits
+    /// for only seconds, so the sign of life has to outlast that write.</remarks>
+    public Task EndAsync() => _store.TryAsync((_named, _isShared, _aliveAt) switch
+    {
+        (null, _, _) => new Delete(ObjectKeys.Alive(Id)),
+        (_, false, { } own) => new CompareAndDelete(ObjectKeys.Alive(Id), new IfRevision(own)),
+        _ => new Expire(ObjectKeys.Alive(Id), ObjectCleaner.ForUploader),
+    });
+
+    /// <summary>Called before the key is written: another attempt under the same name may have ended meanwhile.</summary>
+    /// <exception cref="ObjectException">The store does not answer.</exception>
+    public Task BeforeCommitAsync(CancellationToken cancellation) =>
+        _named is null ? Task.CompletedTask : RenewAsync(cancellation);
 
     /// <summary>Says that the upload goes on, unless that was said within the last hour.</summary>
     /// <exception cref="ObjectException">The store does not answer.</exception>
@@ -104,21 +119,37 @@ internal sealed class UploadPlace
         }
 
         _signOfLife = TimeProvider.System.GetTimestamp();
-        await KeepAsync(ObjectKeys.Alive(Id), default, cancellation).ConfigureAwait(false);
+        await RenewAsync(cancellation).ConfigureAwait(false);
         if (_named is { } named && named != Id)
         {
             await KeepAsync(ObjectKeys.Moved(named), Id.ToByteArray(bigEndian: true), cancellation).ConfigureAwait(false);
         }
     }
 
+    private static Revision RevisionOf(KvReply reply) =>
+        reply is Done done ? done.Revision : throw ObjectException.Stuck("The upload cannot go on", reply);
+
     private static bool IsLive(ReadOnlyMemory<byte> record) => ObjectRecord.Decode(record) is { IsGivenUp: false };
 
-    private async Task KeepAsync(Key key, ReadOnlyMemory<byte> value, CancellationToken cancellation)
+    /// <summary>Writes the sign of life, and notices whether another attempt has written it since this one did.</summary>
+    private async Task RenewAsync(CancellationToken cancellation)
     {
-        var put = new Put(key, value) { ExpiresAfter = Lasts };
-        if (await _store.AskAsync(put, cancellation).ConfigureAwait(false) is not Done and var reply)
+        var alive = ObjectKeys.Alive(Id);
+        if (_named is not null && !_isShared && _aliveAt is { } own)
         {
-            throw ObjectException.Stuck("The upload cannot go on", reply);
+            var renew = new CompareAndSet(alive, new IfRevision(own), default) { ExpiresAfter = Lasts };
+            var reply = await _store.AskAsync(renew, cancellation).ConfigureAwait(false);
+            _isShared = reply is ConditionFailed;
+            if (!_isShared)
+            {
+                _aliveAt = RevisionOf(reply);
+                return;
+            }
         }
+
+        _aliveAt = await KeepAsync(alive, default, cancellation).ConfigureAwait(false);
     }
+
+    private async Task<Revision> KeepAsync(Key key, ReadOnlyMemory<byte> value, CancellationToken cancellation) =>
+        RevisionOf(await _store.AskAsync(new Put(key, value) { ExpiresAfter = Lasts }, cancellation).ConfigureAwait(false));
 }
