@@ -23,4 +23,8 @@ public sealed record Batch(ImmutableArray<KvRequest> Operations) : KvWrite(Opera
     /// <summary>Of the values in the replies together: 960 KiB. A Get or PutHash whose reply has no room left is <see cref="RejectReason.BatchBounds"/> and not done, and a failed
     /// condition does not tell the value.</summary>
     public const int ReadBytesMax = 960 * 1024;
+
+    /// <summary>An <see cref="Append"/> or <see cref="Expire"/> writes the stored value again. Once a batch, or a
+    /// transaction in one shard, has rewritten 64 MiB, further ones are <see cref="RejectReason.BatchBounds"/>.</summary>
+    internal const int RewrittenBytesMax = 64 * 1024 * 1024;
 }

@@ -45,7 +45,9 @@ internal static class Rejections
 
     /// <summary>Of an operation in a batch: a batch itself is held against its bounds at the door.</summary>
     private static readonly Rejected Room = new(
-        RejectReason.BatchBounds, $"the values in a batch's replies have at most {Batch.ReadBytesMax} bytes together, and this one has no room left; nothing was done for it. Ask for it by itself");
+        RejectReason.BatchBounds,
+        $"the batch has reached a limit: it can return {Batch.ReadBytesMax} bytes of values, and append to or set the "
+        + $"expiry of {Batch.RewrittenBytesMax} bytes of stored values. Nothing was done for this operation; send it by itself");
 
     private static readonly Rejected Late = new(
         RejectReason.LockLost, "the request's lock token is not valid: the lock has expired or was released, or this "

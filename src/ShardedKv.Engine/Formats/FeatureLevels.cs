@@ -106,7 +106,10 @@ public static class FeatureLevels
     /// <summary>A group whose disks are full drops old changes that it keeps for watchers.</summary>
     internal const int TrimmedChanges = 31;
 
+    /// <summary>One entry, and one batch or transaction, rewrites only a limited amount of stored values.</summary>
+    internal const int BoundedRewrites = 32;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = TrimmedChanges;
+    public const int Known = BoundedRewrites;
 #pragma warning restore RS0016
 }

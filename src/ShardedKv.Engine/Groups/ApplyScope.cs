@@ -10,6 +10,7 @@ internal sealed class ApplyScope : IDisposable
     private readonly IOrderedStore? store;
     private readonly ApplyScope? parent;
     private ReadRows? before;
+    private long copiedBytes;
 
     public ApplyScope(IOrderedStore store, StoreBatch batch) => (this.store, Batch) = (store, batch);
 
@@ -25,6 +26,10 @@ internal sealed class ApplyScope : IDisposable
         get => parent?.Level ?? field;
         set;
     }
+
+    /// <summary>How much of stored values the entry has copied into new rows and replies (<see cref="RewriteLimits"/>).
+    /// </summary>
+    public long CopiedBytes => parent?.CopiedBytes ?? copiedBytes;
 
     /// <summary>Locks that came to somebody who has waited for them.</summary>
     public List<(Key Lock, LockHolder Holder)> Passed { get; } = [];
@@ -51,6 +56,16 @@ internal sealed class ApplyScope : IDisposable
         {
             Before.Know(key, value);
         }
+    }
+
+    /// <summary>Called before a row is written again with its old value. A row that the entry holds already takes no
+    /// more memory then.</summary>
+    public void CountRewrite(byte[] key, int bytes) => CountCopy(IsWritten(key) ? 0 : bytes);
+
+    public void CountCopy(int bytes)
+    {
+        copiedBytes += bytes;
+        parent?.CountCopy(bytes);
     }
 
     public void Keep()

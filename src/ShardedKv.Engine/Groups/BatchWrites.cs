@@ -23,9 +23,10 @@ internal static class BatchWrites
 
         var replies = new List<StoredReply>(operations.Count);
         var room = Batch.ReadBytesMax;
+        var rewritesEnd = RewriteLimits.EndOfBatch(scope);
         foreach (var operation in operations)
         {
-            var reply = Apply(operation, room, shard, time, limits, scope);
+            var reply = Apply(operation, room, rewritesEnd, shard, time, limits, scope);
             room = Math.Max(0, room - reply.Value.Length);
             replies.Add(reply);
         }
@@ -35,14 +36,23 @@ internal static class BatchWrites
 
     /// <summary>One after the other, up to the first that is refused.</summary>
     /// <param name="replies">Of those that were done.</param>
+    /// <param name="isDecided">They were tried when their transaction was prepared, so no limit on rewrites may refuse
+    /// them now.</param>
     /// <returns>The one that was refused; null: none was.</returns>
     public static (Key Key, StoredReply Why)? Do(
-        List<RequestView> operations, List<StoredReply> replies, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+        List<RequestView> operations,
+        List<StoredReply> replies,
+        ShardGeneration shard,
+        LogTime time,
+        StoreLimits limits,
+        ApplyScope scope,
+        bool isDecided = false)
     {
         var room = Batch.ReadBytesMax;
+        var rewritesEnd = isDecided ? long.MaxValue : RewriteLimits.EndOfBatch(scope);
         foreach (var operation in operations)
         {
-            var reply = Apply(operation, room, shard, time, limits, scope);
+            var reply = Apply(operation, room, rewritesEnd, shard, time, limits, scope);
             if (reply.Kind == ReplyKind.Rejected)
             {
                 return (Key.Of(operation.Key.ToArray()), reply);
@@ -56,8 +66,15 @@ internal static class BatchWrites
     }
 
     /// <param name="room">For values in replies.</param>
-    private static StoredReply Apply(in RequestView operation, int room, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+    /// <param name="rewritesEnd">See <see cref="RewriteLimits.EndOfBatch"/>.</param>
+    private static StoredReply Apply(
+        in RequestView operation, int room, long rewritesEnd, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
+        if (operation.Kind is RequestKind.Append or RequestKind.Expire && scope.CopiedBytes >= rewritesEnd)
+        {
+            return StoredReply.Rejected(RejectReason.BatchBounds);
+        }
+
         // What it replaces is its answer: that it has room must be known before.
         if (operation.Kind == RequestKind.PutHash)
         {

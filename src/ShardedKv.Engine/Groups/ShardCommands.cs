@@ -27,6 +27,7 @@ internal static class ShardCommands
         var reply = command.TokenCheck == TokenCheck.Refuted
             ? StoredReply.Rejected(RejectReason.LockLost)
             : ShardWrites.Apply(command.Request, shard, time, state.Limits, scope);
+        scope.CountCopy(reply.Value.Length);
         sessions.Remember(command, reply);
         return reply.ToReply().At(shard.Shard, shard.Revision, time);
     }
@@ -38,6 +39,11 @@ internal static class ShardCommands
         if (TransactionWrites.IsAbortedAttempt(command.Request, shard))
         {
             return new StepDone((long)Decision.Abort, default);
+        }
+
+        if (RewriteLimits.IsPostponed(command.Request, scope))
+        {
+            return RewriteLimits.Postponed;
         }
 
         return command is { TokenCheck: TokenCheck.Unchecked, Request.Holding: { } token }

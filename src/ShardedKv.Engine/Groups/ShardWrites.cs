@@ -61,6 +61,7 @@ internal static class ShardWrites
     private static StoredReply Append(byte[] stored, ReadOnlySpan<byte> value, ShardGeneration shard, StoreLimits limits, ApplyScope scope)
     {
         var (previous, expiry) = Previous(stored, scope);
+        scope.CountRewrite(stored, previous.Length);
         return ObjectHead.IsHead(previous.Span) ? StoredReply.Rejected(RejectReason.IsObject) : Write(stored, previous.Span, value, expiry, shard, limits, scope);
     }
 
@@ -71,6 +72,7 @@ internal static class ShardWrites
             return StoredReply.NotFound();
         }
 
+        scope.CountRewrite(stored, ValueRow.ValueOf(row).Length);
         return StoredReply.Done(shard.Put(stored, ValueRow.ValueOf(row).Span, default, expiry, scope));
     }
 

@@ -152,7 +152,7 @@ internal static class TransactionWrites
         (Key Key, StoredReply Why)? refused = null;
         if (step.Decision is Decision.Then or Decision.Else)
         {
-            refused = Do(step.Decision == Decision.Then ? prepared.Then : prepared.Else, replies, shard, time, limits, scope);
+            refused = Do(step.Decision == Decision.Then ? prepared.Then : prepared.Else, replies, shard, time, limits, scope, isDecided: true);
         }
 
         // What was prepared can be done, unless a restore has written over it meanwhile.
@@ -259,11 +259,17 @@ internal static class TransactionWrites
     /// <summary>All of them or none.</summary>
     /// <returns>As <see cref="Try"/>.</returns>
     private static (Key Key, StoredReply Why)? Do(
-        List<RequestView> operations, List<StoredReply> replies, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+        List<RequestView> operations,
+        List<StoredReply> replies,
+        ShardGeneration shard,
+        LogTime time,
+        StoreLimits limits,
+        ApplyScope scope,
+        bool isDecided = false)
     {
         var before = shard.Save();
         var tried = new ApplyScope(scope);
-        if (BatchWrites.Do(operations, replies, shard, time, limits, tried) is { } refused)
+        if (BatchWrites.Do(operations, replies, shard, time, limits, tried, isDecided) is { } refused)
         {
             shard.Undo(before);
             replies.Clear();

@@ -1,4 +1,5 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
@@ -57,6 +58,9 @@ public sealed class PendingRequest<TClient>
     /// <summary>A replica that was asked was not as new as the read asks for.</summary>
     internal bool WasTooStale { get; set; }
 
+    /// <summary>The last reply, if it said that the replica or its node has too much to do.</summary>
+    private Busy? Overloaded { get; set; }
+
     internal long Deadline { get; }
 
     internal SessionTicket? Ticket { get; set; }
@@ -94,6 +98,7 @@ public sealed class PendingRequest<TClient>
     internal KvReply AtDeadline => this switch
     {
         { MayBeDone: true } => new OutcomeUnknown("the deadline passed while a replica may still apply the write"),
+        { Overloaded: { } busy } => new Busy(busy.RetryAfter),
         { WasTooStale: true } => new TooStale(null),
         { Request: KvWrite { Id: not null } } => new Unavailable(
             "no leader answered for the key's group before the deadline; nothing was done now, and under the same id it may be sent again"),
@@ -121,6 +126,7 @@ public sealed class PendingRequest<TClient>
     internal void Refused(KvReply reply)
     {
         MayBeDone |= CanBeDone && reply is OutcomeUnknown or NotLeader { NothingDone: false };
+        Overloaded = reply is Busy busy && busy.RetryAfter >= RewriteLimits.Postponed.RetryAfter ? busy : null;
         InFlight = false;
     }
 }

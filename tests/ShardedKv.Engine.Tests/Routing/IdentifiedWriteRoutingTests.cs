@@ -54,6 +54,18 @@ public sealed class IdentifiedWriteRoutingTests
         Assert.Equal(RejectReason.FeatureLevel, Assert.IsType<Rejected>(refused.Reply).Reason);
     }
 
+    [Fact]
+    public void A_request_that_was_refused_for_overload_until_its_deadline_is_answered_busy()
+    {
+        _bench.Configure();
+        var busy = new Busy(TimeSpan.FromMilliseconds(500));
+        _bench.Reply(_bench.AcceptOne("read", new Get(Key.FromText("k")), Deadline), busy);
+
+        _bench.Pass(Deadline);
+
+        Assert.Equal(busy, _bench.Effects().Last().Reply);
+    }
+
     /// <summary>At the deadline it could only be said that the outcome is not known.</summary>
     [Fact]
     public void Busy_for_longer_than_the_deadline_is_answered_at_once_unless_an_attempt_before_is_open()
