@@ -10,7 +10,7 @@ internal static class GoodClients
 {
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan RecoveryMax = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan SpeedWindow = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan SpeedWindow = TimeSpan.FromSeconds(ScarceCluster.MeasuresSpeed ? 1 : 0.5);
 
     /// <summary>Fails if a health check is not answered in time, or a request does not succeed within its deadline.
     /// </summary>
@@ -30,8 +30,20 @@ internal static class GoodClients
         return $"longest waits in ms: liveness {waits[0]}, metrics {waits[1]}, kept connection {waits[2]}, new connection {waits[3]}";
     }
 
+    /// <returns>Puts a second of eight clients. In a long run it is the median of five measurements.</returns>
+    public static async Task<double> UsualSpeedAsync(Uri node)
+    {
+        List<double> speeds = [];
+        while (speeds.Count < (ScarceCluster.MeasuresSpeed ? 5 : 1))
+        {
+            speeds.Add(await SpeedAsync(node));
+        }
+
+        return speeds.Order().ElementAt(speeds.Count / 2);
+    }
+
     /// <returns>Puts a second of eight clients.</returns>
-    public static async Task<double> SpeedAsync(Uri node)
+    private static async Task<double> SpeedAsync(Uri node)
     {
         using var client = new KvClient(new KvClientOptions([node]));
         var watch = Stopwatch.StartNew();
@@ -48,13 +60,14 @@ internal static class GoodClients
         return done.Sum() / watch.Elapsed.TotalSeconds;
     }
 
-    /// <summary>The speed of short windows varies much, so this asks for half of the earlier one.</summary>
+    /// <summary>A long run asks for nine tenths of the earlier speed, which is as close as two measurements agree. A
+    /// short one has no reliable figure to compare with, and asks for half.</summary>
     /// <returns>A report.</returns>
     public static async Task<string> AreFastAgainAsync(Uri node, double before)
     {
         var watch = Stopwatch.StartNew();
         double speed;
-        while ((speed = await SpeedAsync(node)) < before / 2)
+        while ((speed = await SpeedAsync(node)) < before * (ScarceCluster.MeasuresSpeed ? 0.9 : 0.5))
         {
             Assert.True(watch.Elapsed < RecoveryMax, $"{speed:0} puts a second after {RecoveryMax}, and {before:0} before");
         }

@@ -17,7 +17,6 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
     private const int Mebibyte = ScarceCluster.Mebibyte;
 
     private static readonly TimeSpan Time = ScarceCluster.LoadTime;
-    private static readonly TimeSpan FlatTimeMin = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan CapacityTime = Time > TimeSpan.FromSeconds(10) ? Time / 6 : Time / 3;
 
     private readonly ScarceCluster _cluster;
@@ -78,6 +77,21 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
         _output.WriteLine(await GoodClients.AreServedAsync(node.Address, Time));
         Report(await flood);
         Assert.Contains("ManyAnswered", await flood);
+    });
+
+    [SkippableFact]
+    public Task Batches_that_rewrite_large_values_exhaust_no_replica() => WithstandsAsync(() => _cluster.StandAlone, async node =>
+    {
+        using var client = new KvClient(new KvClientOptions([node.Address]));
+        var keys = Enumerable.Range(0, ScarceCluster.RewrittenKeys).Select(key => Key.FromText($"{{rewritten}}/{key}")).ToArray();
+        var value = new byte[Mebibyte - 1_000];
+        await Parallel.ForEachAsync(keys, async (key, _) => Assert.IsType<Done>(await client.Store.AskAsync(new Put(key, value))));
+        var batch = new Batch([.. keys.Select(key => new Append(key, new byte[1]))]);
+
+        var replies = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => client.Store.AskAsync(batch)));
+
+        Assert.All(replies, reply => Assert.True(reply is BatchDone or Busy, $"{reply}"));
+        Assert.Contains(replies, reply => reply is BatchDone { Replies: [Done, .., Rejected] });
     });
 
     [SkippableFact]
@@ -174,7 +188,7 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
         Skip.IfNot(OperatingSystem.IsLinux(), "the limits and the vanishing clients need Linux");
         var node = target();
         var terms = await _cluster.TermsAsync();
-        var speed = await GoodClients.SpeedAsync(node.Address);
+        var speed = await GoodClients.UsualSpeedAsync(node.Address);
 
         var failure = await Record.ExceptionAsync(() => load(node));
 
@@ -186,14 +200,14 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
         await _cluster.HasLetGoAsync();
     }
 
-    /// <summary>In a run that is long enough to tell, no heap is much larger at the end than near the start.</summary>
+    /// <summary>In a run that is long enough to tell, no heap is much larger in the last third than in the second.</summary>
     /// <remarks>Garbage makes a heap swing between what is live and twice that or more, so medians are compared.
-    /// </remarks>
+    /// In the first third, logs and memtables still grow from empty to their share of the budget.</remarks>
     private async Task<T> WithFlatMemoryAsync<T>(Task<T> load)
     {
         List<long[]> samples = [];
         var watch = Stopwatch.StartNew();
-        while (Time >= FlatTimeMin && watch.Elapsed < Time && !load.IsCompleted)
+        while (ScarceCluster.IsLongRun && watch.Elapsed < Time && !load.IsCompleted)
         {
             await Task.Delay(Time / 120);
             samples.Add(await Task.WhenAll(_cluster.All.Select(_cluster.HeapMebibytesAsync)));
@@ -203,7 +217,7 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
         {
             long[] thirds = [.. samples.Select(sample => sample[place]).Chunk((samples.Count + 2) / 3).Select(Median)];
             _output.WriteLine($"{node.Name}, median heap in MiB in each third: {string.Join(' ', thirds)}");
-            Assert.True(thirds[^1] <= (1.3 * thirds[0]) + 32, $"{node.Name} keeps growing");
+            Assert.True(thirds[^1] <= (1.3 * thirds[1]) + 32, $"{node.Name} keeps growing");
         }
 
         return await load;

@@ -24,6 +24,15 @@ public sealed partial class ScarceCluster : IAsyncLifetime, IDisposable
     public static TimeSpan LoadTime { get; } = TimeSpan.FromSeconds(
         int.Parse(Environment.GetEnvironmentVariable("SKV_OVERLOAD_SECONDS") ?? "4", CultureInfo.InvariantCulture));
 
+    /// <summary>Whether the run is long enough to judge the growth of memory.</summary>
+    public static bool IsLongRun => LoadTime >= TimeSpan.FromSeconds(30);
+
+    /// <summary>Whether there is time to measure speed closely.</summary>
+    public static bool MeasuresSpeed => LoadTime >= TimeSpan.FromSeconds(10);
+
+    /// <summary>Values of 1 MiB that one batch appends to. In a long run they are more than a heap can hold.</summary>
+    public static int RewrittenKeys => IsLongRun ? 800 : 80;
+
     internal TestNode StandAlone => _nodes[0];
 
     internal TestNode Embedded => _nodes[2];
@@ -54,6 +63,10 @@ public sealed partial class ScarceCluster : IAsyncLifetime, IDisposable
         {
             await using var few = new BadClients(node.Address, Misbehaviour.StalledDownloads, 9);
             await GoodClients.AreServedAsync(node.Address, TimeSpan.FromSeconds(1));
+            if (MeasuresSpeed)
+            {
+                await GoodClients.UsualSpeedAsync(node.Address);
+            }
         }
     }
 
