@@ -11,8 +11,10 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
     /// <summary>The server holds a request's head as bytes and as strings.</summary>
     private const int HeadCostFactor = 3;
 
-    /// <summary>A watcher that acknowledges nothing for so long has gone without closing its connection.</summary>
+    /// <summary>A watcher that takes nothing of what is sent to it for so long is disconnected.</summary>
     private const int UnacknowledgedMillisecondsMax = 30_000;
+
+    private static readonly TimeSpan VanishedCheck = TimeSpan.FromSeconds(1);
 
     private readonly ConnectionContext _connection;
     private readonly ClientLimits _limits;
@@ -21,6 +23,7 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
     private volatile ClientPace? _request;
     private long _idleSince = Environment.TickCount64;
     private int _isClosing;
+    private Timer? _vanishedCheck;
 
     public ClientConnection(ConnectionContext connection, ClientLimits limits)
     {
@@ -99,6 +102,7 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
             if (OperatingSystem.IsLinux())
             {
                 Socket?.SetRawSocketOption(tcp, userTimeout, BitConverter.GetBytes(UnacknowledgedMillisecondsMax));
+                _vanishedCheck ??= new Timer(_ => CloseIfVanished(), null, VanishedCheck, VanishedCheck);
             }
         }
         catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
@@ -118,8 +122,24 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
 
     public void Dispose()
     {
+        _vanishedCheck?.Dispose();
         _table.Remove(this);
         _head.Release();
         _limits.Memory.Release(MemoryUse.Connections, ClientLimits.ConnectionBytes);
+    }
+
+    private void CloseIfVanished()
+    {
+        try
+        {
+            if (Socket is { } socket && VanishedPeer.IsAtOtherEndOf(socket))
+            {
+                Close();
+            }
+        }
+        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        {
+            // The connection has ended already.
+        }
     }
 }

@@ -124,6 +124,12 @@ internal sealed class BadClients : IAsyncDisposable
                 await SendAsync(socket, Head($"GET /v1/watch?since={_since}"));
                 await UntilBrokenAsync(socket);
                 return;
+            case (Misbehaviour.GoneWatchers, _):
+                await SendAsync(socket, Head("GET /v1/watch?prefix=medium"));
+                await socket.ReceiveAsync(new byte[1], _end.Token);
+                Vanish(socket);
+                await Task.Delay(Timeout.Infinite, _end.Token);
+                return;
             case (Misbehaviour.Gone, var kind):
                 string[] requests = [Head("GET /v1/watch?prefix=medium"), Reads[0], Upload("PUT /v1/kv/gone", 9), ""];
                 await SendAsync(socket, requests[kind]);
@@ -192,4 +198,7 @@ public enum Misbehaviour
 
     /// <summary>Their machines disappear in the middle of a request.</summary>
     Gone,
+
+    /// <summary>Watchers that vanish once their stream has begun.</summary>
+    GoneWatchers,
 }

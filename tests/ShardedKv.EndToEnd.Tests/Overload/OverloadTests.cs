@@ -60,6 +60,24 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
         });
 
     [SkippableFact]
+    public Task Watchers_that_have_vanished_are_disconnected() => WithstandsAsync(() => _cluster.StandAlone, async node =>
+    {
+        const string disconnected = "shardedkv_http_disconnected_total";
+        const int watchers = 100;
+        var before = await _cluster.MetricAsync(node, disconnected);
+        var watch = Stopwatch.StartNew();
+
+        await using var gone = new BadClients(node.Address, Misbehaviour.GoneWatchers, watchers);
+        while (await _cluster.MetricAsync(node, disconnected) < before + watchers)
+        {
+            Assert.True(watch.Elapsed < TimeSpan.FromSeconds(25), "The watchers are still connected.");
+            await GoodClients.AreServedAsync(node.Address, TimeSpan.FromMilliseconds(300));
+        }
+
+        _output.WriteLine($"all were disconnected after {watch.Elapsed.TotalSeconds:0.0} s");
+    });
+
+    [SkippableFact]
     public Task Watchers_that_are_far_behind_hold_up_nobody() => WithstandsAsync(() => _cluster.StandAlone, async node =>
     {
         using var client = new KvClient(new KvClientOptions([node.Address]));
@@ -85,7 +103,8 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
         using var client = new KvClient(new KvClientOptions([node.Address]));
         var keys = Enumerable.Range(0, ScarceCluster.RewrittenKeys).Select(key => Key.FromText($"{{rewritten}}/{key}")).ToArray();
         var value = new byte[Mebibyte - 1_000];
-        await Parallel.ForEachAsync(keys, async (key, _) => Assert.IsType<Done>(await client.Store.AskAsync(new Put(key, value))));
+        await Parallel.ForEachAsync(keys, async (key, cancellation) =>
+            Assert.IsType<Done>(await client.Store.AskAsync(new Put(key, value), null, cancellation)));
         var batch = new Batch([.. keys.Select(key => new Append(key, new byte[1]))]);
 
         var replies = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => client.Store.AskAsync(batch)));

@@ -2,6 +2,9 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Http.Json;
 using System.Text.RegularExpressions;
+using ShardedKv.Client;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.EndToEnd.Tests.Overload;
 
@@ -57,6 +60,11 @@ public sealed partial class ScarceCluster : IAsyncLifetime, IDisposable
 
         await PutAsync("large", 6 * Mebibyte);
         await WaitUntilAsync("the client node is ready", () => IsReadyAsync(Client));
+
+        // Shards keep their changes once they have been watched, which makes writes a little slower. So that no test
+        // takes this for the effect of its bad clients, they do it from the start.
+        using var client = new KvClient(new KvClientOptions([StandAlone.Address]));
+        Assert.IsType<Watched>(await client.Store.AskAsync(new Watch(KeyRange.All)));
 
         // The first test would otherwise also wait for the compiler.
         foreach (var node in new[] { StandAlone, Embedded })
@@ -118,11 +126,14 @@ public sealed partial class ScarceCluster : IAsyncLifetime, IDisposable
         return (await answer.EnsureSuccessStatusCode().Content.ReadFromJsonAsync<Dictionary<string, int>>())!;
     }
 
-    internal async Task<long> HeapMebibytesAsync(TestNode node)
+    internal async Task<long> HeapMebibytesAsync(TestNode node) =>
+        await MetricAsync(node, "shardedkv_memory_heap_bytes") / Mebibyte;
+
+    internal async Task<long> MetricAsync(TestNode node, string name)
     {
         var line = (await _http.GetStringAsync(new Uri(node.Address, "/metrics"))).Split('\n')
-            .Single(line => line.StartsWith("shardedkv_memory_heap_bytes", StringComparison.Ordinal));
-        return (long)double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture) / Mebibyte;
+            .Single(line => line.StartsWith(name, StringComparison.Ordinal));
+        return (long)double.Parse(line.Split(' ')[^1], CultureInfo.InvariantCulture);
     }
 
     internal static long ResidentMebibytes(TestNode node)
