@@ -46,8 +46,9 @@ internal static class Rejections
     /// <summary>Of an operation in a batch: a batch itself is held against its bounds at the door.</summary>
     private static readonly Rejected Room = new(
         RejectReason.BatchBounds,
-        $"the batch has reached a limit: it can return {Batch.ReadBytesMax} bytes of values, and append to or set the "
-        + $"expiry of {Batch.RewrittenBytesMax} bytes of stored values. Nothing was done for this operation; send it by itself");
+        $"a batch or transaction can return {Batch.ReadBytesMax} bytes of values, and its appends and expiry changes can "
+        + $"rewrite {Batch.RewrittenBytesMax} bytes of stored values. This operation is beyond that and was not done; a "
+        + "transaction then does nothing at all. Use fewer large values in one request");
 
     private static readonly Rejected Late = new(
         RejectReason.LockLost, "the request's lock token is not valid: the lock has expired or was released, or this "
