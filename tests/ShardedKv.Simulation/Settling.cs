@@ -1,3 +1,4 @@
+using ShardedKv.Core.Objects;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Nodes;
@@ -30,7 +31,7 @@ internal sealed class Settling(World world)
         while (world.Time.Now < end && (missing = Missing()) is not null)
         {
             world.Time.RunUntil(world.Time.Now + Look, () => false);
-            if (Applied() is var now && now > applied)
+            if (Applied() is var now && (now > applied || AwaitsEndOfUpload()))
             {
                 applied = now;
                 end = new[] { last, new[] { end, world.Time.Now + Bound }.Max() }.Min();
@@ -44,6 +45,12 @@ internal sealed class Settling(World world)
     }
 
     private IEnumerable<ReplicaShell> Shells(GroupId group) => world.Nodes.Select(node => node.Find(group)).OfType<ReplicaShell>();
+
+    /// <summary>A repeated upload leaves a row that expires minutes later. Waiting for it is no lack of progress, and
+    /// the last bound still catches a row that never goes.</summary>
+    private bool AwaitsEndOfUpload() => world.Scenario.Mixed is not null
+        && world.Nodes.SelectMany(node => node.Shells).Any(shell =>
+            shell.Machine.FirstExpiry <= shell.Machine.LogTime.After((long)ObjectCleaner.ForUploader.TotalMilliseconds));
 
     /// <summary>Entries in all stores.</summary>
     private long Applied() => world.Operator.Keepers.SelectMany(keeper => Shells(keeper.Group)).Sum(shell => shell.Disk.Store.Applied.Index.Value);
