@@ -5,6 +5,11 @@ namespace ShardedKv.Node.Http.Problems;
 /// <summary>The store's refusals as HTTP has them: 503 where the same request may be sent again, 504 where it may have been done.</summary>
 internal static class ReplyProblems
 {
+    private const string BusyDetail =
+        "The node or the shard is overloaded (too many requests, watches or recent Idempotency-Keys), "
+        + "or a transaction has locked the key; this attempt did nothing. "
+        + "Wait and retry. If this keeps happening, send fewer requests.";
+
     private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(1);
 
     // Somebody has to make room.
@@ -39,7 +44,7 @@ internal static class ReplyProblems
     {
         NotFound => KeyAbsent,
         Core.Requests.Compacted => Compacted,
-        Busy busy => new Problem(503, "busy", "Busy", "A bound was reached; this attempt did nothing.") { RetryAfter = busy.RetryAfter },
+        Busy busy => new Problem(503, "busy", "Busy", BusyDetail) { RetryAfter = busy.RetryAfter },
         NotLeader => Later("no-leader", "No leader", "The key's group has no leader that could be reached; this attempt did nothing."),
         WrongShard wrong => Later(
             "wrong-shard", "The shard is moving", $"The key's shard is not served at {wrong.Number}; this attempt did nothing."),
