@@ -4,18 +4,26 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Configurations;
 
-/// <summary>Which group owns a slice of the ring, in one configuration.</summary>
+/// <summary>Assigns one shard to a group.</summary>
+/// <param name="Range">The hashes of the keys that belong to the shard.</param>
+/// <param name="Shard">The shard.</param>
+/// <param name="Group">The group that owns the shard.</param>
 public sealed record ShardAssignment(RoutingRange Range, ShardId Shard, GroupId Group);
 
-/// <summary>The numbered shard map; immutable. <see cref="Shards"/> is sorted by range and, unless the number is 0, covers the
-/// whole ring without a gap (<see cref="ConfigurationRules"/>).</summary>
-/// <param name="Epoch">The epoch of the controller that published it.</param>
+/// <summary>One immutable version of the shard map, which says which group owns each shard.</summary>
+/// <param name="Number">The version, which increases with each new map.</param>
+/// <param name="Epoch">The epoch of the controller that published this map.</param>
+/// <param name="Shards">
+/// The assignments, ordered by range. They cover every hash, except in <see cref="Empty"/>.
+/// </param>
 public sealed record Configuration(ConfigNumber Number, long Epoch, ImmutableArray<ShardAssignment> Shards)
 {
-    /// <summary>Number 0, before the first: no group has a shard.</summary>
+    /// <summary>Configuration 0, which precedes the first real one and has no shards.</summary>
     public static readonly Configuration Empty = new(new ConfigNumber(0), 0, []);
 
-    /// <summary>Null only in the empty configuration, which covers nothing.</summary>
+    /// <summary>
+    /// Returns the assignment of the shard that contains a hash. The result is null only for <see cref="Empty"/>.
+    /// </summary>
     public ShardAssignment? Find(RoutingKey key)
     {
         var low = 0;

@@ -1,6 +1,6 @@
 namespace ShardedKv.Core.Configurations;
 
-/// <summary>A node's name in its cluster; compared ordinally.</summary>
+/// <summary>The name of a node, which is unique in its cluster. Names are compared ordinally.</summary>
 public readonly record struct NodeName(string Value) : IComparable<NodeName>
 {
     public int CompareTo(NodeName other) => string.CompareOrdinal(Value, other.Value);
@@ -22,6 +22,7 @@ public readonly record struct IncarnationId(Guid Value)
     public override string ToString() => Value.ToString("n");
 }
 
+/// <summary>Identifies a cluster. It is generated when the cluster is created.</summary>
 public readonly record struct ClusterId(Guid Value)
 {
     public override string ToString() => Value.ToString("n");

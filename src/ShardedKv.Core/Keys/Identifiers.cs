@@ -1,6 +1,6 @@
 namespace ShardedKv.Core.Keys;
 
-/// <summary>A slice of the key space; numbered from 0 within a keyspace, never reused.</summary>
+/// <summary>Identifies a shard, which is a fixed part of the key space. Shards are numbered from 0.</summary>
 public readonly record struct ShardId(int Value) : IComparable<ShardId>
 {
     public int CompareTo(ShardId other) => Value.CompareTo(other.Value);
@@ -16,7 +16,10 @@ public readonly record struct ShardId(int Value) : IComparable<ShardId>
     public static bool operator >=(ShardId left, ShardId right) => left.Value >= right.Value;
 }
 
-/// <summary>Number of a configuration; 0 is the empty one. Also a shard's generation: the number of its acquisition.</summary>
+/// <summary>
+/// The number of a configuration, which is a version of the map from shards to groups. It increases with each new map,
+/// and 0 is the empty map before the first.
+/// </summary>
 public readonly record struct ConfigNumber(long Value) : IComparable<ConfigNumber>
 {
     public ConfigNumber Next() => new(Value + 1);

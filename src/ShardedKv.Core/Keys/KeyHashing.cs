@@ -1,13 +1,18 @@
 namespace ShardedKv.Core.Keys;
 
-/// <summary>Which part of a key decides its shard. A cluster keeps the way that it was created with: another one would look for its keys elsewhere. The numbers are in the stored and wire
-/// formats.</summary>
+/// <summary>
+/// Which part of a key is hashed to select its shard. The setting <c>sharded-kv.limits.hashing</c> fixes this when the
+/// cluster is created.
+/// </summary>
 public enum KeyHashing
 {
-    /// <summary>All of it, in clusters of releases before <see cref="Tag"/>.</summary>
+    /// <summary>The whole key is hashed. Clusters that were created before hash tags existed use this.</summary>
     WholeKey = 0,
 
-    /// <summary>What stands between the first <c>{</c> and the next <c>}</c>, so that <c>{cart17}/items</c> and <c>{cart17}/owner</c> are in one shard. All of it where a key has no such
-    /// part, or an empty one.</summary>
+    /// <summary>
+    /// Only the hash tag is hashed, which is the text between the first <c>{</c> and the next <c>}</c>. So
+    /// <c>{cart17}/items</c> and <c>{cart17}/owner</c> are in the same shard. A key without a tag, or with an empty
+    /// one, is hashed whole. This is the default for new clusters.
+    /// </summary>
     Tag = 1,
 }

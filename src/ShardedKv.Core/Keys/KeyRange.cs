@@ -1,13 +1,16 @@
 namespace ShardedKv.Core.Keys;
 
-/// <summary>Keys from <paramref name="From"/> on and before <paramref name="To"/>, in the order of their bytes.</summary>
-/// <param name="From">Null: from the first key there is.</param>
-/// <param name="To">Itself outside. Null: to the last key there is.</param>
+/// <summary>A half-open range of keys in byte order, for a scan or a watch.</summary>
+/// <param name="From">The inclusive lower bound, or null for none.</param>
+/// <param name="To">The exclusive upper bound, or null for none.</param>
 public readonly record struct KeyRange(Key? From, Key? To)
 {
+    /// <summary>The range of all keys.</summary>
     public static KeyRange All => default;
 
-    /// <summary>All keys that begin so, <paramref name="prefix"/> itself included.</summary>
+    /// <summary>
+    /// Returns the range of all keys that start with <paramref name="prefix"/>, including the prefix itself.
+    /// </summary>
     public static KeyRange Prefix(Key prefix)
     {
         // What follows them all is the prefix with its last byte one higher; 0xFF has none above it.
@@ -22,15 +25,21 @@ public readonly record struct KeyRange(Key? From, Key? To)
         return new KeyRange(prefix, Key.Of(end));
     }
 
-    /// <summary>One key.</summary>
+    /// <summary>Returns the range that contains only <paramref name="key"/>.</summary>
     public static KeyRange Only(Key key) =>
         key.Memory.Length < Key.BytesMax ? new KeyRange(key, Key.Of((byte[])[.. key.Span, 0])) : Prefix(key);
 
-    /// <summary>All keys that begin with the text's UTF-8 bytes; with none, all keys.</summary>
-    /// <exception cref="KeyBoundsException">Longer than a key.</exception>
+    /// <summary>
+    /// Returns the range of all keys that start with the UTF-8 encoding of <paramref name="prefix"/>. An empty prefix
+    /// gives <see cref="All"/>.
+    /// </summary>
+    /// <exception cref="KeyBoundsException">The prefix is longer than <see cref="Key.BytesMax"/> bytes.</exception>
     public static KeyRange Prefix(string prefix) => prefix.Length == 0 ? All : Prefix(Key.FromText(prefix));
 
-    /// <summary>What is in both; nothing, where <see cref="To"/> does not lie behind <see cref="From"/>.</summary>
+    /// <summary>
+    /// Returns the range of the keys that are in both ranges. If they do not overlap, the result contains no key,
+    /// because its <see cref="To"/> is not after its <see cref="From"/>.
+    /// </summary>
     public KeyRange Intersect(KeyRange other) => new(
         From is not { } from || other.From > from ? other.From ?? From : From,
         To is not { } to || other.To < to ? other.To ?? To : To);

@@ -2,11 +2,13 @@ using ShardedKv.Core.Formats;
 
 namespace ShardedKv.Core.Keys;
 
-/// <summary>Where a key lies on the ring of shards: the CRC-32C (Castagnoli, as in RFC 3720) of its bytes.</summary>
+/// <summary>The hash that selects a key's shard: the CRC-32C (Castagnoli) of the key or of its hash tag.</summary>
 public readonly record struct RoutingKey(uint Value)
 {
+    /// <summary>Hashes the whole key.</summary>
     public static RoutingKey Of(ReadOnlySpan<byte> key) => new(Crc32C.Of(key));
 
+    /// <summary>Hashes a key as a cluster with the given <paramref name="hashing"/> does.</summary>
     public static RoutingKey Of(ReadOnlySpan<byte> key, KeyHashing hashing) => Of(hashing == KeyHashing.Tag ? TagOf(key) : key);
 
     public override string ToString() => $"{Value:x8}";

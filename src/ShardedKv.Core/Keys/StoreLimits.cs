@@ -1,27 +1,40 @@
 namespace ShardedKv.Core.Keys;
 
-/// <summary>Replicated at the cluster's creation: whatever decides the outcome of an apply stands here and never in a node's
-/// settings, which may only be tighter at its door.</summary>
-/// <param name="KeyBytesMax">1 to <see cref="Key.BytesMax"/>.</param>
-/// <param name="ValueBytesMax">0 to 1 MiB; also for what an Append leaves.</param>
+/// <summary>
+/// The limits of a cluster. They are fixed when the cluster is created, and are the same on every node.
+/// </summary>
+/// <param name="KeyBytesMax">The longest key, from 1 to <see cref="Key.BytesMax"/> bytes.</param>
+/// <param name="ValueBytesMax">
+/// The longest value of a single write, from 0 bytes to 1 MiB. It also limits the result of an append.
+/// </param>
 public sealed record StoreLimits(int KeyBytesMax = Key.BytesMax, int ValueBytesMax = StoreLimits.ValueBytesCeiling)
 {
-    /// <summary>The greatest value that any cluster can be created with: 1 MiB.</summary>
+    /// <summary>The largest allowed <see cref="ValueBytesMax"/>: 1 MiB.</summary>
     public const int ValueBytesCeiling = 1 << 20;
 
-    /// <summary>How long a shard keeps a session, in log time from its opening; whole milliseconds.</summary>
+    /// <summary>
+    /// How long a shard keeps a deduplication session, and so how long it recognizes a retried write. The default is
+    /// one hour. The time only advances while the shard's group is running.
+    /// </summary>
     public TimeSpan SessionLifetime { get; init; } = TimeSpan.FromHours(1);
 
-    /// <summary>Replies kept for one session in one shard above its low-water mark; the next new sequence is answered Busy.</summary>
+    /// <summary>
+    /// The most unacknowledged replies that a shard keeps for one deduplication session. Further writes in that session
+    /// get <see cref="Requests.Busy"/>.
+    /// </summary>
     public int SessionRepliesMax { get; init; } = 4096;
 
-    /// <summary>Sessions kept in one shard; a new one beyond is answered Busy.</summary>
+    /// <summary>
+    /// The most deduplication sessions in one shard. A write that needs another session gets
+    /// <see cref="Requests.Busy"/>.
+    /// </summary>
     public int SessionsMax { get; init; } = 65_536;
 
-    /// <summary>Which part of a key decides its shard.</summary>
+    /// <summary>Which part of a key selects its shard.</summary>
     public KeyHashing Hashing { get; init; }
 
-    /// <exception cref="ArgumentOutOfRangeException">A limit that no cluster can be created with; the parameter is named.</exception>
+    /// <summary>Validates the limits.</summary>
+    /// <exception cref="ArgumentOutOfRangeException">A limit is outside its range. The exception names it.</exception>
     public void Check()
     {
         Within(KeyBytesMax, 1, Key.BytesMax, nameof(KeyBytesMax));

@@ -4,8 +4,15 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Core.Objects;
 
 #pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
-/// <summary>Values of any size, from and to streams. What is longer than <see cref="PartBytes"/> is stored in parts over all shards, and some of them are in memory at once.</summary>
-/// <remarks>A <see cref="Get"/> of such a key shows an <see cref="ObjectHead"/>. It expires, is deleted, replaced, listed, watched and backed up as any key; its parts are deleted some hours later.</remarks>
+/// <summary>
+/// Writes and reads values of any size as streams. Content longer than <see cref="PartBytes"/> (60 KiB) is stored in
+/// parts across all shards, and only some of the parts are in memory at a time.
+/// </summary>
+/// <remarks>
+/// A key with such a value can expire and can be deleted, replaced, listed, watched and backed up like any other. A
+/// <see cref="Get"/> returns an <see cref="ObjectHead"/> in place of the content. The parts of a deleted or replaced
+/// value are normally removed within two hours, and sooner when disks are full.
+/// </remarks>
 /// <example>
 /// <code>
 /// await using (var file = File.OpenRead("disk.img"))
@@ -19,30 +26,48 @@ namespace ShardedKv.Core.Objects;
 /// </example>
 public static class KvStoreObjects
 {
-    /// <summary>Of one part, which with its sum fits into values of 64 KiB; a shorter content is stored as a value.</summary>
+    /// <summary>The size of one part: 60 KiB. Content up to this length is stored as an ordinary value.</summary>
     public const int PartBytes = 60 * 1024;
 
-    /// <summary>Stores what a stream has from its position to its end. Until that is there, the key is as before.</summary>
-    /// <param name="with">Null: the key is replaced, whatever it is.</param>
-    /// <returns><see cref="Done"/>, or how else a write of the key is answered: <see cref="ConditionFailed"/>.</returns>
-    /// <exception cref="ObjectException">The upload broke off; with a name it can go on.</exception>
-    /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
+    /// <summary>
+    /// Stores a stream, from its current position to its end, as the value of a key. The key changes atomically once
+    /// all the content is stored.
+    /// </summary>
+    /// <param name="key">The key to write.</param>
+    /// <param name="content">The content. It need not be seekable, and is not disposed.</param>
+    /// <param name="with">A condition, TTL and other options. Null replaces the key unconditionally.</param>
+    /// <returns>
+    /// The reply to the final write of the key: <see cref="Done"/>, <see cref="ConditionFailed"/> or a failure such as
+    /// <see cref="OutcomeUnknown"/>.
+    /// </returns>
+    /// <exception cref="ObjectException">
+    /// The content could not be stored, and the key is unchanged. An upload with a name
+    /// (<see cref="ObjectPut.Upload"/>) can be resumed.
+    /// </exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public static async Task<KvReply> PutObjectAsync(this IKvStore store, Key key, Stream content, ObjectPut? with = null, CancellationToken cancellation = default)
     {
         using var upload = new ObjectUpload(new ObjectRequests(store, with?.Timeout), key, with ?? new ObjectPut());
         return await upload.RunAsync(content, cancellation).ConfigureAwait(false);
     }
 
-    /// <summary>How many bytes of a broken upload are there: for <see cref="ObjectPut.Offset"/>.</summary>
-    /// <exception cref="ObjectException">The store does not answer.</exception>
-    /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
+    /// <summary>Finds the position at which an interrupted upload can be resumed.</summary>
+    /// <param name="key">The key that was being written.</param>
+    /// <param name="upload">The upload's name (<see cref="ObjectPut.Upload"/>).</param>
+    /// <returns>The value for <see cref="ObjectPut.Offset"/>, which is 0 if the upload must start again.</returns>
+    /// <exception cref="ObjectException">The store did not answer.</exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public static Task<long> FindUploadAsync(this IKvStore store, Key key, string upload, CancellationToken cancellation = default) =>
         FindOffsetAsync(new ObjectRequests(store), key, upload, cancellation);
 
-    /// <summary>The value of a key, large or small, as a stream that can be read from any position. Each part is checked, and the whole, where it is read from its beginning to its end.</summary>
-    /// <returns>Null: the key is absent.</returns>
-    /// <exception cref="ObjectException">The store does not answer.</exception>
-    /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
+    /// <summary>Opens the value of a key, large or small, as a read-only, seekable stream.</summary>
+    /// <remarks>
+    /// Each part is verified as it is read, and so is the SHA-256 hash of the whole if you read from start to end.
+    /// Reading throws <see cref="ObjectException"/> if a part is damaged or cannot be fetched.
+    /// </remarks>
+    /// <returns>The stream, or null if the key does not exist.</returns>
+    /// <exception cref="ObjectException">The store did not answer, or rejected the read.</exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public static async Task<Stream?> OpenObjectAsync(this IKvStore store, Key key, CancellationToken cancellation = default) =>
         await new ObjectRequests(store).AskAsync(new Get(key), cancellation).ConfigureAwait(false) switch
         {
@@ -51,7 +76,10 @@ public static class KvStoreObjects
             var reply => throw new ObjectException($"The store does not answer for {key}: {(reply as Rejected)?.Detail ?? reply.ToString()}", reply),
         };
 
-    /// <summary>The same for a value that was read already.</summary>
+    /// <summary>
+    /// Opens a value that a get, scan or watch has returned as a read-only, seekable stream. If the value is an
+    /// <see cref="ObjectHead"/>, the stream fetches its content from the store.
+    /// </summary>
     public static Stream Open(this IKvStore store, ReadOnlyMemory<byte> value) =>
         OpenWith(new ObjectRequests(store), value);
 

@@ -2,11 +2,14 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Objects;
 
-/// <summary>An object could not be written or read whole.</summary>
-/// <param name="message">With what to do.</param>
-/// <param name="reply">What the store said; null: nothing that matters.</param>
+/// <summary>A large value could not be written or read completely.</summary>
+/// <param name="message">What failed, and what to do.</param>
+/// <param name="reply">The store's reply that caused the failure, if any.</param>
 public sealed class ObjectException(string message, KvReply? reply = null) : IOException(message)
 {
+    /// <summary>
+    /// The store's reply that caused the failure, or null if there was another cause, such as a wrong checksum.
+    /// </summary>
     public KvReply? Reply { get; } = reply;
 
     /// <summary>A step before the write of the key has failed. Even if the outcome of that step is unknown, the key is

@@ -3,34 +3,55 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Objects;
 
-/// <summary>What goes with an object that is written.</summary>
+/// <summary>Options for <see cref="KvStoreObjects.PutObjectAsync"/>.</summary>
 public sealed record ObjectPut
 {
-    /// <summary>Names the upload, so that one that broke off can go on: for a day, under the same name, with the same bytes. Null: it cannot.</summary>
+    /// <summary>
+    /// A name that makes the upload resumable. If it is interrupted, you can resume it within a day with the same key,
+    /// name and content. Null means that it cannot be resumed.
+    /// </summary>
     public string? Upload { get; init; }
 
-    /// <summary>As <see cref="KvWrite.Id"/>, of the write that gives the key its new value. Null: each call is a write of its own.</summary>
+    /// <summary>
+    /// The idempotency key (<see cref="KvWrite.Id"/>) of the final write of the key. If it is null, each call is a new
+    /// write.
+    /// </summary>
     public RequestId? Id { get; init; }
 
-    /// <summary>Where the content begins: what comes before it is there from the same upload (<see cref="KvStoreObjects.FindUploadAsync"/>).</summary>
+    /// <summary>
+    /// The position in the whole value at which the stream starts, when you resume an upload. Get it from
+    /// <see cref="KvStoreObjects.FindUploadAsync"/>.
+    /// </summary>
     public long Offset { get; init; }
 
-    /// <summary>What the key must be at the end, for the object to take its place; null: whatever it is.</summary>
+    /// <summary>
+    /// A condition on the key, which is evaluated after all the content is stored. Null replaces the key
+    /// unconditionally.
+    /// </summary>
     public Condition? Condition { get; init; }
 
-    /// <summary>As in <see cref="KvRequest.Holding"/>: judged at the end, when the object takes the key's place.</summary>
+    /// <summary>
+    /// A fencing token (<see cref="KvRequest.Holding"/>), which is checked after all the content is stored.
+    /// </summary>
     public LockToken? Holding { get; init; }
 
-    /// <summary>As in <see cref="Put.ExpiresAfter"/>.</summary>
+    /// <summary>
+    /// The key's time to live, counted from the end of the upload. Null stores the key without expiry.
+    /// </summary>
     public TimeSpan? ExpiresAfter { get; init; }
 
-    /// <summary>Of the whole, if it is known. The upload fails when it is another.</summary>
+    /// <summary>
+    /// The expected SHA-256 hash of the whole value. If the content has a different hash, the upload throws
+    /// <see cref="ObjectException"/> and the key is unchanged. Null skips this check.
+    /// </summary>
     public ReadOnlyMemory<byte>? Sha256 { get; init; }
 
-    /// <summary>Hears how many bytes are stored.</summary>
+    /// <summary>Receives the number of bytes that are stored so far.</summary>
     public IProgress<long>? Progress { get; init; }
 
-    /// <summary>How long each of the upload's requests is tried: more than 0, at most a day. Null: a minute.</summary>
+    /// <summary>
+    /// How long each of the upload's requests is retried: more than zero and at most one day. Null means one minute.
+    /// </summary>
     public TimeSpan? Timeout { get; init; }
 
     /// <summary>Sends the write of the key itself, in place of the store and of <see cref="Id"/>. HTTP and the command

@@ -6,12 +6,24 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Operations;
 
-/// <summary>What a cluster has decided about itself: the configurations that it published, and the operations that it was asked for. Immutable; how its nodes fare is in the
-/// <see cref="Actors.Status.ClusterStatus"/>.</summary>
-/// <param name="FeatureLevel">What every node of the cluster knows.</param>
-/// <param name="Configurations">All that were published, from number 1 on. None ever changes.</param>
-/// <param name="Groups">Where the replicas of each group are now, the preferred leader first. A group that was dissolved is not there; g0 is the meta group.</param>
-/// <param name="Operations">The pending ones in the order of their submission, among finished ones in the order of their finishing.</param>
+/// <summary>
+/// An immutable copy of the cluster's metadata: its shard maps, groups and administrative operations. For the health of
+/// the nodes, see <see cref="Actors.Status.ClusterStatus"/>.
+/// </summary>
+/// <param name="Cluster">The cluster's id.</param>
+/// <param name="FeatureLevel">
+/// The level of features that all nodes support. It rises once all nodes are upgraded.
+/// </param>
+/// <param name="Limits">The limits that the cluster was created with.</param>
+/// <param name="Configurations">Every shard map that was published, from number 1 on.</param>
+/// <param name="Groups">
+/// The nodes that currently hold each group's replicas, with the preferred leader first. It includes the meta group
+/// (group 0), but not dissolved groups.
+/// </param>
+/// <param name="Operations">
+/// All pending operations, in the order of their submission, and the last <see cref="FinishedMax"/> finished ones, in
+/// the order in which they finished.
+/// </param>
 public sealed record ClusterRecord(
     ClusterId Cluster,
     int FeatureLevel,
@@ -20,33 +32,40 @@ public sealed record ClusterRecord(
     ImmutableSortedDictionary<GroupId, ImmutableArray<NodeName>> Groups,
     ImmutableArray<Operation> Operations)
 {
-    /// <summary>Finished operations whose outcome is kept; the oldest is forgotten for the newest.</summary>
+    /// <summary>How many finished operations the cluster remembers.</summary>
     public const int FinishedMax = 64;
 
-    /// <summary>The empty one (number 0) before the first is published.</summary>
+    /// <summary>Returns the newest shard map, or <see cref="Configuration.Empty"/> if none was published yet.</summary>
     public Configuration LastConfiguration() => Configurations.IsEmpty ? Configuration.Empty : Configurations[^1];
 
-    /// <returns>Null for a number that was not published; the empty configuration for 0.</returns>
+    /// <summary>
+    /// Returns the shard map with this number, or null if it was not published. Number 0 gives
+    /// <see cref="Configuration.Empty"/>.
+    /// </summary>
     public Configuration? ConfigurationOf(ConfigNumber number) =>
         number == Configuration.Empty.Number ? Configuration.Empty : Configurations.FirstOrDefault(configuration => configuration.Number == number);
 
-    /// <summary>Null when it was never submitted, and when it is forgotten.</summary>
+    /// <summary>
+    /// Returns the operation with this id, or null if it was never submitted or is no longer remembered.
+    /// </summary>
     public Operation? OperationOf(RequestId id) => Operations.FirstOrDefault(operation => operation.Id == id);
 
-    /// <summary>Short: it stands in logs.</summary>
+    /// <summary>Returns a short description for logs.</summary>
     public override string ToString() => $"record of cluster {Cluster} at {LastConfiguration().Number}";
 }
 
-/// <summary>The cluster's record, or why it is not known for sure. Closed.</summary>
+/// <summary>
+/// The result of <see cref="IClusterOperator.RecordAsync"/>: <see cref="Confirmed"/> or <see cref="NotConfirmed"/>.
+/// </summary>
 public abstract record RecordAnswer
 {
     private RecordAnswer()
     {
     }
 
-    /// <summary>It lacks nothing that was acknowledged before it was asked for, at whichever node.</summary>
+    /// <summary>The metadata, including every change that was acknowledged before the call.</summary>
     public sealed record Confirmed(ClusterRecord Record) : RecordAnswer;
 
-    /// <summary>No replica of the meta group has confirmed it in time. It may be asked for again.</summary>
+    /// <summary>A majority of the meta group did not confirm the metadata in time. It is safe to retry.</summary>
     public sealed record NotConfirmed(string Reason) : RecordAnswer;
 }

@@ -4,30 +4,59 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Core.Operations;
 
-/// <summary>The cluster as its operators see it, and how they change it: groups that join or leave, shards that move, nodes that are drained. Safe to call from any thread.</summary>
-/// <remarks>Every wait takes 0 to a day. An answer comes within it, give or take scheduling.</remarks>
+/// <summary>
+/// Inspects and administers the cluster: adds and removes groups, moves shards and drains nodes. Implementations are
+/// thread-safe.
+/// </summary>
+/// <remarks>Every <c>wait</c> argument must be from zero to one day. A call returns within about that time.</remarks>
 /// <example>
 /// <code>
-/// var answer = await cluster.ChangeAsync(RequestId.FromText("drain-n3"), new Drain([new NodeName("n3")]), TimeSpan.FromMinutes(1));
-/// if (answer is OperationAnswer.Pending) { /* it goes on; the same call again has its outcome */ }
+/// var drain = new Drain([new NodeName("n3")]);
+/// var answer = await cluster.ChangeAsync(RequestId.FromText("drain-n3"), drain, TimeSpan.FromMinutes(1));
+/// if (answer is OperationAnswer.Pending) { /* Still running. Repeat the call to keep waiting. */ }
 /// </code>
 /// </example>
 public interface IClusterOperator
 {
-    /// <summary>The cluster as one of its nodes sees it.</summary>
-    /// <param name="wait">Nodes that do not answer within it are shown as unreachable.</param>
-    /// <exception cref="TimeoutException">The asked node itself does not answer, because it has ended or not begun; the message says which.</exception>
+    /// <summary>Reports the nodes, groups and shards as one node sees them.</summary>
+    /// <param name="wait">
+    /// How long to wait for other nodes. Those that do not answer are reported as unreachable.
+    /// </param>
+    /// <exception cref="TimeoutException">
+    /// The node itself did not answer, because it has stopped or has not started yet. The message says which.
+    /// </exception>
     Task<ClusterStatus> StatusAsync(TimeSpan wait);
 
-    /// <summary>Has the operation done. The answer comes once it is in force, at the latest after <paramref name="wait"/>.</summary>
-    /// <param name="id">Chosen by the caller: the same again, at any node, is the same operation and gets its outcome.</param>
-    /// <exception cref="ArgumentException">The operation has a list that was never set, or a node without a name.</exception>
+    /// <summary>Submits an operation and waits until it has taken effect.</summary>
+    /// <param name="id">
+    /// An idempotency key. Calling again with the same id and operation, at any node, does not repeat the operation but
+    /// returns its outcome. The cluster remembers the last <see cref="ClusterRecord.FinishedMax"/> finished operations.
+    /// </param>
+    /// <param name="operation">
+    /// A <see cref="Join"/>, <see cref="JoinAuto"/>, <see cref="Leave"/>, <see cref="Move"/> or <see cref="Drain"/>.
+    /// </param>
+    /// <param name="wait">
+    /// How long to wait. The operation continues after that, and the result is <see cref="OperationAnswer.Pending"/> or
+    /// <see cref="OperationAnswer.Unknown"/>.
+    /// </param>
+    /// <exception cref="ArgumentException">
+    /// The operation has an uninitialized list or a node without a name.
+    /// </exception>
     Task<OperationAnswer> ChangeAsync(RequestId id, OperationBody operation, TimeSpan wait);
 
-    /// <summary>What the cluster has decided, with all that was acknowledged anywhere before this call. It takes a quorum of the meta group; without one the answer after
-    /// <paramref name="wait"/> is that nobody has confirmed it.</summary>
+    /// <summary>
+    /// Reads the cluster's metadata linearizably: the result includes every change that was acknowledged before this
+    /// call. This needs a majority of the meta group.
+    /// </summary>
+    /// <param name="wait">
+    /// How long to wait for that majority before returning <see cref="RecordAnswer.NotConfirmed"/>.
+    /// </param>
     Task<RecordAnswer> RecordAsync(TimeSpan wait);
 
-    /// <summary>The same as one node knows it, at once; null while it knows nothing. It may lag behind, for long on a node that is cut off.</summary>
+    /// <summary>
+    /// Reads one node's copy of the cluster's metadata without contacting other nodes. It can be out of date,
+    /// especially on a node that is cut off.
+    /// </summary>
+    /// <returns>The metadata, or null if the node has not received any yet.</returns>
     Task<ClusterRecord?> KnownRecordAsync();
 }

@@ -5,23 +5,30 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
 
-/// <summary>A change of groups, shards or nodes that somebody asked for, and how far it has come. The oldest pending one is carried out first, but for
-/// a <see cref="Drain"/>, which waits for none and keeps none waiting.</summary>
-/// <param name="Id">Of the request that submitted it.</param>
-/// <param name="Formed">The groups that were formed for it, by their ordinal in it.</param>
+/// <summary>
+/// An administrative operation that was submitted to the cluster, with its progress. Operations run one at a time in
+/// the order of submission, except that a <see cref="Drain"/> runs alongside the others.
+/// </summary>
+/// <param name="Id">The id with which it was submitted.</param>
+/// <param name="Body">What the operation does.</param>
+/// <param name="Formed">The groups that were created for it so far, in the order of the request.</param>
+/// <param name="Outcome">Whether it is pending, done or refused.</param>
 public sealed record Operation(RequestId Id, OperationBody Body, ImmutableArray<GroupId> Formed, OperationOutcome Outcome)
 {
     public bool IsPending => Outcome is OperationPending;
 }
 
-/// <summary>Closed.</summary>
+/// <summary>
+/// The base type of the administrative operations: <see cref="Join"/>, <see cref="JoinAuto"/>, <see cref="Leave"/>,
+/// <see cref="Move"/> and <see cref="Drain"/>.
+/// </summary>
 public abstract record OperationBody
 {
     private protected OperationBody()
     {
     }
 
-    /// <summary>Groups to form for it.</summary>
+    /// <summary>The number of groups that the operation creates.</summary>
     public virtual int GroupsToForm => 0;
 
     /// <summary>A list was never set, or a node has no name: nobody can have meant it.</summary>
@@ -33,7 +40,10 @@ public abstract record OperationBody
         _ => false,
     };
 
-    /// <summary>Asks for the same. Equality does not say it: it looks at lists and not into them.</summary>
+    /// <summary>
+    /// Returns true if both operations ask for the same change. Unlike <c>Equals</c>, it compares the contents of their
+    /// lists.
+    /// </summary>
     public bool IsSameAs(OperationBody other) => (this, other) switch
     {
         (Join one, Join two) => one.Groups.Length == two.Groups.Length && one.Groups.Zip(two.Groups).All(nodes => nodes.First.SequenceEqual(nodes.Second)),
@@ -45,28 +55,42 @@ public abstract record OperationBody
     private static bool AreUnnamed(ImmutableArray<NodeName> nodes) => nodes.IsDefault || nodes.Any(node => node.Value is null);
 }
 
-/// <summary>Forms a group on each of these lists of nodes, whose first is the preferred leader, and gives them their share of shards.</summary>
+/// <summary>Creates new groups on the given nodes, and moves a share of the shards to them.</summary>
+/// <param name="Groups">For each new group, the nodes of its replicas. The first node is the preferred leader.</param>
 public sealed record Join(ImmutableArray<ImmutableArray<NodeName>> Groups) : OperationBody
 {
     public override int GroupsToForm => Groups.Length;
 }
 
-/// <summary>The same for so many groups of so many replicas, on nodes that the controller chooses.</summary>
+/// <summary>Creates new groups on nodes that the cluster chooses, and moves a share of the shards to them.</summary>
+/// <param name="Groups">The number of groups to create.</param>
+/// <param name="Replicas">The number of replicas in each group.</param>
 public sealed record JoinAuto(int Groups, int Replicas) : OperationBody
 {
     public override int GroupsToForm => Groups;
 }
 
-/// <summary>Takes all shards away from these groups, which are dissolved once they hold nothing more.</summary>
+/// <summary>
+/// Moves all shards from these groups to the remaining ones. Each group is dissolved once it is empty.
+/// </summary>
 public sealed record Leave(ImmutableArray<GroupId> Groups) : OperationBody;
 
-/// <summary>The shard stays there until the next Join or Leave.</summary>
+/// <summary>
+/// Moves one shard to another group. It stays there until the next <see cref="Join"/>, <see cref="JoinAuto"/> or
+/// <see cref="Leave"/> rebalances the shards.
+/// </summary>
 public sealed record Move(ShardId Shard, GroupId To) : OperationBody;
 
-/// <summary>Takes all replicas away from these nodes, which leave the cluster once they hold nothing more.</summary>
+/// <summary>
+/// Moves all replicas from these nodes to other nodes. Each node leaves the cluster once it is empty, and can then be
+/// stopped for good.
+/// </summary>
 public sealed record Drain(ImmutableArray<NodeName> Nodes) : OperationBody;
 
-/// <summary>Closed.</summary>
+/// <summary>
+/// The state of an <see cref="Operation"/>: <see cref="OperationPending"/>, <see cref="OperationDone"/> or
+/// <see cref="OperationRefused"/>.
+/// </summary>
 public abstract record OperationOutcome
 {
     private protected OperationOutcome()
@@ -74,13 +98,17 @@ public abstract record OperationOutcome
     }
 }
 
+/// <summary>The operation is waiting for its turn or is in progress.</summary>
 public sealed record OperationPending : OperationOutcome
 {
     public static readonly OperationPending Instance = new();
 }
 
-/// <param name="Number">The configuration that it made; the last one then, when there was nothing to change.</param>
+/// <summary>The operation has taken effect.</summary>
+/// <param name="Number">
+/// The configuration that it produced, or the newest one at that time if it did not change the shard map.
+/// </param>
 public sealed record OperationDone(ConfigNumber Number) : OperationOutcome;
 
-/// <summary>No shard was moved for it.</summary>
+/// <summary>The cluster refused the operation, and moved no shard for it.</summary>
 public sealed record OperationRefused(string Reason) : OperationOutcome;

@@ -2,26 +2,38 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Actors.Controller;
 
-/// <summary>What became of a change of groups or shards. Closed.</summary>
+/// <summary>
+/// The result of submitting an administrative operation: <see cref="Done"/>, <see cref="Refused"/>,
+/// <see cref="Pending"/>, <see cref="OtherOperation"/> or <see cref="Unknown"/>.
+/// </summary>
 public abstract record OperationAnswer
 {
     private OperationAnswer()
     {
     }
 
-    /// <summary>It is in force. Shards that it moves may still be on their way; the status shows them.</summary>
-    /// <param name="Number">The configuration that it made; the last one when there was nothing to change.</param>
+    /// <summary>
+    /// The operation has taken effect. Its shards may still be moving, which the cluster's status shows.
+    /// </summary>
+    /// <param name="Number">
+    /// The configuration that it produced, or the newest one if it did not change the shard map.
+    /// </param>
     public sealed record Done(ConfigNumber Number) : OperationAnswer;
 
-    /// <summary>It was not done, and will not be.</summary>
+    /// <summary>The cluster refused the operation, and will not carry it out.</summary>
     public sealed record Refused(string Reason) : OperationAnswer;
 
-    /// <summary>g0 has it, and it will be carried out; asked for again under its id, its outcome comes.</summary>
+    /// <summary>
+    /// The cluster has accepted the operation, but has not finished it. Submit it again with the same id to keep
+    /// waiting.
+    /// </summary>
     public sealed record Pending : OperationAnswer;
 
-    /// <summary>The id is that of another operation; this one was not done.</summary>
+    /// <summary>A different operation has already used this id, so this one was not accepted.</summary>
     public sealed record OtherOperation : OperationAnswer;
 
-    /// <summary>It is not known whether g0 has it. The same id may be sent again.</summary>
+    /// <summary>
+    /// It is not known whether the cluster has accepted the operation. Submit it again with the same id.
+    /// </summary>
     public sealed record Unknown(string Reason) : OperationAnswer;
 }

@@ -3,25 +3,48 @@ using System.Collections.Immutable;
 namespace ShardedKv.Core.Requests;
 
 /// <summary>
-/// Operations on keys of one shard. One entry of the shard's log does them in their order, with nothing of others between, and <see cref="BatchDone"/> has each one's own reply. It is no
-/// transaction: an operation that is refused, or whose condition does not hold, changes nothing, and the others are done.
+/// Runs several operations on keys of one shard, in order and in one step, with no other request in between. The reply
+/// is <see cref="BatchDone"/>, which has one reply for each operation.
 /// </summary>
-/// <remarks>Replies are kept with the session, so that the same batch sent again gets the same ones. Values in them have a bound of their own, therefore. Rejected: to keep the
-/// replies without their values. Whoever replaces what it reads, and has to ask again, would not get the old value any more.</remarks>
+/// <remarks>
+/// <para>
+/// A batch is not all-or-nothing: an operation that is rejected, or whose condition fails, changes nothing, and the
+/// others are still applied. Use a <see cref="Transaction"/> for all-or-nothing changes and for keys in several shards.
+/// </para>
+/// <para>
+/// Keys with the same text in braces, such as <c>{cart17}/items</c> and <c>{cart17}/owner</c>, are in the same shard
+/// (<see cref="Keys.KeyHashing.Tag"/>). A batch with keys of several shards is rejected with
+/// <see cref="RejectReason.SeveralShards"/>.
+/// </para>
+/// </remarks>
 /// <param name="Operations">
-/// Gets and writes, each key as often as you like, and the writes without a <see cref="KvWrite.Id"/>: the batch has one. A Get shows what the operations before it have left, whatever its
-/// tier, and not when the key expires. Keys of several shards are <see cref="RejectReason.SeveralShards"/>; those with the same text in braces are of one (<see cref="Keys.KeyHashing.Tag"/>).
+/// At least one <see cref="Get"/> or write of one key; a key may appear more than once. Set <see cref="KvWrite.Id"/>
+/// and <see cref="KvRequest.Holding"/> on the batch, not on its operations. A get sees the operations before it,
+/// ignores its <see cref="Get.Tier"/>, and does not report the key's TTL.
 /// </param>
 public sealed record Batch(ImmutableArray<KvRequest> Operations) : KvWrite(Operations.IsDefaultOrEmpty ? default : Operations[0].Key)
 {
-    /// <summary>More are <see cref="RejectReason.BatchBounds"/>.</summary>
+    /// <summary>
+    /// The most operations in a batch. A larger batch is rejected with <see cref="RejectReason.BatchBounds"/>.
+    /// </summary>
     public const int OperationsMax = 1000;
 
-    /// <summary>Of all operations together, as they are sent: 2 MiB, as much as a <see cref="CompareAndSet"/> by value can have. More is <see cref="RejectReason.BatchBounds"/>.</summary>
+    /// <summary>
+    /// The largest encoded size of all operations together: 2 MiB. A larger batch is rejected with
+    /// <see cref="RejectReason.BatchBounds"/>.
+    /// </summary>
     public const int BytesMax = 2 * 1024 * 1024;
 
-    /// <summary>Of the values in the replies together: 960 KiB. A Get or PutHash whose reply has no room left is <see cref="RejectReason.BatchBounds"/> and not done, and a failed
-    /// condition does not tell the value.</summary>
+    /// <summary>
+    /// The most bytes of values that a batch can return: 960 KiB. The store keeps the replies for retries, so their
+    /// size is limited.
+    /// </summary>
+    /// <remarks>
+    /// A <see cref="Get"/> or <see cref="PutHash"/> whose value no longer fits is rejected with
+    /// <see cref="RejectReason.BatchBounds"/> and not applied, and a <see cref="ConditionFailed"/> omits the value.
+    /// Further <see cref="Append"/> and <see cref="Expire"/> operations are rejected in the same way once such
+    /// operations have rewritten 64 MiB of stored values.
+    /// </remarks>
     public const int ReadBytesMax = 960 * 1024;
 
     /// <summary>An <see cref="Append"/> or <see cref="Expire"/> writes the stored value again. Once a batch, or a

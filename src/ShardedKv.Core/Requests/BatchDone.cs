@@ -2,8 +2,10 @@ using System.Collections.Immutable;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>A <see cref="Batch"/> was applied, once.</summary>
-/// <param name="Replies">What each operation would have been answered by itself, in the order of the operations.</param>
+/// <summary>
+/// The <see cref="Batch"/> was run. Check each of the replies, because individual operations can fail.
+/// </summary>
+/// <param name="Replies">One reply for each operation, in the order of the operations.</param>
 public sealed record BatchDone(ImmutableArray<KvReply> Replies) : KvReply
 {
     public override bool MaySendAgain => false;

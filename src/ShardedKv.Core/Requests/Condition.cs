@@ -1,6 +1,10 @@
 namespace ShardedKv.Core.Requests;
 
-/// <summary>What a <see cref="CompareAndSet"/> or <see cref="CompareAndDelete"/> asks of its key at the moment of its application. Closed.</summary>
+/// <summary>
+/// A test of a key for a <see cref="CompareAndSet"/>, a <see cref="CompareAndDelete"/> or a <see cref="Transaction"/>:
+/// <see cref="IfRevision"/>, <see cref="IfValue"/>, <see cref="IfAbsent"/> or <see cref="IfPresent"/>. The store
+/// evaluates it atomically with the write.
+/// </summary>
 public abstract record Condition
 {
     private protected Condition()
@@ -8,13 +12,17 @@ public abstract record Condition
     }
 }
 
-/// <summary>The key is there and was last written at this revision. The cheap one, and immune to A-B-A.</summary>
+/// <summary>
+/// Holds if the key exists and has this revision. Unlike <see cref="IfValue"/>, it also detects a value that was
+/// changed and then changed back.
+/// </summary>
 public sealed record IfRevision(Revision Revision) : Condition;
 
-/// <summary>The key is there and its value has exactly these bytes.</summary>
+/// <summary>Holds if the key exists and its value consists of exactly these bytes.</summary>
 public sealed record IfValue(ReadOnlyMemory<byte> Value) : Condition;
 
+/// <summary>Holds if the key does not exist.</summary>
 public sealed record IfAbsent : Condition;
 
-/// <summary>The key is there, whatever its value.</summary>
+/// <summary>Holds if the key exists, whatever its value is.</summary>
 public sealed record IfPresent : Condition;

@@ -1,11 +1,13 @@
 namespace ShardedKv.Core.Requests;
 
-/// <summary>After how long a key may expire.</summary>
+/// <summary>The limits on the time to live (TTL) of a key or lock.</summary>
 public static class ExpiryBounds
 {
-    /// <summary>A hundred years. What is to stay longer has no expiry.</summary>
+    /// <summary>The longest TTL: 100 years (36,525 days).</summary>
     public static readonly TimeSpan Max = TimeSpan.FromDays(36_525);
 
-    /// <summary>Whether a key may expire after this time: a positive one, up to <see cref="Max"/>.</summary>
+    /// <summary>
+    /// Returns true if <paramref name="after"/> is a valid TTL: positive and at most <see cref="Max"/>.
+    /// </summary>
     public static bool Hold(TimeSpan after) => after > TimeSpan.Zero && after <= Max;
 }

@@ -3,28 +3,48 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>Reads many keys, of whatever shards, in one request; answered <see cref="ManyAnswered"/>.</summary>
-/// <remarks>Up to <see cref="MomentKeysMax"/> keys are shown as they all were at one moment between the request and its answer. With more keys, and with a <see cref="Tier"/> that any replica
-/// may answer, each key is read as a <see cref="Get"/> would read it, at a moment of its own. So it is when a shard does not answer: that costs its own keys, and the others are shown.</remarks>
-/// <param name="Keys">As often as you like, in any order; at least one, and none of them empty.</param>
+/// <summary>
+/// Reads many keys from any shards in one request. The reply is <see cref="ManyAnswered"/>, which has a
+/// <see cref="Found"/>, a <see cref="NotFound"/> or a failure for each key.
+/// </summary>
+/// <remarks>
+/// <para>
+/// Up to <see cref="MomentKeysMax"/> keys are read as a consistent snapshot, taken between the request and its reply.
+/// If the keys are written so often that no snapshot can be taken, every key gets a failure.
+/// </para>
+/// <para>
+/// Each key is instead read on its own, like a <see cref="Get"/>, if there are more keys or if <see cref="Tier"/>
+/// allows any replica to answer. If a shard does not answer, its keys get a failure, and the other keys are returned
+/// without the snapshot guarantee.
+/// </para>
+/// </remarks>
+/// <param name="Keys">At least one key. The keys may be in any order and may repeat.</param>
 public sealed record GetMany(ImmutableArray<Key> Keys) : KvRequest(Keys.IsDefaultOrEmpty ? default : Keys[0])
 {
-    /// <summary>More are <see cref="RejectReason.BatchBounds"/>.</summary>
+    /// <summary>
+    /// The most keys in a request. A larger request is rejected with <see cref="RejectReason.BatchBounds"/>.
+    /// </summary>
     public const int KeysMax = 10_000;
 
-    /// <summary>Of more keys, each is read at a moment of its own.</summary>
+    /// <summary>The most keys that can be read as a consistent snapshot.</summary>
     public const int MomentKeysMax = Transaction.OperationsMax;
 
-    /// <summary>Of all keys together: 2 MiB. More is <see cref="RejectReason.BatchBounds"/>.</summary>
+    /// <summary>
+    /// The largest total size of the keys: 2 MiB. A larger request is rejected with
+    /// <see cref="RejectReason.BatchBounds"/>.
+    /// </summary>
     public const int KeyBytesMax = 2 * 1024 * 1024;
 
-    /// <summary>Of all values in the answer together: 8 MiB. A key whose value has no room left is <see cref="RejectReason.BatchBounds"/> at its place: ask for these again.</summary>
+    /// <summary>
+    /// The most bytes of values in a reply: 8 MiB. A key whose value no longer fits gets
+    /// <see cref="RejectReason.BatchBounds"/>; read those keys with another request.
+    /// </summary>
     public const int ReadBytesMax = 8 * 1024 * 1024;
 
     /// <summary>Keys that a replica reads about as quickly as one.</summary>
     private const int FewKeysMax = 16;
 
-    /// <summary>As that of a <see cref="Get"/>, for each key.</summary>
+    /// <summary>The consistency of the reads. The default is <see cref="ReadTier.Linearizable"/>.</summary>
     public ReadTier Tier { get; init; } = ReadTier.Linearizable;
 
     public override bool IsWrite => false;

@@ -1,6 +1,9 @@
 namespace ShardedKv.Core.Groups;
 
-/// <summary>What applying one command answers: a KvReply, a ConfigurationReply or a MetaReply.</summary>
+/// <summary>
+/// The base type that <see cref="Requests.KvReply"/> shares with the store's internal replies. Applications only need
+/// <see cref="Requests.KvReply"/>.
+/// </summary>
 public abstract record GroupReply
 {
     private protected GroupReply()

@@ -1,8 +1,11 @@
 namespace ShardedKv.Core.Requests;
 
 #pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
-/// <summary>A lock that is renewed until it is disposed, which releases it.</summary>
-/// <remarks>A process can stand still, and find out late that the lock is lost. What must not happen then carries the <see cref="Token"/> (<see cref="KvRequest.Holding"/>).</remarks>
+/// <summary>An acquired lock that is renewed in the background. Dispose it to release the lock.</summary>
+/// <remarks>
+/// A paused process can lose its lock and notice too late. Pass <see cref="Token"/> as <see cref="KvRequest.Holding"/>
+/// in the requests that the lock protects, and stop working when <see cref="Lost"/> is cancelled.
+/// </remarks>
 public sealed class HeldLock : IAsyncDisposable
 {
     private readonly CancellationTokenSource _lost = new();
@@ -27,12 +30,19 @@ public sealed class HeldLock : IAsyncDisposable
     /// <summary>Raised after each successful renewal. Handlers must not block or throw.</summary>
     internal event Action? Renewed;
 
+    /// <summary>The fencing token, for <see cref="KvRequest.Holding"/>.</summary>
     public LockToken Token { get; }
 
-    /// <summary>Cancelled when the lock could not be renewed: a tenth of its time before it may be somebody else's, or once it is.</summary>
+    /// <summary>
+    /// Cancelled when the lock is lost or about to be lost: when the store refuses a renewal, or when no renewal has
+    /// succeeded and only a tenth of the lock's time to live is left. Disposing the lock does not cancel it.
+    /// </summary>
     public CancellationToken Lost { get; }
 
-    /// <summary>Gives the lock to the next who waits.</summary>
+    /// <summary>
+    /// Stops the renewals and releases the lock. If the store does not answer within 5 seconds, the lock is left to
+    /// expire.
+    /// </summary>
     public async ValueTask DisposeAsync()
     {
         if (_ends.IsCancellationRequested)

@@ -1,25 +1,33 @@
 namespace ShardedKv.Core.Requests;
 
-/// <summary>The store as those see it who read and write keys: one request, one answer. Safe to call from any thread, as many at once as you like.</summary>
+/// <summary>
+/// Reads and writes keys: send a <see cref="KvRequest"/> and get one <see cref="KvReply"/>. Implementations are
+/// thread-safe and accept any number of concurrent calls.
+/// </summary>
 /// <example>
 /// <code>
 /// var reply = await store.AskAsync(new Put(Key.FromText("owner"), "dave"u8.ToArray()));
-/// if (reply is not Done) { /* reply says what happened instead, and MaySendAgain whether a retry is safe */ }
+/// if (reply is not Done) { /* The write failed. reply.MaySendAgain says whether a retry is safe. */ }
 /// </code>
 /// </example>
 public interface IKvStore
 {
-    /// <summary>Has the request done and tells its outcome. Requests that are asked without waiting for each other may be done in any order.</summary>
-    /// <param name="deadline">By which the answer comes, whatever it is: more than 0, at most a day. Null: as the store's settings have it.</param>
+    /// <summary>Sends a request and returns its reply. Concurrent requests may be applied in any order.</summary>
+    /// <param name="request">The request. Each request type documents its replies.</param>
+    /// <param name="deadline">
+    /// How long the store keeps trying, retries included: more than zero and at most one day. Null uses the store's
+    /// default, which for an embedded store is <c>sharded-kv.request.deadline</c> (10 seconds).
+    /// </param>
     /// <param name="cancellation">
-    /// Ends the waiting and nothing else. A request that was asked before is not called back: a write may have been applied, or be applied yet. Who has to know gives it a
-    /// <see cref="KvWrite.Id"/> and asks the same again.
+    /// Stops waiting for the reply, but does not undo the request: a write may already have been applied, or may be
+    /// applied later. To learn its outcome, give the write a <see cref="KvWrite.Id"/> and send it again.
     /// </param>
     /// <returns>
-    /// What happened. A failure of the store is an answer, too, and no exception: <see cref="Unavailable"/>, <see cref="Busy"/> and the others where nothing was done,
-    /// <see cref="OutcomeUnknown"/> where a write may have been.
+    /// The reply. A failure of the store is a reply too, not an exception; see <see cref="KvReply"/>.
     /// </returns>
-    /// <exception cref="ArgumentOutOfRangeException">The deadline is not between the two.</exception>
-    /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">
+    /// An embedded store was given a deadline outside that range.
+    /// </exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default);
 }

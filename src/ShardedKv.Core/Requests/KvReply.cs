@@ -5,7 +5,10 @@ using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>A shard's change count at a write: rises with every write to the shard, from 1.</summary>
+/// <summary>
+/// The version of a key. Each shard numbers its changes in increasing order from 1, and a key's revision is the number
+/// of the change that last wrote it. Revisions from different shards are not comparable.
+/// </summary>
 public readonly record struct Revision(long Value) : IComparable<Revision>
 {
     public Revision Next() => new(Value + 1);
@@ -23,22 +26,44 @@ public readonly record struct Revision(long Value) : IComparable<Revision>
     public static bool operator >=(Revision left, Revision right) => left.Value >= right.Value;
 }
 
-/// <summary>The answer to a <see cref="KvRequest"/>. Closed.</summary>
+/// <summary>The base type of all replies. Use pattern matching to tell them apart.</summary>
+/// <remarks>
+/// <para>
+/// Each request type documents its normal replies. A request can also fail with <see cref="Rejected"/> (it is invalid),
+/// <see cref="Busy"/> (the store is overloaded) or <see cref="Unavailable"/> (no leader answered in time). A write can
+/// also get <see cref="ReadOnly"/> (the disks are full) or <see cref="OutcomeUnknown"/>, and a session or bounded read
+/// can get <see cref="TooStale"/>.
+/// </para>
+/// <para>
+/// <see cref="OutcomeUnknown"/> is the only failure after which the request may have been applied.
+/// <see cref="MaySendAgain"/> tells you whether a retry is safe.
+/// </para>
+/// </remarks>
 public abstract record KvReply : GroupReply
 {
     private protected KvReply()
     {
     }
 
-    /// <summary>The state that it comes from, for <see cref="SessionToken.With"/>; null when it comes from none, or nothing was written
-    /// to the shard yet. No part of what was answered: a write that is sent again gets the same reply with a newer mark.</summary>
+    /// <summary>
+    /// The shard and revision that this reply reflects. Pass it to <see cref="SessionToken.With"/> to read your own
+    /// writes at <see cref="ReadTier.Session"/>.
+    /// </summary>
+    /// <remarks>
+    /// It is null if the reply did not come from one shard's data, if that shard has never been written to, and in
+    /// replies from the HTTP client. Equality ignores it, because a retried write gets the same reply with a newer
+    /// mark.
+    /// </remarks>
     public ShardMark? Mark { get; init; }
 
     /// <summary>To a write: the shard's time when it was judged, by which the asking region opens its sessions. Null when no shard has judged it.</summary>
     internal LogTime? ShardTime { get; init; }
 
-    /// <summary>True if sending the same request again is safe and may succeed. After an <see cref="OutcomeUnknown"/>
-    /// it is false for a write without a <see cref="KvWrite.Id"/>, which could be applied twice.</summary>
+    /// <summary>
+    /// True if the request failed, and sending it again is safe and may succeed. It is false after a final result, and
+    /// after an <see cref="OutcomeUnknown"/> for a write without a <see cref="KvWrite.Id"/>, which could be applied
+    /// twice.
+    /// </summary>
     public abstract bool MaySendAgain { get; }
 
     public virtual bool Equals(KvReply? other) => base.Equals(other);
@@ -61,28 +86,46 @@ public abstract record KvReply : GroupReply
         MarkOf(shard, revision) is var mark && (mark is not null || time is not null) ? this with { Mark = mark, ShardTime = time } : this;
 }
 
-/// <summary>A write was applied, once; the key's new revision (for a Delete, the revision of the deletion).</summary>
+/// <summary>The write was applied.</summary>
+/// <param name="Revision">The key's new revision, or the revision of the deletion.</param>
 public sealed record Done(Revision Revision) : KvReply
 {
     public override bool MaySendAgain => false;
 }
 
+/// <summary>The key exists. This is the reply to a <see cref="Get"/>.</summary>
+/// <param name="Value">
+/// The key's value. For a large value that is stored in parts it is an <see cref="ObjectHead"/>.
+/// </param>
+/// <param name="Revision">
+/// The revision of the key's last write. Pass it to <see cref="IfRevision"/> for an optimistic update.
+/// </param>
 public sealed record Found(ReadOnlyMemory<byte> Value, Revision Revision) : KvReply
 {
-    /// <summary>How long the key stays unless something changes that; positive. Null: for ever, or it was read in a <see cref="Batch"/>, which does not tell.</summary>
+    /// <summary>
+    /// The key's remaining time to live, which is always positive. It is null if the key does not expire.
+    /// </summary>
+    /// <remarks>
+    /// It is also null for reads that go through the replicated log: a get in a <see cref="Batch"/> or
+    /// <see cref="Transaction"/>, a get with a fencing token, and a <see cref="GetMany"/> of keys that are being
+    /// written constantly.
+    /// </remarks>
     public TimeSpan? ExpiresIn { get; init; }
 
     public override bool MaySendAgain => false;
 }
 
-/// <summary>A Get or a Delete of an absent key.</summary>
+/// <summary>
+/// The key does not exist or has expired. As the reply to a <see cref="GetLock"/>, it means that the lock is free.
+/// </summary>
 public sealed record NotFound : KvReply
 {
     public override bool MaySendAgain => false;
 }
 
-/// <summary>A PutHash was applied, once.</summary>
-/// <param name="Previous">The value that was there before; empty when the key was absent.</param>
+/// <summary>The <see cref="PutHash"/> was applied.</summary>
+/// <param name="Revision">The key's new revision.</param>
+/// <param name="Previous">The previous value, which is empty if the key did not exist.</param>
 public sealed record Replaced(Revision Revision, ReadOnlyMemory<byte> Previous) : KvReply
 {
     public override bool MaySendAgain => false;
@@ -93,24 +136,36 @@ public sealed record Replaced(Revision Revision, ReadOnlyMemory<byte> Previous) 
     public override int GetHashCode() => HashCode.Combine(Revision, Previous.Length);
 }
 
-/// <summary>An Increment was applied, once.</summary>
-/// <param name="Value">The sum, which is the key's value now.</param>
+/// <summary>The <see cref="Increment"/> was applied.</summary>
+/// <param name="Revision">The key's new revision.</param>
+/// <param name="Value">The counter's new value.</param>
 public sealed record Counted(Revision Revision, long Value) : KvReply
 {
     public override bool MaySendAgain => false;
 }
 
-/// <summary>A CompareAndSet found something else; nothing was changed.</summary>
-/// <param name="Current">What was there instead; null when the key was absent.</param>
+/// <summary>
+/// The condition of a <see cref="CompareAndSet"/> or <see cref="CompareAndDelete"/> did not hold, and nothing was
+/// changed.
+/// </summary>
+/// <param name="Current">The key's current revision and value, or null if the key does not exist.</param>
 public sealed record ConditionFailed(PresentValue? Current) : KvReply
 {
     public override bool MaySendAgain => false;
 }
 
-/// <param name="Value">Null when it has more than <see cref="BytesMax"/> bytes, or no room in a <see cref="Batch"/>'s reply; a Get reads it.</param>
+/// <summary>The state of a key at the moment when a condition on it failed.</summary>
+/// <param name="Revision">The key's revision.</param>
+/// <param name="Value">
+/// The key's value. It is null if the value is longer than <see cref="BytesMax"/> or does not fit into the reply to a
+/// <see cref="Batch"/> or <see cref="Transaction"/>; read it with a <see cref="Get"/> in that case.
+/// </param>
 public sealed record PresentValue(Revision Revision, ReadOnlyMemory<byte>? Value)
 {
-    /// <summary>A refusal is kept with its session and sent again, so it does not carry values of any size.</summary>
+    /// <summary>
+    /// The longest value that a <see cref="ConditionFailed"/> includes: 4 KiB. The store keeps such replies for
+    /// retries, so their size is limited.
+    /// </summary>
     public const int BytesMax = 4096;
 
     public bool Equals(PresentValue? other) =>
@@ -142,37 +197,62 @@ public sealed record NotLeader(NodeName? Hint) : KvReply
     public override bool MaySendAgain => true;
 }
 
-/// <summary>The replica is not as new as the read asks for, and could not make sure of it.</summary>
-/// <param name="Hint">Where the leader is, which is; null when the replica knows of none.</param>
+/// <summary>
+/// A read at <see cref="ReadTier.Session"/> or <see cref="ReadTier.Bounded"/> found no replica that was recent enough
+/// before the deadline. Retry, or use a weaker tier.
+/// </summary>
+/// <param name="Hint">
+/// The leader's node, which nodes use to redirect a read. It is null in the replies that applications get.
+/// </param>
 public sealed record TooStale(NodeName? Hint) : KvReply
 {
     public override bool MaySendAgain => true;
 }
 
-/// <summary>A bound was reached; nothing was done.</summary>
+/// <summary>
+/// The store is overloaded or has reached a limit, and did not apply the request. Retry after a pause.
+/// </summary>
+/// <param name="RetryAfter">How long to wait before retrying.</param>
 public sealed record Busy(TimeSpan RetryAfter) : KvReply
 {
     public override bool MaySendAgain => true;
 }
 
-/// <summary>Nothing was done: the deadline ended the attempts, or this node takes no requests now.</summary>
-/// <param name="Reason">With the remedy, where there is one.</param>
+/// <summary>
+/// The request was not applied, because no leader answered before the deadline or this node is not accepting requests.
+/// It is safe to retry.
+/// </summary>
+/// <remarks>
+/// If this request was itself a retry, an earlier attempt may still have been applied. Keep the same
+/// <see cref="KvWrite.Id"/>.
+/// </remarks>
+/// <param name="Reason">A description for people, with the remedy if there is one. Do not parse it.</param>
 public sealed record Unavailable(string Reason) : KvReply
 {
     public override bool MaySendAgain => true;
 }
 
-/// <summary>Reads are answered and writes are not, until the reason is gone; nothing was done.</summary>
-/// <param name="Reason">Names the node and what to do there.</param>
+/// <summary>
+/// The write was not applied, because too many of the nodes that hold the key are out of disk space. Reads still work.
+/// Retry when space has been freed.
+/// </summary>
+/// <param name="Reason">A description for people, which says what to do. Do not parse it.</param>
 public sealed record ReadOnly(string Reason) : KvReply
 {
     public override bool MaySendAgain => true;
 }
 
-/// <summary>The write may or may not have been applied, or may be yet. Honest, not a failure.</summary>
+/// <summary>
+/// The write may or may not have been applied, and may still be applied later. This happens when the deadline passes or
+/// a node is lost while the write is in progress.
+/// </summary>
+/// <remarks>If the write has a <see cref="KvWrite.Id"/>, send it again with the same id to get its result.</remarks>
+/// <param name="Reason">A description for people. Do not parse it.</param>
 public sealed record OutcomeUnknown(string Reason) : KvReply
 {
-    /// <summary>False if the write had no <see cref="KvWrite.Id"/>: sending it again could apply it twice.</summary>
+    /// <summary>
+    /// False if the write had no <see cref="KvWrite.Id"/>, because sending it again could apply it twice.
+    /// </summary>
     public override bool MaySendAgain => !IsUnsafeToRetry;
 
     internal bool IsUnsafeToRetry { get; init; }
@@ -182,65 +262,104 @@ public sealed record OutcomeUnknown(string Reason) : KvReply
     public override int GetHashCode() => Reason.GetHashCode(StringComparison.Ordinal);
 }
 
-/// <summary>Refused for a reason that repeating cannot change; nothing was done.</summary>
+/// <summary>
+/// The request is invalid or not allowed, and was not applied. Sending it again unchanged does not help until the cause
+/// is removed.
+/// </summary>
+/// <param name="Reason">The cause, for programs.</param>
+/// <param name="Detail">A description for people. Do not parse it.</param>
 public sealed record Rejected(RejectReason Reason, string Detail) : KvReply
 {
     public override bool MaySendAgain => false;
 }
 
-/// <summary>The numbers are in the stored and wire formats.</summary>
+/// <summary>The reason why a request was <see cref="Rejected"/>. The numeric values never change.</summary>
 public enum RejectReason
 {
-    /// <summary>Bytes that are not a command, or a stamp that contradicts itself.</summary>
+    /// <summary>
+    /// The request is not well formed. For example, a <see cref="Batch"/> is empty or contains an operation that is not
+    /// allowed in it.
+    /// </summary>
     Malformed = 1,
+
+    /// <summary>A key is empty or longer than <see cref="StoreLimits.KeyBytesMax"/>.</summary>
     KeyBounds = 2,
+
+    /// <summary>A value is, or would become, longer than <see cref="StoreLimits.ValueBytesMax"/>.</summary>
     ValueBounds = 3,
 
-    /// <summary>The shard's time has passed the session's opening + lifetime.</summary>
+    /// <summary>
+    /// The session that the store uses to deduplicate this write is older than
+    /// <see cref="StoreLimits.SessionLifetime"/>.
+    /// </summary>
     SessionExpired = 4,
 
-    /// <summary>The sequence is at or below the session's low-water mark.</summary>
+    /// <summary>
+    /// The write's sequence number in its deduplication session was already acknowledged, so the store no longer has
+    /// its reply.
+    /// </summary>
     SessionWindow = 5,
 
-    /// <summary>The session's opening lies more than a lifetime beyond the shard's time, or is another than that of the client's session that the shard knows. No attempt under it
-    /// was ever done.</summary>
+    /// <summary>
+    /// The start time of the write's deduplication session is too far ahead of the shard's clock, or differs from the
+    /// one that the shard has recorded. No attempt with that start time was applied.
+    /// </summary>
     SessionInFuture = 6,
 
-    /// <summary>The cluster's feature level is below what the request needs. Answered at the door, never by a group.</summary>
+    /// <summary>The request is unsupported until all nodes of the cluster are upgraded.</summary>
     FeatureLevel = 7,
 
-    /// <summary>A restore that may not overwrite, into a shard that was written to.</summary>
+    /// <summary>
+    /// A restore from a backup found a shard that has been written to, and was not allowed to overwrite it.
+    /// </summary>
     ShardWritten = 8,
 
-    /// <summary>A session's read with a token of another cluster. Answered at the door, never by a group.</summary>
+    /// <summary>
+    /// The <see cref="SessionToken"/> of a read or watch comes from another cluster, such as the one whose backup this
+    /// cluster was restored from. Start again without the token.
+    /// </summary>
     OtherCluster = 9,
 
-    /// <summary>Another write of the same key was asked for under this <see cref="KvWrite.Id"/>.</summary>
+    /// <summary>A different write of the same key has already used this <see cref="KvWrite.Id"/>.</summary>
     RequestIdReused = 10,
 
-    /// <summary>An <see cref="Increment"/> of a value that is no decimal text of a signed 64-bit number.</summary>
+    /// <summary>An <see cref="Increment"/> found a value that is not a signed 64-bit integer in decimal text.</summary>
     NotANumber = 11,
 
-    /// <summary>The sum of an <see cref="Increment"/> is beyond 64 bits.</summary>
+    /// <summary>The result of an <see cref="Increment"/> would overflow a signed 64-bit integer.</summary>
     NumberRange = 12,
 
-    /// <summary>A <see cref="Batch"/> has keys of several shards.</summary>
+    /// <summary>
+    /// The keys of a <see cref="Batch"/> are in more than one shard. Use a <see cref="Transaction"/>, or give the keys
+    /// the same hash tag (<see cref="KeyHashing.Tag"/>).
+    /// </summary>
     SeveralShards = 13,
 
-    /// <summary>A key was to expire after no time, or after more than <see cref="ExpiryBounds.Max"/>.</summary>
+    /// <summary>
+    /// The time to live of a key or lock is not positive, or is longer than <see cref="ExpiryBounds.Max"/>.
+    /// </summary>
     ExpiryBounds = 14,
 
-    /// <summary>A <see cref="Batch"/>, <see cref="GetMany"/> or <see cref="PutMany"/> has too many operations or bytes; of one key or operation in it: its reply has no room beside
-    /// those of the others.</summary>
+    /// <summary>
+    /// A <see cref="Batch"/>, <see cref="Transaction"/>, <see cref="GetMany"/> or <see cref="PutMany"/> has too many
+    /// operations or bytes. As the reply to one operation within such a request, it means that the request had reached
+    /// its limit on returned or rewritten bytes; send that operation separately.
+    /// </summary>
     BatchBounds = 15,
 
-    /// <summary>The token in <see cref="KvRequest.Holding"/> is not that of the lock's holder: the lock has expired or
-    /// was released, or this cluster never issued the token.</summary>
+    /// <summary>
+    /// The token in <see cref="KvRequest.Holding"/> is not that of the lock's holder: the lock has expired or was
+    /// released, or this cluster never issued the token.
+    /// </summary>
     LockLost = 16,
 
-    /// <summary><see cref="AcquireLock.WaitersMax"/> wait for the lock.</summary>
+    /// <summary>The lock's queue already has <see cref="AcquireLock.WaitersMax"/> waiters. Try again later.</summary>
     LockLine = 17,
 
-    /// <summary>An <see cref="Append"/> or <see cref="PutHash"/> of a key whose value is an <see cref="ObjectHead"/>, or a write that has one as its value.</summary>
+    /// <summary>
+    /// An <see cref="Append"/> or <see cref="PutHash"/> found a large value that is stored in parts, or a write tried
+    /// to store an <see cref="ObjectHead"/> as its value. Use <see cref="Objects.KvStoreObjects"/> to copy or replace a
+    /// large value.
+    /// </summary>
     IsObject = 18,
 }

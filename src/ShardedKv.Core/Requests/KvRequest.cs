@@ -4,23 +4,48 @@ using ShardedKv.Core.Sessions;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>What a client asks; the same words at the region's door and inside. Closed: to widen it, add a case here, its kind in
-/// the log's .proto and its judgement in the shard machine.</summary>
+/// <summary>
+/// The base type of all requests. Send one with <see cref="IKvStore.AskAsync"/>, or as a message to the store's region
+/// actor.
+/// </summary>
+/// <remarks>
+/// <para>
+/// Each request type documents its normal replies. Any request can also get one of the failure replies that
+/// <see cref="KvReply"/> lists. Applications cannot define request types of their own.
+/// </para>
+/// <para>
+/// A request shares the memory of its keys and values with the caller. Do not modify those bytes after sending it.
+/// </para>
+/// </remarks>
 public abstract record KvRequest
 {
     private protected KvRequest(Key key) => Key = key;
 
+    /// <summary>
+    /// The key, or the name of the lock. For a request with several keys this is the first one, and for a
+    /// <see cref="Scan"/> or <see cref="Watch"/> it is empty.
+    /// </summary>
     public Key Key { get; init; }
 
     /// <summary>
-    /// A fencing token, for gets, writes of one key, <see cref="Batch"/> and <see cref="Transaction"/>. The request is
-    /// refused with <see cref="RejectReason.LockLost"/> once the lock's next holder has read or written in a key's
-    /// shard. A shard that sees a token for the first time also refuses it unless it belongs to the current holder.
+    /// A fencing token, which stops a client that lost its lock from overwriting the new holder's work. Null sends the
+    /// request without fencing.
     /// </summary>
-    /// <remarks>A shard remembers a lock for a day after its last request. A read goes through the log, as a write does, and shows values of up to <see cref="Batch.ReadBytesMax"/>.</remarks>
+    /// <remarks>
+    /// <para>
+    /// The request is rejected with <see cref="RejectReason.LockLost"/> once a later holder of the lock has read or
+    /// written in the key's shard. A shard that sees a token for the first time also rejects it unless it belongs to
+    /// the current holder. A shard remembers the newest token of a lock for 12 to 24 hours after its last use.
+    /// </para>
+    /// <para>
+    /// A token is allowed on a <see cref="Get"/>, a write of one key, a <see cref="Batch"/> and a
+    /// <see cref="Transaction"/>. A get with a token goes through the replicated log like a write, ignores its
+    /// <see cref="Get.Tier"/>, and can return a value of at most <see cref="Batch.ReadBytesMax"/> bytes.
+    /// </para>
+    /// </remarks>
     public LockToken? Holding { get; init; }
 
-    /// <summary>True: goes through the log, under a session.</summary>
+    /// <summary>True if the request can change keys or locks, and false if it only reads.</summary>
     public abstract bool IsWrite { get; }
 
     /// <summary>How new what is shown must be; null: it is no read.</summary>
@@ -37,8 +62,14 @@ public abstract record KvRequest
     internal virtual RoutingKey PlaceBy(KeyHashing hashing) => RoutingKey.Of(Key.Span, hashing);
 }
 
+/// <summary>Reads one key. The reply is <see cref="Found"/> or <see cref="NotFound"/>.</summary>
+/// <remarks>
+/// For a large value that is stored in parts, <see cref="Found.Value"/> is an <see cref="ObjectHead"/>. Read its
+/// content with <see cref="Objects.KvStoreObjects.Open"/>.
+/// </remarks>
 public sealed record Get(Key Key) : KvRequest(Key)
 {
+    /// <summary>The consistency of the read. The default is <see cref="ReadTier.Linearizable"/>.</summary>
     public ReadTier Tier { get; init; } = ReadTier.Linearizable;
 
     public override bool IsWrite => false;
@@ -46,7 +77,11 @@ public sealed record Get(Key Key) : KvRequest(Key)
     internal override ReadTier? ReadAt => Tier;
 }
 
-/// <summary>Changes one key. Closed, as <see cref="KvRequest"/>.</summary>
+/// <summary>The base type of the requests that write keys.</summary>
+/// <remarks>
+/// A write is acknowledged once a majority of the replicas of the key's shard has stored it. A key or value that
+/// exceeds the cluster's <see cref="StoreLimits"/> (by default 4 KiB and 1 MiB) is <see cref="Rejected"/>.
+/// </remarks>
 public abstract record KvWrite : KvRequest
 {
     private protected KvWrite(Key key)
@@ -54,10 +89,23 @@ public abstract record KvWrite : KvRequest
     {
     }
 
-    /// <summary>Set it to be able to ask again. For a session's lifetime from the first time on (an hour, unless the cluster was created with another), the
-    /// same write under the same id, at whatever node, is applied once and answered the same, and another write of this key under it is
-    /// <see cref="RejectReason.RequestIdReused"/>. After that time it is a new request. Without an id only the region itself asks again, until the
-    /// deadline.</summary>
+    /// <summary>
+    /// An idempotency key. Set it so that you can safely send the write again after <see cref="OutcomeUnknown"/>, a
+    /// cancellation or a restart of your application.
+    /// </summary>
+    /// <remarks>
+    /// <para>
+    /// The same write with the same id is applied once and gets the same reply, whichever node receives it. A different
+    /// write with the same id and the same <see cref="KvRequest.Key"/> is rejected with
+    /// <see cref="RejectReason.RequestIdReused"/>. The store remembers an id for
+    /// <see cref="StoreLimits.SessionLifetime"/> (one hour by default) from its first use; after that the write counts
+    /// as a new one.
+    /// </para>
+    /// <para>
+    /// Without an id, the store's own retries within the deadline still apply the write at most once, but a retry by
+    /// the caller can apply it twice.
+    /// </para>
+    /// </remarks>
     public RequestId? Id { get; init; }
 
     /// <summary>With an <see cref="Id"/>, of a client that numbers its writes; null: of any other.</summary>
@@ -66,38 +114,86 @@ public abstract record KvWrite : KvRequest
     public sealed override bool IsWrite => true;
 }
 
+/// <summary>
+/// Sets the value of a key, and creates the key if it does not exist. The reply is <see cref="Done"/>.
+/// </summary>
+/// <param name="Key">The key to write.</param>
+/// <param name="Value">
+/// The new value, which may be empty. The limit is <see cref="StoreLimits.ValueBytesMax"/> (1 MiB by default); store
+/// larger values with <see cref="Objects.KvStoreObjects.PutObjectAsync"/>.
+/// </param>
 public sealed record Put(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key)
 {
-    /// <summary>The key is gone after so much time, counted from when its shard takes the write; never early. Null: it stays, whatever was said of it before.
-    /// At most <see cref="ExpiryBounds.Max"/>; rounded up to milliseconds.</summary>
+    /// <summary>
+    /// The key's time to live (TTL). Null stores the key without expiry, and removes any TTL that it had.
+    /// </summary>
+    /// <remarks>
+    /// The TTL must be positive and at most <see cref="ExpiryBounds.Max"/>, and is rounded up to whole milliseconds. It
+    /// counts from when the shard accepts the write, and pauses while the shard has no quorum. A key can therefore
+    /// expire late, but never early.
+    /// </remarks>
     public TimeSpan? ExpiresAfter { get; init; }
 }
 
-/// <summary>Adds to the end of the value; an absent key counts as an empty value. When the key expires stays as it is.</summary>
+/// <summary>Appends bytes to the value of a key. The reply is <see cref="Done"/>.</summary>
+/// <remarks>
+/// A missing key counts as an empty value, and the key keeps its TTL. The request is rejected with
+/// <see cref="RejectReason.ValueBounds"/> if the result would be too long, and with <see cref="RejectReason.IsObject"/>
+/// if the value is stored in parts.
+/// </remarks>
 public sealed record Append(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key);
 
-/// <summary>Sets the value if the condition holds at the moment of the application; otherwise changes nothing and is answered
-/// <see cref="ConditionFailed"/>.</summary>
+/// <summary>
+/// Atomically sets the value of a key if a condition holds. The reply is <see cref="Done"/>, or
+/// <see cref="ConditionFailed"/> if the condition does not hold, in which case nothing changes.
+/// </summary>
 public sealed record CompareAndSet(Key Key, Condition Condition, ReadOnlyMemory<byte> Value) : KvWrite(Key)
 {
-    /// <summary>As in <see cref="Put"/>.</summary>
+    /// <inheritdoc cref="Put.ExpiresAfter"/>
     public TimeSpan? ExpiresAfter { get; init; }
 }
 
-/// <summary>Stores the unsigned decimal text of FNV-1a with 32 bits over the previous value's bytes followed by these, and is
-/// answered <see cref="Replaced"/>; an absent key counts as an empty value. When the key expires stays as it is.</summary>
+/// <summary>
+/// Replaces the value of a key with a hash of its previous value and the given bytes. The reply is
+/// <see cref="Replaced"/>, which contains the previous value.
+/// </summary>
+/// <remarks>
+/// The new value is the 32-bit FNV-1a hash of the previous value followed by <paramref name="Value"/>, as unsigned
+/// decimal text. A missing key counts as an empty value, and the key keeps its TTL. The request is rejected with
+/// <see cref="RejectReason.IsObject"/> if the value is stored in parts.
+/// </remarks>
 public sealed record PutHash(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key);
 
-/// <summary>Adds to a counter, and is answered <see cref="Counted"/> with the sum. The value is the decimal text of a signed 64-bit number, as a Put may have set it; an absent key
-/// counts as 0. Another value is <see cref="RejectReason.NotANumber"/>, a sum beyond 64 bits <see cref="RejectReason.NumberRange"/>, and neither changes anything.</summary>
+/// <summary>
+/// Atomically adds a number to a counter. The reply is <see cref="Counted"/>, which contains the sum.
+/// </summary>
+/// <remarks>
+/// A counter is a key whose value is a signed 64-bit integer as decimal text, so a <see cref="Put"/> can set it. A
+/// missing key counts as 0, and the key keeps its TTL. Any other value is rejected with
+/// <see cref="RejectReason.NotANumber"/>, and an overflow with <see cref="RejectReason.NumberRange"/>.
+/// </remarks>
+/// <param name="Key">The counter's key.</param>
+/// <param name="By">The number to add. It may be negative.</param>
 public sealed record Increment(Key Key, long By = 1) : KvWrite(Key);
 
+/// <summary>
+/// Deletes a key. The reply is <see cref="Done"/>, or <see cref="NotFound"/> if the key does not exist.
+/// </summary>
 public sealed record Delete(Key Key) : KvWrite(Key);
 
-/// <summary>Deletes the key if the condition holds at the moment of the application; otherwise changes nothing and is answered <see cref="ConditionFailed"/>.
-/// An absent key is <see cref="NotFound"/>, whatever the condition.</summary>
+/// <summary>
+/// Atomically deletes a key if a condition holds. The reply is <see cref="Done"/>, or <see cref="ConditionFailed"/> if
+/// the condition does not hold. If the key does not exist, the reply is <see cref="NotFound"/> whatever the condition
+/// is.
+/// </summary>
 public sealed record CompareAndDelete(Key Key, Condition Condition) : KvWrite(Key);
 
-/// <summary>Says anew when a key that is there expires, and leaves its value as it is. The key's revision is a new one. An absent key is <see cref="NotFound"/>.</summary>
-/// <param name="After">As in <see cref="Put.ExpiresAfter"/>; null: never.</param>
+/// <summary>
+/// Sets or removes the time to live (TTL) of a key. The value stays the same, and the key gets a new revision. The
+/// reply is <see cref="Done"/>, or <see cref="NotFound"/> if the key does not exist.
+/// </summary>
+/// <param name="Key">The key to change.</param>
+/// <param name="After">
+/// The new TTL, which must be positive and at most <see cref="ExpiryBounds.Max"/>. Null removes the TTL.
+/// </param>
 public sealed record Expire(Key Key, TimeSpan? After) : KvWrite(Key);

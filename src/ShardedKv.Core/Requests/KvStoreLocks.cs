@@ -2,7 +2,7 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>Locks that are renewed for as long as they are used.</summary>
+/// <summary>Distributed locks that are renewed automatically until they are disposed.</summary>
 /// <example>
 /// <code>
 /// await using var held = await store.LockAsync(Key.FromText("nightly-report"));
@@ -12,16 +12,29 @@ namespace ShardedKv.Core.Requests;
 /// </example>
 public static class KvStoreLocks
 {
-    /// <summary>How long a lock outlasts its holder, unless the holder says something else.</summary>
+    /// <summary>The default time to live of a lock: 15 seconds.</summary>
     public static readonly TimeSpan Usual = TimeSpan.FromSeconds(15);
 
 #pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
-    /// <summary>Waits for a lock, in the order of arrival and through outages of the store.</summary>
-    /// <param name="name">Locks have names of their own: a key of the same name is something else.</param>
-    /// <param name="lasts">How long the lock outlasts a holder that is gone; it is renewed in a third of that. Null: <see cref="Usual"/>.</param>
-    /// <returns>The lock, until it is disposed.</returns>
-    /// <exception cref="LockException">The store refuses it.</exception>
-    /// <exception cref="OperationCanceledException">The caller has cancelled. The place in the line is given up.</exception>
+    /// <summary>
+    /// Waits for a lock in first-come, first-served order, and renews it until it is disposed. The wait has no timeout
+    /// and continues through outages of the store.
+    /// </summary>
+    /// <param name="store">The store that keeps the lock.</param>
+    /// <param name="name">
+    /// The lock's name. Locks and keys are separate, so a key with the same name is not affected.
+    /// </param>
+    /// <param name="lasts">
+    /// The lock's time to live, which is how long it stays taken after its holder crashes. It is renewed after each
+    /// third of this time. Null uses <see cref="Usual"/> (15 seconds).
+    /// </param>
+    /// <returns>The lock. Dispose it to release it.</returns>
+    /// <exception cref="LockException">
+    /// The store rejected the request, for example because the lock's queue is full.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">
+    /// <paramref name="cancellation"/> was cancelled. The caller has left the queue.
+    /// </exception>
     public static async Task<HeldLock> LockAsync(this IKvStore store, Key name, TimeSpan? lasts = null, CancellationToken cancellation = default)
     {
         var request = new AcquireLock(name, LockHolder.New(), lasts ?? Usual);
@@ -49,10 +62,17 @@ public static class KvStoreLocks
         }
     }
 
-    /// <summary>The same without waiting.</summary>
-    /// <returns>Null: somebody else has the lock.</returns>
-    /// <exception cref="LockException">The store refuses it, or cannot say who has it.</exception>
-    /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
+    /// <summary>Acquires a lock if it is free, without waiting, and renews it until it is disposed.</summary>
+    /// <param name="store">The store that keeps the lock.</param>
+    /// <param name="name">
+    /// The lock's name. Locks and keys are separate, so a key with the same name is not affected.
+    /// </param>
+    /// <param name="lasts">
+    /// The lock's time to live without a renewal. Null uses <see cref="Usual"/> (15 seconds).
+    /// </param>
+    /// <returns>The lock, or null if another holder has it.</returns>
+    /// <exception cref="LockException">The store rejected the request, or is busy or unavailable.</exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public static async Task<HeldLock?> TryLockAsync(this IKvStore store, Key name, TimeSpan? lasts = null, CancellationToken cancellation = default)
     {
         var request = new AcquireLock(name, LockHolder.New(), lasts ?? Usual) { Waits = false };
@@ -86,8 +106,8 @@ public static class KvStoreLocks
 #pragma warning restore RS0030
 }
 
-/// <summary>A lock could not be had.</summary>
-/// <param name="reply">What the store said.</param>
+/// <summary>A lock could not be acquired because the store rejected the request or did not answer.</summary>
+/// <param name="reply">The failure reply.</param>
 public sealed class LockException(KvReply reply) : Exception(reply switch
 {
     Rejected refused => $"The store gives no such lock: {refused.Detail}",
@@ -98,5 +118,6 @@ public sealed class LockException(KvReply reply) : Exception(reply switch
     _ => $"Nobody can say who has the lock: {reply}",
 })
 {
+    /// <summary>The store's failure reply.</summary>
     public KvReply Reply { get; } = reply;
 }

@@ -2,14 +2,25 @@ using System.Runtime.CompilerServices;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>A scan to its end, whatever its size.</summary>
+/// <summary>Enumerates all pages of a <see cref="Scan"/>.</summary>
 public static class KvStoreScans
 {
 #pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
-    /// <summary>Asks for one part after the other; the next one while the caller looks at the one before, so that two are in memory at most.</summary>
-    /// <param name="scan">Its <see cref="Scan.Limit"/> is that of a part.</param>
-    /// <param name="deadline">Of each part, as in <see cref="IKvStore.AskAsync"/>.</param>
-    /// <exception cref="ScanException">The store has failed. What was shown before is true, and the exception says where to go on.</exception>
+    /// <summary>
+    /// Yields every row of a scan. The next page is fetched while you process the current one, so at most two pages are
+    /// in memory.
+    /// </summary>
+    /// <param name="store">The store to read.</param>
+    /// <param name="scan">The scan. Its <see cref="Scan.Limit"/> is the page size, not a limit on the total.</param>
+    /// <param name="deadline">The deadline for each page. Null uses the store's default.</param>
+    /// <exception cref="ScanException">
+    /// A page could not be read. The rows before it are valid, and <see cref="ScanException.After"/> says where to
+    /// continue.
+    /// </exception>
+    /// <exception cref="ArgumentException">
+    /// The scan asks for <see cref="ScanContent.Count"/>. Send such a scan with <see cref="IKvStore.AskAsync"/>.
+    /// </exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public static async IAsyncEnumerable<ScannedRow> ScanAsync(
         this IKvStore store, Scan scan, TimeSpan? deadline = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
@@ -43,12 +54,14 @@ public static class KvStoreScans
 #pragma warning restore RS0030
 }
 
-/// <summary>A scan could not go on.</summary>
-/// <param name="reply">What the store said instead of rows.</param>
-/// <param name="after">For <see cref="Scan.After"/>, to go on where it ended; null: at the beginning.</param>
+/// <summary>A scan stopped before its end because a page could not be read.</summary>
+/// <param name="reply">The failure reply.</param>
+/// <param name="after">The key after which to continue, or null to start from the beginning.</param>
 public sealed class ScanException(KvReply reply, Keys.Key? after) : Exception($"The scan has ended before its end: {reply}")
 {
+    /// <summary>The failure reply that the store gave instead of the page.</summary>
     public KvReply Reply { get; } = reply;
 
+    /// <summary>Pass this as <see cref="Scan.After"/> to continue the scan. Null means from the beginning.</summary>
     public Keys.Key? After { get; } = after;
 }

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>A watch without an end.</summary>
+/// <summary>Runs a <see cref="Watch"/> continuously.</summary>
 public static class KvStoreWatches
 {
     private static readonly TimeSpan PauseFirst = TimeSpan.FromMilliseconds(10);
@@ -10,19 +10,23 @@ public static class KvStoreWatches
 
 #pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
     /// <summary>
-    /// Yields changes as they happen until it is cancelled, through moves, restarts and outages of the store. The first
-    /// answer of a new watch has no changes and says that the watch has begun. To continue later, keep the
-    /// <see cref="Watched.Next"/> of the last answer that you have handled.
+    /// Yields changes as they happen until it is cancelled, and continues through shard moves, restarts and outages.
+    /// The first result of a new watch has no changes and confirms that the watch has started.
     /// </summary>
     /// <remarks>
-    /// Nothing is yielded during an outage; <see cref="WatchRepliesAsync"/> also reports those. After a cancellation
-    /// one last answer can come, with the newest token.
+    /// To continue later, save the <see cref="Watched.Next"/> of the last result that you have handled. After a
+    /// cancellation, one last result can arrive with the newest token. Nothing is yielded during an outage; use
+    /// <see cref="WatchRepliesAsync"/> to be told about outages.
     /// </remarks>
-    /// <param name="deadline">How long to wait before yielding an answer without changes.</param>
+    /// <param name="store">The store to watch.</param>
+    /// <param name="watch">The keys to watch, and optionally the position to continue from.</param>
+    /// <param name="deadline">
+    /// How long to wait before yielding a result without changes. Null uses the store's default.
+    /// </param>
     /// <exception cref="WatchException">
-    /// The watch could not begin, or cannot go on because changes are missing (<see cref="Compacted"/>).
+    /// The watch could not start, or cannot continue because changes are missing (<see cref="Compacted"/>).
     /// </exception>
-    /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public static async IAsyncEnumerable<Watched> WatchAsync(
         this IKvStore store, Watch watch, TimeSpan? deadline = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
@@ -36,9 +40,9 @@ public static class KvStoreWatches
     }
 
     /// <summary>
-    /// Like <see cref="WatchAsync"/>, but also yields each failure before it tries again. A <see cref="Watched"/> means
-    /// that the watch works. Any other reply, usually <see cref="Unavailable"/>, means that changes may be happening
-    /// that the caller will only hear of later. A node that is cut off says so within seconds.
+    /// Like <see cref="WatchAsync"/>, but also yields each failure before it retries. A <see cref="Watched"/> means
+    /// that the watch is working. Any other reply, usually <see cref="Unavailable"/>, means that changes may be
+    /// happening that will only be reported later. A node that is cut off reports this within seconds.
     /// </summary>
     /// <inheritdoc cref="WatchAsync"/>
     public static async IAsyncEnumerable<KvReply> WatchRepliesAsync(
@@ -84,14 +88,19 @@ public static class KvStoreWatches
 #pragma warning restore RS0030
 }
 
-/// <summary>A watch could not go on.</summary>
-/// <param name="reply">What the store said instead of changes.</param>
-/// <param name="from">Behind which nothing was told; null: it has not begun.</param>
+/// <summary>A watch could not start or cannot continue.</summary>
+/// <param name="reply">The failure reply.</param>
+/// <param name="from">The position that the watch had reached, or null if it never started.</param>
 public sealed class WatchException(KvReply reply, SessionToken? from) : Exception(reply is Compacted
     ? "The store does not keep the changes any more that the watch was to go on from. Read what you watch anew, and watch from there"
     : $"The watch has ended: {reply}")
 {
+    /// <summary>
+    /// The reply that ended the watch. <see cref="Compacted"/> means that changes are missing, and that you must read
+    /// the keys again.
+    /// </summary>
     public KvReply Reply { get; } = reply;
 
+    /// <summary>The position up to which changes were reported, or null if the watch never started.</summary>
     public SessionToken? From { get; } = from;
 }

@@ -1,28 +1,45 @@
 namespace ShardedKv.Core.Requests;
 
-/// <summary>The lock is the holder's.</summary>
-/// <param name="ExpiresIn">Without a renewal, from when the request was asked; of one that has waited, from when the lock came to it.</param>
+/// <summary>
+/// The caller holds the lock. This is the reply to a successful <see cref="AcquireLock"/> or <see cref="RenewLock"/>.
+/// </summary>
+/// <param name="Token">The fencing token, for <see cref="KvRequest.Holding"/>. A renewal does not change it.</param>
+/// <param name="ExpiresIn">
+/// How long the lock lasts without a renewal. Count it from when you sent the request or, if the request had to wait,
+/// from when the lock was granted.
+/// </param>
 public sealed record LockHeld(LockToken Token, TimeSpan ExpiresIn) : KvReply
 {
     public override bool MaySendAgain => false;
 }
 
-/// <summary>The lock is somebody else's.</summary>
-/// <param name="By">What its holder was told.</param>
-/// <param name="Ahead">The holder and those in the line before the one who asks; to a <see cref="GetLock"/> and one who does not wait, all of them.</param>
-/// <param name="ExpiresIn">Unless its holder renews it.</param>
+/// <summary>
+/// The lock is held: by another holder in reply to an <see cref="AcquireLock"/>, or by any holder in reply to a
+/// <see cref="GetLock"/>.
+/// </summary>
+/// <param name="By">The current holder's fencing token.</param>
+/// <param name="Ahead">
+/// The number of clients ahead of the caller, including the holder. If the caller is not in the queue, this is the
+/// holder and all waiters.
+/// </param>
+/// <param name="ExpiresIn">The time until the lock expires, unless its holder renews it.</param>
 public sealed record LockTaken(LockToken By, int Ahead, TimeSpan ExpiresIn) : KvReply
 {
     public override bool MaySendAgain => false;
 }
 
-/// <summary>The lock was not the holder's, or is not any more; nothing was done.</summary>
+/// <summary>
+/// The holder in a <see cref="RenewLock"/> or <see cref="ReleaseLock"/> does not have the lock, or no longer has it.
+/// Nothing was changed.
+/// </summary>
 public sealed record LockLost : KvReply
 {
     public override bool MaySendAgain => false;
 }
 
-/// <summary>The holder has neither the lock nor a place in its line any more.</summary>
+/// <summary>
+/// The <see cref="ReleaseLock"/> succeeded: the holder no longer has the lock or a place in its queue.
+/// </summary>
 public sealed record LockReleased : KvReply
 {
     public override bool MaySendAgain => false;

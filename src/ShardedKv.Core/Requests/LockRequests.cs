@@ -3,25 +3,41 @@ using ShardedKv.Core.Keys;
 namespace ShardedKv.Core.Requests;
 
 /// <summary>
-/// Gets a lock, or waits for it in the order of arrival until the request's deadline; answered <see cref="LockHeld"/> or <see cref="LockTaken"/>. <see cref="KvStoreLocks.LockAsync"/> does this,
-/// renews the lock and releases it.
+/// Acquires a distributed lock, and waits for it in first-come, first-served order until the request's deadline. The
+/// reply is <see cref="LockHeld"/>, or <see cref="LockTaken"/> if another holder still has the lock. Most applications
+/// use <see cref="KvStoreLocks.LockAsync"/>, which also renews and releases the lock.
 /// </summary>
 /// <remarks>
-/// <para>Who has waited in vain keeps the place for <see cref="PlaceLasts"/>, and by asking again; <see cref="ReleaseLock"/> gives it up. Whoever holds the lock already renews it by this.</para>
-/// <para>A lock that is not renewed goes to the next in time, whatever its holder does: a process can stand still and not know it. What must not happen late carries the lock's token
-/// (<see cref="KvRequest.Holding"/>).</para>
+/// <para>
+/// After <see cref="LockTaken"/>, a waiter keeps its place in the queue if it sends the request again within
+/// <see cref="PlaceLasts"/>. <see cref="ReleaseLock"/> gives up the place. If the current holder sends this request,
+/// the lock is renewed.
+/// </para>
+/// <para>
+/// A lock that is not renewed in time passes to the next waiter, even if its holder is only paused and still believes
+/// that it has the lock. Protect your requests with the lock's fencing token (<see cref="KvRequest.Holding"/>).
+/// </para>
 /// </remarks>
-/// <param name="Key">The lock's name. A key of the same name is something else.</param>
-/// <param name="For">After so much time without a renewal it is somebody else's; late, never early. At most <see cref="ExpiryBounds.Max"/>.</param>
+/// <param name="Key">The lock's name. Locks and keys are separate, so a key with the same name is not affected.</param>
+/// <param name="Holder">Identifies the client that wants the lock.</param>
+/// <param name="For">
+/// The lock's time to live without a renewal: positive and at most <see cref="ExpiryBounds.Max"/>. A lock can expire
+/// late, but never early.
+/// </param>
 public sealed record AcquireLock(Key Key, LockHolder Holder, TimeSpan For) : KvRequest(Key)
 {
-    /// <summary>A place in the line, after the last time that its owner asked.</summary>
+    /// <summary>How long a waiter keeps its place in the queue after its last request: 15 seconds.</summary>
     public static readonly TimeSpan PlaceLasts = TimeSpan.FromSeconds(15);
 
-    /// <summary>For one lock. Who comes when so many wait is answered <see cref="RejectReason.LockLine"/>.</summary>
+    /// <summary>
+    /// The most waiters for one lock. Further waiters are rejected with <see cref="RejectReason.LockLine"/>.
+    /// </summary>
     public const int WaitersMax = 1_000;
 
-    /// <summary>False: when somebody else has the lock the answer says so at once, and no place is taken.</summary>
+    /// <summary>
+    /// Whether to wait for a lock that is taken. The default is true. If false, the reply is <see cref="LockTaken"/> at
+    /// once, and the caller does not join the queue.
+    /// </summary>
     public bool Waits { get; init; } = true;
 
     public override bool IsWrite => true;
@@ -30,19 +46,34 @@ public sealed record AcquireLock(Key Key, LockHolder Holder, TimeSpan For) : KvR
     internal bool IsStep { get; init; }
 }
 
-/// <summary>Has a lock stay its holder's for so much time from now on. Answered <see cref="LockHeld"/>, or <see cref="LockLost"/> when it was not the holder's any more.</summary>
+/// <summary>
+/// Extends a lock. The reply is <see cref="LockHeld"/>, or <see cref="LockLost"/> if the holder no longer has the lock.
+/// </summary>
+/// <param name="Key">The lock's name.</param>
+/// <param name="Holder">The holder that acquired the lock.</param>
+/// <param name="For">
+/// The new time to live, counted from now: positive and at most <see cref="ExpiryBounds.Max"/>.
+/// </param>
 public sealed record RenewLock(Key Key, LockHolder Holder, TimeSpan For) : KvRequest(Key)
 {
     public override bool IsWrite => true;
 }
 
-/// <summary>Gives a lock to the next in the line, or gives up a place in it. Answered <see cref="LockReleased"/>, or <see cref="LockLost"/> when the holder had neither.</summary>
+/// <summary>
+/// Releases a lock to the next waiter, or leaves the lock's queue. The reply is <see cref="LockReleased"/>, or
+/// <see cref="LockLost"/> if the holder neither had the lock nor was waiting for it.
+/// </summary>
+/// <param name="Key">The lock's name.</param>
+/// <param name="Holder">The holder that acquired the lock or is waiting for it.</param>
 public sealed record ReleaseLock(Key Key, LockHolder Holder) : KvRequest(Key)
 {
     public override bool IsWrite => true;
 }
 
-/// <summary>Who has a lock: answered <see cref="LockTaken"/>, or <see cref="NotFound"/> when it is free.</summary>
+/// <summary>
+/// Reads the state of a lock. The reply is <see cref="LockTaken"/>, or <see cref="NotFound"/> if the lock is free.
+/// </summary>
+/// <param name="Key">The lock's name.</param>
 public sealed record GetLock(Key Key) : KvRequest(Key)
 {
     public override bool IsWrite => false;

@@ -4,14 +4,22 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>Proves that a lock was got: who gets it next has a higher number. Requests carry it (<see cref="KvRequest.Holding"/>), and what is not in the store can compare the numbers itself.</summary>
+/// <summary>
+/// A fencing token, which the store issues each time a lock is granted. Pass it as <see cref="KvRequest.Holding"/>.
+/// Other systems can fence too, by refusing a lower <see cref="Number"/> than the highest that they have seen.
+/// </summary>
 /// <param name="Lock">The lock's name.</param>
-/// <param name="Number">Positive; no two holders of a lock have the same, even if they are the same process.</param>
+/// <param name="Number">
+/// A positive number that is higher each time the lock is granted, even to the same holder.
+/// </param>
 public readonly record struct LockToken(Key Lock, long Number)
 {
     private const string Plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~/:";
 
-    /// <summary>The number, an @ and the lock's name, such as 1766268845123@backup. Other bytes than letters, digits and -._~/: are written as % and two hexadecimal digits.</summary>
+    /// <summary>
+    /// Formats the token as the number, <c>@</c> and the lock's name, such as <c>12@backup</c>. Bytes of the name other
+    /// than ASCII letters, digits and <c>-._~/:</c> are percent-encoded.
+    /// </summary>
     public override string ToString()
     {
         var text = new StringBuilder(Number.ToString(CultureInfo.InvariantCulture)).Append('@');
@@ -23,7 +31,8 @@ public readonly record struct LockToken(Key Lock, long Number)
         return text.ToString();
     }
 
-    /// <summary>Reads what <see cref="ToString"/> writes.</summary>
+    /// <summary>Parses the text that <see cref="ToString"/> produces.</summary>
+    /// <returns>False if the text is not a valid token.</returns>
     public static bool TryParse(string? text, out LockToken token)
     {
         token = default;

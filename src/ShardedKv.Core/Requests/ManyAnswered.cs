@@ -2,11 +2,19 @@ using System.Collections.Immutable;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>The answer to a <see cref="GetMany"/> or a <see cref="PutMany"/>, also when some of its keys have failed.</summary>
-/// <param name="Replies">What each key would have been answered by itself, in the order of the request. Each says for itself what may be sent again.</param>
+/// <summary>
+/// The reply to a <see cref="GetMany"/> or <see cref="PutMany"/>. Check each of the replies, because individual keys
+/// can fail.
+/// </summary>
+/// <param name="Replies">
+/// One reply for each key, in the order of the request. Each has its own <see cref="KvReply.MaySendAgain"/>.
+/// </param>
 public sealed record ManyAnswered(ImmutableArray<KvReply> Replies) : KvReply
 {
-    /// <summary>Of each shard a state that has all that was read and written here, for reads with <see cref="ReadTier.Session"/> that are to be no older.</summary>
+    /// <summary>
+    /// A token that covers everything this request read or wrote. Merge it into your session's token for later reads at
+    /// <see cref="ReadTier.Session"/>.
+    /// </summary>
     public SessionToken Seen { get; init; } = SessionToken.Empty;
 
     public override bool MaySendAgain => false;

@@ -3,11 +3,15 @@ using ShardedKv.Core.Formats;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>What a key's value is when it was too large for one: it says where its parts are. <see cref="Objects.KvStoreObjects"/> writes and reads them.</summary>
-/// <param name="Id">Names the parts; of no other object.</param>
-/// <param name="Length">In bytes.</param>
-/// <param name="PartBytes">Of each part but the last.</param>
-/// <param name="Sha256">Of the whole.</param>
+/// <summary>
+/// Describes a large value that is stored in parts. A get, scan or watch returns the encoded head in place of the
+/// value: recognize it with <see cref="Of"/>, and read the content with <see cref="Objects.KvStoreObjects.Open"/>.
+/// </summary>
+/// <remarks>A head cannot be written to another key. Copy a large value by its content.</remarks>
+/// <param name="Id">Identifies the value's parts.</param>
+/// <param name="Length">The length of the content in bytes.</param>
+/// <param name="PartBytes">The length of every part except the last.</param>
+/// <param name="Sha256">The SHA-256 hash of the whole content.</param>
 public sealed record ObjectHead(Guid Id, long Length, int PartBytes, ReadOnlyMemory<byte> Sha256)
 {
     private const int ShaBytes = 32;
@@ -24,8 +28,8 @@ public sealed record ObjectHead(Guid Id, long Length, int PartBytes, ReadOnlyMem
     /// <summary>No value of a user begins so.</summary>
     private static ReadOnlySpan<byte> Mark => [0x00, 0x8F, 0x3A, 0xD6, 0x51, 0xE4, 0x0C, 0xB9, 0x72, 0x1D, 0xC8, 0x95, 0x4E, 0xA7, 0x36, 0xFB];
 
-    /// <summary>Whether a key's value is an object.</summary>
-    /// <returns>Null: it is a value.</returns>
+    /// <summary>Decodes a value that was read from the store as a head.</summary>
+    /// <returns>The head, or null if <paramref name="value"/> is an ordinary value.</returns>
     public static ObjectHead? Of(ReadOnlyMemory<byte> value)
     {
         if (!IsHead(value.Span))

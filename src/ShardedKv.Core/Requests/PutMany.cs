@@ -2,19 +2,32 @@ using System.Collections.Immutable;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>Sets many keys, of whatever shards, in one request; answered <see cref="ManyAnswered"/>.</summary>
+/// <summary>
+/// Writes many keys in any shards in one request. The reply is <see cref="ManyAnswered"/>, which has a
+/// <see cref="Done"/> or a failure for each put.
+/// </summary>
 /// <remarks>
-/// Each is done as if it had come alone, and those of one key in their order. It is no transaction: others see some of the keys changed before the rest, and a shard that is away, or whose
-/// outcome is not known, says so at the places of its own keys while the others are done.
-/// <para>With a <see cref="KvWrite.Id"/> the same request may be sent again, whatever its answer was: what is done already stays as it is, and the rest is done. An id is for one list of
-/// puts. Another list under it is <see cref="RejectReason.RequestIdReused"/> wherever a shard can tell, and done elsewhere.</para>
+/// <para>
+/// The request is not atomic. Readers can see some puts before others, and if one shard fails, the puts for the other
+/// shards are still applied. Puts of the same key are applied in order.
+/// </para>
+/// <para>
+/// With a <see cref="KvWrite.Id"/> you can send the same request again after any reply: puts that were applied are not
+/// repeated, and the rest are applied. Use an id for one list of puts only. A different list with the same id gets
+/// <see cref="RejectReason.RequestIdReused"/> in the shards that can detect the reuse, and is applied in the others.
+/// </para>
 /// </remarks>
-/// <param name="Puts">Without an <see cref="KvWrite.Id"/> of their own; at least one.</param>
+/// <param name="Puts">At least one put. Set <see cref="KvWrite.Id"/> on the whole request, not on the puts.</param>
 public sealed record PutMany(ImmutableArray<Put> Puts) : KvWrite(Puts.IsDefaultOrEmpty || Puts[0] is null ? default : Puts[0].Key)
 {
-    /// <summary>More puts are <see cref="RejectReason.BatchBounds"/>.</summary>
+    /// <summary>
+    /// The most puts in a request. A larger request is rejected with <see cref="RejectReason.BatchBounds"/>.
+    /// </summary>
     public const int PutsMax = 10_000;
 
-    /// <summary>Of all keys and values together: 8 MiB. More is <see cref="RejectReason.BatchBounds"/>.</summary>
+    /// <summary>
+    /// The largest total size of the keys and values: 8 MiB. A larger request is rejected with
+    /// <see cref="RejectReason.BatchBounds"/>.
+    /// </summary>
     public const int BytesMax = 8 * 1024 * 1024;
 }

@@ -3,11 +3,19 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>Shows keys of all shards in their order, a part at a time; answered <see cref="Scanned"/>.</summary>
+/// <summary>
+/// Lists the keys in a range, in byte order across all shards, one page at a time. The reply is <see cref="Scanned"/>.
+/// Use <see cref="KvStoreScans.ScanAsync"/> to enumerate all pages.
+/// </summary>
 /// <remarks>
-/// Each answer shows every shard as it was at one moment, another one in each shard; it is no transaction. A <see cref="ScanContent.Count"/> of many keys is the sum of several such moments. The next answer is of later moments, so a scan in several parts
-/// shows every key that was there all the time, once, and those that came or went meanwhile or not. The place where it goes on is a key and nothing else: any node takes it, after
-/// any time, wherever shards have moved.
+/// <para>
+/// A scan is not a snapshot. Within a page each shard is read at one moment, but that moment differs between shards and
+/// between pages. A key that exists during the whole scan is returned exactly once; a key that is created or deleted
+/// meanwhile may or may not be returned. A large count is likewise summed over several moments.
+/// </para>
+/// <para>
+/// The store keeps no cursor. The position is just a key, so you can continue a scan at any node and at any later time.
+/// </para>
 /// </remarks>
 /// <example>
 /// <code>
@@ -17,32 +25,47 @@ namespace ShardedKv.Core.Requests;
 /// }
 /// </code>
 /// </example>
+/// <param name="Range">The keys to list.</param>
 public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
 {
-    /// <summary>The greatest <see cref="Limit"/>.</summary>
+    /// <summary>The largest allowed <see cref="Limit"/>.</summary>
     public const int LimitMax = 10_000;
 
-    /// <summary>Keys and values of an answer, about: it ends with the row that reaches it, and so has one at least.</summary>
+    /// <summary>
+    /// The approximate limit on the keys and values of one page: 4 MiB. A page ends with the row that reaches it.
+    /// </summary>
     public const int BytesMax = 4 * 1024 * 1024;
 
-    /// <summary>Rows that an answer has at most, from 1 to <see cref="LimitMax"/>. It may have fewer, or none, although there are more: <see cref="Scanned.Next"/> says so. Without a meaning for
-    /// <see cref="ScanContent.Count"/>.</summary>
-    /// <exception cref="ArgumentOutOfRangeException">Another number.</exception>
+    /// <summary>
+    /// The most rows in one page, from 1 to <see cref="LimitMax"/>. The default is 1,000. It is ignored for
+    /// <see cref="ScanContent.Count"/>.
+    /// </summary>
+    /// <remarks>
+    /// A page can have fewer rows, or none, even though more follow. The scan is complete only when
+    /// <see cref="Scanned.Next"/> is null.
+    /// </remarks>
+    /// <exception cref="ArgumentOutOfRangeException">The value is outside that range.</exception>
     public int Limit
     {
         get;
         init => field = value is >= 1 and <= LimitMax ? value : throw new ArgumentOutOfRangeException(nameof(value), value, $"an answer has from 1 to {LimitMax} rows");
     } = 1000;
 
-    /// <summary>From the last key to the first.</summary>
+    /// <summary>True to list the keys from the last to the first.</summary>
     public bool Descending { get; init; }
 
+    /// <summary>Whether to return keys with values (the default), only keys, or only their number.</summary>
     public ScanContent Content { get; init; }
 
-    /// <summary>Goes on behind this key: the <see cref="Scanned.Next"/> of the answer before. Null: from the beginning.</summary>
+    /// <summary>
+    /// Continues the scan after this key. Pass the <see cref="Scanned.Next"/> of the previous page, or null for the
+    /// first page.
+    /// </summary>
     public Key? After { get; init; }
 
-    /// <summary>As that of a <see cref="Get"/>, for each shard.</summary>
+    /// <summary>
+    /// The consistency with which each shard is read. The default is <see cref="ReadTier.Linearizable"/>.
+    /// </summary>
     public ReadTier Tier { get; init; } = ReadTier.Linearizable;
 
     public override bool IsWrite => false;
@@ -58,28 +81,37 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
     internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)(Shard?.First ?? 0));
 }
 
-/// <summary>The numbers are in the wire format.</summary>
+/// <summary>What a <see cref="Scan"/> returns.</summary>
 public enum ScanContent
 {
     /// <summary>Keys with their revisions and values.</summary>
     Values = 0,
 
-    /// <summary>Keys with their revisions; values are not even read.</summary>
+    /// <summary>Keys with their revisions, but without values.</summary>
     Keys = 1,
 
-    /// <summary>No rows, only how many there are.</summary>
+    /// <summary>Only the number of keys in the range, in <see cref="Scanned.Count"/>.</summary>
     Count = 2,
 }
 
-/// <summary>The answer to a <see cref="Scan"/>.</summary>
-/// <param name="Rows">In the order that was asked for.</param>
-/// <param name="Count">Of the rows; with <see cref="ScanContent.Count"/>, of all keys of the range.</param>
-/// <param name="Next">There may be more: ask again with this as <see cref="Scan.After"/>. Null: that was all.</param>
+/// <summary>One page of a <see cref="Scan"/>.</summary>
+/// <param name="Rows">The rows, in the requested order.</param>
+/// <param name="Count">
+/// The number of rows, or with <see cref="ScanContent.Count"/> the number of keys in the range.
+/// </param>
+/// <param name="Next">
+/// Null if the scan is complete. Otherwise pass it as <see cref="Scan.After"/> to get the next page.
+/// </param>
 public sealed record Scanned(ImmutableArray<ScannedRow> Rows, long Count, Key? Next) : KvReply
 {
-    /// <summary>The moment that each shard was shown at, for reads with <see cref="ReadTier.Session"/> that are to be no older, and for a <see cref="Watch"/> that goes on from there.</summary>
-    /// <remarks>Keys that have expired and are not removed yet are left out. Only after a scan at <see cref="ReadTier.Session"/> does no replica show them to the session again; for that
-    /// its token may be one change ahead, and is none for a watch.</remarks>
+    /// <summary>
+    /// The revision at which each shard was read. Use it for later reads at <see cref="ReadTier.Session"/>, or pass the
+    /// first page's token as <see cref="Watch.From"/> to get every change since the scan.
+    /// </summary>
+    /// <remarks>
+    /// Do not start a watch from the token of a scan at <see cref="ReadTier.Session"/>. That token can be one change
+    /// ahead, so that the session never sees an expired key again, and the watch would miss that change.
+    /// </remarks>
     public SessionToken Seen { get; init; } = SessionToken.Empty;
 
     public override bool MaySendAgain => false;
@@ -90,7 +122,13 @@ public sealed record Scanned(ImmutableArray<ScannedRow> Rows, long Count, Key? N
     public override int GetHashCode() => HashCode.Combine(Count, Next, Rows.Length);
 }
 
-/// <param name="Value">Empty where only keys were asked for.</param>
+/// <summary>One key in a <see cref="Scanned"/> page.</summary>
+/// <param name="Key">The key.</param>
+/// <param name="Revision">The revision of the key's last write.</param>
+/// <param name="Value">
+/// The value, which is empty with <see cref="ScanContent.Keys"/>. For a large value that is stored in parts it is an
+/// <see cref="ObjectHead"/>.
+/// </param>
 public readonly record struct ScannedRow(Key Key, Revision Revision, ReadOnlyMemory<byte> Value)
 {
     /// <summary>The time that the key has left, at least a millisecond; null if it never expires. To copy the key,

@@ -6,14 +6,25 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
 
-/// <summary>What a reader has seen, as the newest revision of each shard: a read at <see cref="ReadTier.Session"/> is never older.
-/// Immutable; whoever holds it adds the marks of the replies that come.</summary>
-/// <remarks>It is of one cluster. Another one's revisions count other writes: after a restore into a new cluster they would let a session see
-/// less than it saw before, so the new cluster refuses its reads until it begins again.</remarks>
+/// <summary>
+/// Records the newest revision that a client has seen in each shard. A read at <see cref="ReadTier.Session"/> never
+/// returns older data than its token, and a <see cref="Watch"/> uses a token as its position.
+/// </summary>
+/// <remarks>
+/// <para>
+/// A token is immutable. Start with <see cref="Empty"/>, and after each reply replace it with
+/// <c>token.With(reply.Mark)</c>. For replies with a <c>Seen</c> token, use <see cref="Merge"/>.
+/// </para>
+/// <para>
+/// A token belongs to one cluster. Any other cluster, even one that was restored from a backup of it, rejects the token
+/// with <see cref="RejectReason.OtherCluster"/>.
+/// </para>
+/// </remarks>
 public sealed class SessionToken : IEquatable<SessionToken>
 {
-    /// <summary>One for each shard that a cluster can have. A mark that would be one more is left out: only a token that names shards
-    /// which its cluster does not have can be full without it.</summary>
+    /// <summary>
+    /// The most shards that a token can name, which is the most that a cluster can have. Further marks are ignored.
+    /// </summary>
     public const int MarksMax = ConfigurationRules.ShardsMax;
 
     private const int Format = 1;
@@ -32,25 +43,34 @@ public sealed class SessionToken : IEquatable<SessionToken>
         this.marks = marks;
     }
 
-    /// <summary>The token of a reader that has seen nothing: any state will do.</summary>
+    /// <summary>The token of a client that has seen nothing yet. Any replica can serve a read with it.</summary>
     public static SessionToken Empty { get; } = new(null, []);
 
+    /// <summary>True if the token names no shard.</summary>
     public bool IsEmpty => marks.IsEmpty;
 
-    /// <summary>Whose shards it names. Null when nothing was seen, and between nodes, which have judged it.</summary>
+    /// <summary>
+    /// The cluster that the token belongs to, or null if the token is not tied to one, as <see cref="Empty"/> is not.
+    /// </summary>
     public ClusterId? Cluster { get; }
 
+    /// <summary>The newest revision seen in each shard, ordered by shard.</summary>
     public ImmutableArray<ShardMark> Marks => marks;
 
-    /// <returns>0 when nothing of the shard was seen.</returns>
+    /// <summary>
+    /// Returns the newest revision seen in a shard, or revision 0 if the token does not name the shard.
+    /// </summary>
     public Revision Of(ShardId shard) => PlaceOf(shard) is var place and >= 0 ? marks[place].Revision : default;
 
-    /// <summary>What decides a read of that shard, once the cluster is known to be the right one.</summary>
+    /// <summary>Returns a token with only this shard's mark and no <see cref="Cluster"/>.</summary>
     public SessionToken Only(ShardId shard) =>
         PlaceOf(shard) is var place and >= 0 ? (marks.Length == 1 && Cluster is null ? this : new SessionToken(null, [marks[place]])) : Empty;
 
-    /// <param name="mark">Null changes nothing: the reply came from no state. Nor does one of another cluster, so that reads go on refusing what
-    /// was seen elsewhere.</param>
+    /// <summary>Returns a token that also covers <paramref name="mark"/>.</summary>
+    /// <param name="mark">
+    /// Usually a reply's <see cref="KvReply.Mark"/>. The token is returned unchanged if the mark is null, is not newer,
+    /// or comes from another cluster.
+    /// </param>
     public SessionToken With(ShardMark? mark)
     {
         if (mark is not { } seen || seen.Revision <= Of(seen.Shard) || (Cluster is { } own && seen.Cluster is { } its && own != its))
@@ -81,16 +101,20 @@ public sealed class SessionToken : IEquatable<SessionToken>
         return new SessionToken(cluster, [.. newest.Take(MarksMax).Select(mark => new ShardMark(new ShardId(mark.Key), new Revision(mark.Value)))]);
     }
 
-    /// <summary>Joins two tokens: the maximum for each shard. The order does not matter.</summary>
-    /// <exception cref="ArgumentException">They are of two clusters.</exception>
+    /// <summary>Returns a token that covers both tokens, with the higher revision for each shard.</summary>
+    /// <exception cref="ArgumentException">The tokens belong to different clusters.</exception>
     public SessionToken Merge(SessionToken other) => Cluster is { } own && other.Cluster is { } its && own != its
         ? throw new ArgumentException($"a token of {its} says nothing beside one of {own}", nameof(other))
         : other.marks.Aggregate(this, (token, mark) => token.With(mark with { Cluster = other.Cluster }));
 
-    /// <summary>For a header: letters, digits, '-' and '_'.</summary>
+    /// <summary>
+    /// Encodes the token as base64url text, which is safe in URLs and HTTP headers. <see cref="TryParse"/> reads it
+    /// back.
+    /// </summary>
     public string ToText() => text ??= Base64Url.EncodeToString(Encode());
 
-    /// <returns>False for a text that is no token of this format.</returns>
+    /// <summary>Parses the text that <see cref="ToText"/> produces.</summary>
+    /// <returns>False if the text is not a valid token.</returns>
     public static bool TryParse(string text, out SessionToken token)
     {
         token = Empty;
@@ -116,6 +140,7 @@ public sealed class SessionToken : IEquatable<SessionToken>
 
     public override int GetHashCode() => marks.Aggregate(Cluster.GetHashCode(), HashCode.Combine);
 
+    /// <summary>Lists the marks for debugging. Use <see cref="ToText"/> to store or send a token.</summary>
     public override string ToString() => string.Join(',', marks);
 
     /// <summary>SessionTokenMessage of log.proto.</summary>

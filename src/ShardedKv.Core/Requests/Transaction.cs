@@ -4,11 +4,34 @@ using ShardedKv.Core.Keys;
 namespace ShardedKv.Core.Requests;
 
 /// <summary>
-/// Compares keys, then does one of two lists of operations, all of it or nothing, whichever shards the keys lie in; answered <see cref="TransactionDone"/> or <see cref="TransactionRefused"/>.
-/// Nobody sees it half done: linearizable reads of its keys wait for the end.
+/// Compares keys and then atomically runs one of two lists of operations, on keys in any shards. The reply is
+/// <see cref="TransactionDone"/>, or <see cref="TransactionRefused"/> if an operation was rejected and nothing was
+/// applied.
 /// </summary>
-/// <remarks>To read first and write only if nothing has changed, compare with the revisions that were read (<see cref="IfRevision"/>). Within one shard it is one log entry. Over two it takes
-/// three, one after the other, and one more for each further shard; keys with the same text in braces lie together (<see cref="KeyHashing.Tag"/>).</remarks>
+/// <remarks>
+/// <para>
+/// Linearizable gets, and a <see cref="GetMany"/> that reads a snapshot, never see part of a transaction: they wait
+/// until it has finished. A <see cref="Scan"/> across shards, a <see cref="Watch"/> and reads at weaker tiers can see
+/// one shard's part before another's. To write only if nothing has changed since you read it, compare the revisions
+/// that you read (<see cref="IfRevision"/>).
+/// </para>
+/// <para>
+/// A transaction within one shard is one log entry. Across n shards it takes n + 1 consecutive rounds of replication,
+/// and locks its keys meanwhile. It writes 2n log entries, and sometimes one more to record its id. Keys with the same
+/// text in braces are in the same shard (<see cref="KeyHashing.Tag"/>).
+/// </para>
+/// <para>
+/// With a <see cref="KvWrite.Id"/>, an unchanged retry within <see cref="StoreLimits.SessionLifetime"/> is applied at
+/// most once, in all shards. During a rolling upgrade from an earlier release, retry a transaction across shards within
+/// half of that time, because a later retry can repeat one shard's part. <see cref="OutcomeUnknown"/> can also mean
+/// that the transaction was applied but its results were lost; its reason then says so.
+/// </para>
+/// <para>
+/// In each shard a transaction can return <see cref="Batch.ReadBytesMax"/> bytes of values, and its
+/// <see cref="Append"/> and <see cref="Expire"/> operations can rewrite 64 MiB. Beyond that it is refused with
+/// <see cref="RejectReason.BatchBounds"/>.
+/// </para>
+/// </remarks>
 /// <example>
 /// <code>
 /// var reply = await store.AskAsync(new Transaction(
@@ -17,15 +40,25 @@ namespace ShardedKv.Core.Requests;
 ///     Else: [new Get(stock)]));
 /// </code>
 /// </example>
-/// <param name="If">All of them have to hold for <paramref name="Then"/>. None: they do.</param>
-/// <param name="Then">Gets, and writes without a <see cref="KvWrite.Id"/>; done in their order, each seeing what those before it have done. An operation's own condition may fail and keeps no other back.</param>
-/// <param name="Else">The same, when a comparison does not hold.</param>
+/// <param name="If">The comparisons. <paramref name="Then"/> runs if all of them hold or the list is empty.</param>
+/// <param name="Then">
+/// <see cref="Get"/> requests and writes of one key, without a <see cref="KvWrite.Id"/> or fencing token of their own.
+/// They run in order, and each sees the ones before it. If an operation's own condition fails, the other operations are
+/// still applied.
+/// </param>
+/// <param name="Else">The operations to run instead if a comparison does not hold. Pass <c>[]</c> for none.</param>
 public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRequest> Then, ImmutableArray<KvRequest> Else) : KvWrite(First(If, Then, Else))
 {
-    /// <summary>Comparisons and operations together. More are <see cref="RejectReason.BatchBounds"/>.</summary>
+    /// <summary>
+    /// The most comparisons and operations in a transaction, counted together. A larger transaction is rejected with
+    /// <see cref="RejectReason.BatchBounds"/>.
+    /// </summary>
     public const int OperationsMax = 1000;
 
-    /// <summary>Of all of them, as they are sent: 2 MiB. More is <see cref="RejectReason.BatchBounds"/>.</summary>
+    /// <summary>
+    /// The largest encoded size of a transaction: 2 MiB. A larger transaction is rejected with
+    /// <see cref="RejectReason.BatchBounds"/>.
+    /// </summary>
     public const int BytesMax = 2 * 1024 * 1024;
 
     private static Key First(ImmutableArray<Compare> compares, ImmutableArray<KvRequest> then, ImmutableArray<KvRequest> otherwise) =>
@@ -35,16 +68,23 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
         : default;
 }
 
-/// <summary>What a <see cref="Transaction"/> asks of a key.</summary>
+/// <summary>A condition on one key, for the <see cref="Transaction.If"/> list of a transaction.</summary>
 public readonly record struct Compare(Key Key, Condition Condition);
 
-/// <summary>A <see cref="Transaction"/> was applied, once.</summary>
-/// <param name="Conflict">The first key whose comparison did not hold, and Else was done; null: all held, and Then was.</param>
-/// <param name="Replies">What each operation of that list found or did, in their order.</param>
+/// <summary>
+/// The <see cref="Transaction"/> was applied. Check <see cref="Conflict"/> to see which of its two lists ran.
+/// </summary>
+/// <param name="Conflict">
+/// Null if all comparisons held and <see cref="Transaction.Then"/> ran. Otherwise <see cref="Transaction.Else"/> ran,
+/// and this is the key of the first comparison that failed.
+/// </param>
+/// <param name="Replies">One reply for each operation of the list that ran, in order.</param>
 public sealed record TransactionDone(Key? Conflict, ImmutableArray<KvReply> Replies) : KvReply
 {
-    /// <summary>Of each shard a state that has all that was read and written here, for reads with <see cref="ReadTier.Session"/> that are to be no older. No part of what was answered,
-    /// as a <see cref="KvReply.Mark"/>.</summary>
+    /// <summary>
+    /// A token that covers everything this transaction read or wrote. Merge it into your session's token for later
+    /// reads at <see cref="ReadTier.Session"/>. Equality ignores it.
+    /// </summary>
     public SessionToken Seen { get; init; } = SessionToken.Empty;
 
     public override bool MaySendAgain => false;
@@ -54,8 +94,11 @@ public sealed record TransactionDone(Key? Conflict, ImmutableArray<KvReply> Repl
     public override int GetHashCode() => HashCode.Combine(Conflict, Replies.Length);
 }
 
-/// <summary>An operation of a <see cref="Transaction"/> cannot be done, and so nothing was.</summary>
-/// <param name="Key">The operation's.</param>
+/// <summary>
+/// An operation of the <see cref="Transaction"/> was rejected, so none of its operations were applied.
+/// </summary>
+/// <param name="Key">The key of the rejected operation.</param>
+/// <param name="Why">The reason why that operation was rejected.</param>
 public sealed record TransactionRefused(Key Key, Rejected Why) : KvReply
 {
     public override bool MaySendAgain => false;

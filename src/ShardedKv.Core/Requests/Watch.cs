@@ -4,18 +4,26 @@ using ShardedKv.Core.Keys;
 namespace ShardedKv.Core.Requests;
 
 /// <summary>
-/// Waits for changes of keys; answered <see cref="Watched"/>. The first answer has no changes and comes at once: from this moment on none is missed by whoever asks again with the
-/// <see cref="Watched.Next"/> of each answer. <see cref="KvStoreWatches.WatchAsync"/> does so.
+/// Waits for changes to a range of keys. The reply is <see cref="Watched"/>, or <see cref="Compacted"/> if the
+/// requested changes are no longer kept. Most applications use <see cref="KvStoreWatches.WatchAsync"/>, which repeats
+/// this request.
 /// </summary>
 /// <remarks>
-/// <para>Each change comes once, those of one shard in the order in which they were made; a key lies in one shard. Answers say where to go on, at any node, after a move, a restart or a
-/// pause of the watcher. So the store keeps nothing for a watcher between two questions, and a slow one costs no memory: it reads later what its shards keep. That is
-/// the last 8 MiB at least of a shard's changes, from its first watch on until a day after its last; to who comes from before that the answer is <see cref="Compacted"/>, and never a gap.</para>
 /// <para>
-/// An answer comes with the first change. An answer without changes comes at the request's deadline, or earlier when
-/// the token needs renewing, and means that the leader of every watched shard was heard within the last few seconds.
-/// When one of them cannot be heard for that long, the reply is <see cref="Unavailable"/>, whatever the deadline: ask
-/// again with the same token, at another node if there is one.
+/// Without <see cref="From"/>, the reply comes at once and has no changes. Send the request again with each reply's
+/// <see cref="Watched.Next"/> as <see cref="From"/> to receive every later change exactly once. Changes in the same
+/// shard, and so changes of the same key, arrive in order. There is no order between shards.
+/// </para>
+/// <para>
+/// The store keeps no state for a watcher, so you can continue at any node. A shard keeps at least its last 8 MiB of
+/// changes (less when disks are full), from its first watch until a day after its last. A watcher that falls further
+/// behind gets <see cref="Compacted"/>, never a silent gap.
+/// </para>
+/// <para>
+/// The reply comes with the first change. A reply without changes comes at the deadline, or earlier when the token
+/// needs renewing, and means that the node heard from the leader of every watched shard within the last few seconds. If
+/// it has not, the reply is <see cref="Unavailable"/>, whatever the deadline is: send the request again with the same
+/// token, to another node if you can.
 /// </para>
 /// </remarks>
 /// <example>
@@ -29,12 +37,15 @@ namespace ShardedKv.Core.Requests;
 /// }
 /// </code>
 /// </example>
+/// <param name="Range">The keys to watch.</param>
 public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
 {
-    /// <summary>Of an answer.</summary>
+    /// <summary>The most changes in one reply.</summary>
     public const int ChangesMax = 10_000;
 
-    /// <summary>Keys and values of an answer, about: it ends with the change that reaches it.</summary>
+    /// <summary>
+    /// The approximate limit on the keys and values of one reply: 1 MiB. A reply ends with the change that reaches it.
+    /// </summary>
     public const int BytesMax = 1024 * 1024;
 
     /// <summary>Why a watch that has begun is answered <see cref="Unavailable"/> by a node that serves.</summary>
@@ -42,7 +53,10 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
         "this node does not hear the leader of a watched shard; ask again with the same token, at another node if "
         + "there is one";
 
-    /// <summary>Changes after it are told: the <see cref="Watched.Next"/> of the answer before, or the <see cref="Scanned.Seen"/> of a scan's first answer. Null: those from now on.</summary>
+    /// <summary>
+    /// The position after which changes are reported: the <see cref="Watched.Next"/> of the previous reply, or the
+    /// <see cref="Scanned.Seen"/> of a scan's first page. Null starts a new watch now.
+    /// </summary>
     public SessionToken? From { get; init; }
 
     public override bool IsWrite => false;
@@ -57,9 +71,15 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
     internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)(Shard?.First ?? 0));
 }
 
-/// <summary>The answer to a <see cref="Watch"/>.</summary>
-/// <param name="Changes">Those of a shard in their order; none when the watch began with this answer, and when nothing has changed.</param>
-/// <param name="Next">For <see cref="Watch.From"/>: goes on behind these.</param>
+/// <summary>The reply to a <see cref="Watch"/>.</summary>
+/// <param name="Changes">
+/// The changes, in order within each shard. The list is empty in the first reply of a new watch, and when nothing has
+/// changed.
+/// </param>
+/// <param name="Next">
+/// Pass it as <see cref="Watch.From"/> to continue after these changes. Keep it even if there are no changes, because
+/// writes to other keys advance it too.
+/// </param>
 public sealed record Watched(ImmutableArray<KeyChange> Changes, SessionToken Next) : KvReply
 {
     public override bool MaySendAgain => false;
@@ -69,15 +89,26 @@ public sealed record Watched(ImmutableArray<KeyChange> Changes, SessionToken Nex
     public override int GetHashCode() => HashCode.Combine(Changes.Length, Next);
 }
 
-/// <summary>A key was written, or is gone.</summary>
-/// <param name="Value">Null when the key is gone; and when the value had more than <see cref="ValueBytesMax"/> bytes and was replaced before it was told, of which the next change tells.</param>
-/// <param name="At">The shard with the change in it: <see cref="SessionToken.With"/> makes it the place to go on from, in the middle of an answer.</param>
+/// <summary>One change that a <see cref="Watch"/> reports: a key was written, was deleted or expired.</summary>
+/// <param name="Kind">What happened to the key.</param>
+/// <param name="Key">The key that changed.</param>
+/// <param name="Value">
+/// The new value, or null if the key was deleted or expired. It is also null if the value was longer than
+/// <see cref="ValueBytesMax"/> and the key has changed again since; a later change reports that.
+/// </param>
+/// <param name="At">
+/// The shard and revision of this change. Add it to the watch's token with <see cref="SessionToken.With"/> to continue
+/// from the middle of a reply.
+/// </param>
 public readonly record struct KeyChange(ChangeKind Kind, Key Key, ReadOnlyMemory<byte>? Value, ShardMark At)
 {
-    /// <summary>Longer values are kept only as long as they are the key's.</summary>
+    /// <summary>
+    /// The longest value that a shard keeps in its history of changes: 64 KiB. A longer value is reported only while it
+    /// is still the key's current value.
+    /// </summary>
     public const int ValueBytesMax = 64 * 1024;
 
-    /// <summary>The key's since then; of one that is gone, that of its end.</summary>
+    /// <summary>The key's new revision, or the revision of its deletion or expiry.</summary>
     public Revision Revision => At.Revision;
 
     public bool Equals(KeyChange other) => Kind == other.Kind && Key == other.Key && At == other.At && Value.HasValue == other.Value.HasValue
@@ -86,16 +117,24 @@ public readonly record struct KeyChange(ChangeKind Kind, Key Key, ReadOnlyMemory
     public override int GetHashCode() => HashCode.Combine(Kind, Key, At);
 }
 
-/// <summary>The numbers are in the stored and wire formats.</summary>
+/// <summary>What happened to a watched key.</summary>
 public enum ChangeKind
 {
-    /// <summary>Written, by whatever request; also when only its expiry was changed.</summary>
+    /// <summary>The key was created or written by any kind of request, even if only its TTL changed.</summary>
     Put = 1,
+
+    /// <summary>A request deleted the key.</summary>
     Deleted = 2,
+
+    /// <summary>The key's TTL ran out.</summary>
     Expired = 3,
 }
 
-/// <summary>Some changes behind <see cref="Watch.From"/> are not kept any more, or a backup was restored into their shard. Read anew what you watch, with a <see cref="Scan"/>, and watch from the <see cref="Scanned.Seen"/> of its first answer on.</summary>
+/// <summary>
+/// The <see cref="Watch"/> cannot continue, because some changes after <see cref="Watch.From"/> are no longer kept or a
+/// backup was restored into their shard. Read the keys again with a <see cref="Scan"/>, and watch from the
+/// <see cref="Scanned.Seen"/> of its first page.
+/// </summary>
 public sealed record Compacted : KvReply
 {
     public override bool MaySendAgain => false;

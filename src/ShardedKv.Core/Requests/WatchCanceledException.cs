@@ -1,16 +1,16 @@
 namespace ShardedKv.Core.Requests;
 
-/// <summary>The caller has cancelled a <see cref="Watch"/> that had got further than its token.</summary>
+/// <summary>The caller cancelled a <see cref="Watch"/> whose position had advanced beyond its token.</summary>
 /// <remarks>
-/// Changes to other keys move a watch on as well, and a shard keeps only its newest changes. To continue later,
-/// handle <see cref="Last"/> like any other answer.
+/// Changes to other keys advance a watch too, and a shard keeps only its newest changes. To continue later, handle
+/// <see cref="Last"/> like any other reply.
 /// </remarks>
 public sealed class WatchCanceledException : TaskCanceledException
 {
     private WatchCanceledException(Watched last, CancellationToken cancellation)
         : base("The watch was cancelled.", null, cancellation) => Last = last;
 
-    /// <summary>The watch's last answer. It usually has no changes, only a newer <see cref="Watched.Next"/>.</summary>
+    /// <summary>The watch's last reply. It usually has no changes, only a newer <see cref="Watched.Next"/>.</summary>
     public Watched Last { get; }
 
     /// <summary>For a store that has ended a cancelled watch: throws when its last reply is worth keeping.</summary>

@@ -2,12 +2,14 @@ using System.Collections.Immutable;
 
 namespace ShardedKv.Actors.Status;
 
-/// <summary>
-/// The cluster as one node sees it: a report to be shown, hence plain values instead of the core's identifiers. Rows are
-/// ordered (nodes by name, groups and shards by number), so that two reports can be compared line by line.
-/// </summary>
-/// <param name="Cluster">Absent until this node has accepted a bootstrap.</param>
-/// <param name="ConfigurationNumber">The newest configuration that this node knows; 0 is the empty one.</param>
+/// <summary>A report on the cluster as one node sees it, with plain values for display.</summary>
+/// <param name="Cluster">The cluster's id, or null until this node has joined or founded a cluster.</param>
+/// <param name="ConfigurationNumber">
+/// The number of the newest shard map that this node knows, or 0 if it knows none.
+/// </param>
+/// <param name="Nodes">The nodes, ordered by name.</param>
+/// <param name="Groups">The groups, ordered by number.</param>
+/// <param name="Shards">The shards, ordered by number.</param>
 public sealed record ClusterStatus(
     Guid? Cluster,
     long ConfigurationNumber,
@@ -15,15 +17,17 @@ public sealed record ClusterStatus(
     ImmutableArray<GroupRow> Groups,
     ImmutableArray<ShardRow> Shards)
 {
-    /// <summary>What a node answers before it knows anything of a cluster.</summary>
+    /// <summary>The empty report of a node that is not part of a cluster yet.</summary>
     public static ClusterStatus Unknown { get; } = new(null, 0, [], [], []);
 
-    /// <summary>The number of a configuration that is announced and not in force; absent when none is.</summary>
+    /// <summary>
+    /// The number of a shard map that is being prepared and is not in effect yet, or null if there is none.
+    /// </summary>
     public long? PlannedNumber { get; init; }
 
-    /// <summary>Changes of groups and shards that were asked for and are not done.</summary>
+    /// <summary>The number of administrative operations that were submitted and have not finished.</summary>
     public int PendingOperations { get; init; }
 
-    /// <summary>What clients ask all nodes together. Absent: nothing, or it is not known.</summary>
+    /// <summary>The request load on all nodes together, or null if there is none or it is unknown.</summary>
     public LoadRow? Load { get; init; }
 }

@@ -2,26 +2,37 @@ using System.Collections.Immutable;
 
 namespace ShardedKv.Actors.Status;
 
-/// <summary>A group by the newest term that any answering replica reports.</summary>
-/// <param name="Group">0 is the meta group.</param>
-/// <param name="LeaderNode">Absent when no replica that answered names a leader.</param>
-/// <param name="Commit">The leader's; the highest reported when there is no leader.</param>
+/// <summary>The status of one Raft group, according to the newest term that any of its replicas reported.</summary>
+/// <param name="Group">The group's number. Group 0 is the meta group.</param>
+/// <param name="LeaderNode">The leader's node, or null if no replica that answered knows a leader.</param>
+/// <param name="Term">The Raft term.</param>
+/// <param name="Commit">The leader's commit index, or the highest reported one if there is no leader.</param>
+/// <param name="Applied">The index of the last log entry that was applied.</param>
+/// <param name="Replicas">The group's replicas.</param>
 public sealed record GroupRow(
     int Group, string? LeaderNode, long Term, long Commit, long Applied, ImmutableArray<ReplicaRow> Replicas)
 {
-    /// <summary>The number of the newest configuration that the group has applied; absent when none of its replicas answered.</summary>
+    /// <summary>
+    /// The number of the newest shard map that the group has applied, or null if none of its replicas answered.
+    /// </summary>
     public long? Configuration { get; init; }
 
-    /// <summary>Shards that it gave away and still holds, because their new group has not said that it has them. In the order of their numbers.</summary>
+    /// <summary>
+    /// The shards that the group has handed over, but still keeps until their new group confirms that it has them. They
+    /// are ordered by number.
+    /// </summary>
     public ImmutableArray<int> Frozen
     {
         get => field.IsDefault ? [] : field;
         init;
     }
 
-    /// <summary>The group gets no shard any more, and goes once it holds none.</summary>
+    /// <summary>True if the group is being removed. It gets no new shards, and is dissolved once it is empty.</summary>
     public bool IsLeaving { get; init; }
 
-    /// <summary>No majority of its nodes has room on disk, so it takes only writes that free space.</summary>
+    /// <summary>
+    /// True if no majority of the group's nodes has enough free disk space, so that it accepts only writes that free
+    /// space.
+    /// </summary>
     public bool RefusesWrites { get; init; }
 }

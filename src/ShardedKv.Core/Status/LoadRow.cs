@@ -1,19 +1,27 @@
 namespace ShardedKv.Actors.Status;
 
-/// <summary>Requests that were answered in the last five seconds, as the nodes saw it that clients had asked. Those of client applications without data are not in it.</summary>
-/// <param name="WritesPerSecond">Of <paramref name="RequestsPerSecond"/>.</param>
-/// <param name="MeanMs">Milliseconds from a request's arrival to its answer.</param>
+/// <summary>
+/// The rate and latency of requests in the last five seconds, measured at the nodes that received them. Requests from
+/// client nodes, which store no data, are not included.
+/// </summary>
+/// <param name="RequestsPerSecond">The rate of all requests.</param>
+/// <param name="WritesPerSecond">
+/// The rate of writes, which are included in <paramref name="RequestsPerSecond"/>.
+/// </param>
+/// <param name="MeanMs">The mean time from a request's arrival to its reply, in milliseconds.</param>
 public sealed record LoadRow(double RequestsPerSecond, double WritesPerSecond, double MeanMs)
 {
-    /// <summary>Half of the requests took at most so long, to within a tenth. Absent for a shard.</summary>
+    /// <summary>The median latency in milliseconds, accurate to about 10%. It is null for a shard.</summary>
     public double? P50Ms { get; init; }
 
-    /// <summary>99 of 100 did.</summary>
+    /// <summary>
+    /// The 99th percentile of the latency in milliseconds, accurate to about 10%. It is null for a shard.
+    /// </summary>
     public double? P99Ms { get; init; }
 
     /// <summary>
-    /// Of <see cref="RequestsPerSecond"/>, those that failed: the store was busy, full or unavailable, or the outcome
-    /// is unknown. Absent for a shard.
+    /// The rate of requests that failed because the store was busy, full or unavailable, or whose outcome is unknown.
+    /// They are included in <see cref="RequestsPerSecond"/>. It is null for a shard.
     /// </summary>
     public double? FailuresPerSecond { get; init; }
 }

@@ -1,19 +1,25 @@
 namespace ShardedKv.Actors.Status;
 
-/// <summary>Whether a node can serve requests now. Serving does not need a quorum that the node is not part of.</summary>
+/// <summary>
+/// Whether a node can serve requests now: <see cref="Serving"/> or <see cref="NotServing"/>. It does not depend on the
+/// quorum of groups in which the node has no replica.
+/// </summary>
 public abstract record NodeHealth
 {
     private NodeHealth()
     {
     }
 
-    /// <summary>The shard map is known and the region routes.</summary>
+    /// <summary>The node knows the shard map and is routing requests.</summary>
     public sealed record Serving : NodeHealth
     {
-        /// <summary>What an operator has to see to soon, such as an expiring certificate. Null: nothing.</summary>
+        /// <summary>
+        /// A problem that an operator should fix soon, such as an expiring certificate, or null if there is none.
+        /// </summary>
         public string? Warning { get; init; }
     }
 
-    /// <param name="Reason">One sentence for an operator.</param>
+    /// <summary>The node cannot serve requests now.</summary>
+    /// <param name="Reason">An explanation for an operator.</param>
     public sealed record NotServing(string Reason) : NodeHealth;
 }

@@ -1,33 +1,46 @@
 namespace ShardedKv.Actors.Status;
 
-/// <param name="HttpAddress">host:port as the node announces it; absent when it serves no HTTP.</param>
-/// <param name="RemotingAddress">host:port of the actor system.</param>
-/// <param name="Reachable">Heard from within the peer link's time limit; always true of the reporting node.</param>
-/// <param name="Self">The node that made the report.</param>
+/// <summary>The status of one node.</summary>
+/// <param name="Name">The node's name.</param>
+/// <param name="HttpAddress">The HTTP address that the node announces, or null if it does not serve HTTP.</param>
+/// <param name="RemotingAddress">The <c>host:port</c> of the node's actor system.</param>
+/// <param name="Reachable">
+/// True if the reporting node has heard from this node recently. It is always true for the reporting node itself.
+/// </param>
+/// <param name="Self">True for the node that made the report.</param>
 public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingAddress, bool Reachable, bool Self)
 {
-    /// <summary>Replicas that are placed on it, those on their way out included.</summary>
+    /// <summary>The number of replicas on the node, including those that are being removed.</summary>
     public int Replicas { get; init; }
 
-    /// <summary>Its replicas are moved to other nodes; then it is none of the cluster's any more.</summary>
+    /// <summary>
+    /// True while the node's replicas are being moved to other nodes so that it can leave the cluster.
+    /// </summary>
     public bool IsDraining { get; init; }
 
-    /// <summary>The node was drained: it is none of the cluster's, and can be stopped. Shown for as long as it is there.</summary>
+    /// <summary>True if the node has been drained and can be stopped. It is listed for as long as it runs.</summary>
     public bool IsDrained { get; init; }
 
-    /// <summary>What is wrong with its actor system, and the remedy: Akka.Cluster has downed it, or another actor system has quarantined it. Absent: nothing, as far as it can be asked.</summary>
+    /// <summary>
+    /// A problem with the node's actor system, and its remedy: Akka.Cluster has downed it, or another actor system has
+    /// quarantined it. It is null if no problem is known.
+    /// </summary>
     public string? Fault { get; init; }
 
-    /// <summary>Which nodes it speaks with through Akka.Remote, because their links cannot be reached, with the reason and the remedy. It serves, more slowly. Absent: none, as far as it can be
-    /// asked.</summary>
+    /// <summary>
+    /// Names the nodes that this node reaches through Akka.Remote because a direct connection fails, with the reason
+    /// and the remedy. The node still serves, but more slowly. It is null if none are known.
+    /// </summary>
     public string? Detour { get; init; }
 
-    /// <summary>Which certificate of the node's TLS expires soon or has expired, and when. Absent: none does.</summary>
+    /// <summary>
+    /// Says which of the node's TLS certificates expires soon or has expired, and when. It is null if none does.
+    /// </summary>
     public string? CertificateWarning { get; init; }
 
-    /// <summary>Its disk has less room than <c>sharded-kv.disk.free-bytes-min</c>.</summary>
+    /// <summary>True if the node has less free disk space than <c>sharded-kv.disk.free-bytes-min</c>.</summary>
     public bool IsDiskFull { get; init; }
 
-    /// <summary>What clients ask this node. Absent: nothing, or it is not known.</summary>
+    /// <summary>The request load on this node, or null if there is none or it is unknown.</summary>
     public LoadRow? Load { get; init; }
 }

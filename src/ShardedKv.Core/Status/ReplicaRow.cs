@@ -1,12 +1,27 @@
 namespace ShardedKv.Actors.Status;
 
-/// <summary>One replica; the figures are absent when its node did not answer in time, and when it is down and never recovered.</summary>
-/// <param name="Role">"leader", "follower", "candidate", "learner" while it is no voter yet, or "stopped" after a failed write.</param>
+/// <summary>
+/// The status of one replica. The role and the figures are null if its node did not answer in time, or if the replica
+/// failed before it had loaded its state.
+/// </summary>
+/// <param name="Replica">The replica's number in its group.</param>
+/// <param name="Node">The name of the replica's node.</param>
+/// <param name="Role">
+/// <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c> (not a voter yet) or <c>stopped</c> (after a failed
+/// write to its storage).
+/// </param>
+/// <param name="Term">The replica's Raft term.</param>
+/// <param name="Commit">The replica's commit index.</param>
+/// <param name="Applied">The index of the last log entry that the replica has applied.</param>
 public sealed record ReplicaRow(long Replica, string Node, string? Role, long? Term, long? Commit, long? Applied)
 {
-    /// <summary>Another has come in its place; it goes once the group's members are without it.</summary>
+    /// <summary>
+    /// True if the replica is being replaced. It is removed once it is no longer a member of the group.
+    /// </summary>
     public bool IsLeaving { get; init; }
 
-    /// <summary>Entries of the leader's log that a learner lacks, as the leader knows; absent while there is none.</summary>
+    /// <summary>
+    /// For a learner, the number of log entries by which it trails the leader. It is null if the group has no leader.
+    /// </summary>
     public long? Behind { get; init; }
 }
