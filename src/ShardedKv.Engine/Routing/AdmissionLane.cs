@@ -4,11 +4,10 @@ namespace ShardedKv.Core.Routing;
 
 /// <summary>Counts the admitted requests of one lane of an <see cref="AdmissionQueue{TClient}"/>.</summary>
 /// <remarks>
-/// Where a request's size says nothing about its cost, the lane finds its limit as TCP does: it starts low, grows while
-/// answers come quickly, and shrinks when they are slow.
+/// A lock renewal waits behind everything that the lane has admitted, so the lane finds its limits as TCP does: they
+/// start low, grow while answers come quickly, and shrink when answers are slow. Equal bounds fix a limit.
 /// </remarks>
-/// <param name="requestsMin">Where the limit starts. The same as <paramref name="requestsMax"/> fixes it.</param>
-internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytesMax)
+internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytesMin, long bytesMax)
 {
     public const long SlowMilliseconds = 250;
 
@@ -16,6 +15,7 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
     private const long IdleMilliseconds = 1_000;
 
     private int _limit;
+    private long _bytesLimit;
     private int _requests;
     private long _bytes;
     private MonotonicTime _leftAt;
@@ -27,8 +27,9 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
         {
             var isIdle = now.Milliseconds - _leftAt.Milliseconds > IdleMilliseconds;
             _limit = isIdle ? requestsMin : Math.Max(_limit, requestsMin);
+            _bytesLimit = isIdle ? bytesMin : Math.Max(_bytesLimit, bytesMin);
         }
-        else if (_requests >= _limit || _bytes + bytes > bytesMax)
+        else if (_requests >= _limit || _bytes + bytes > _bytesLimit)
         {
             return false;
         }
@@ -42,6 +43,7 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
     {
         var isSlow = now.Milliseconds - place.Since.Milliseconds >= SlowMilliseconds;
         _limit = Math.Clamp(_limit + (isSlow ? -1 : _requests >= _limit ? 1 : 0), requestsMin, requestsMax);
+        _bytesLimit = Math.Clamp(_bytesLimit + (isSlow ? -place.Bytes : place.Bytes / 4), bytesMin, bytesMax);
         _requests--;
         _bytes -= place.Bytes;
         _leftAt = now;

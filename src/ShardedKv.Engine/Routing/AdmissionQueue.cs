@@ -19,6 +19,10 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
     /// <summary>Enough to fill the log entries of a group whose disk takes tens of milliseconds for each.</summary>
     public const int LaneRequestsMax = 1_024;
 
+    /// <summary>Room for two of the largest values with their keys, so that one is sent while the other is written.
+    /// </summary>
+    public const long LaneBytesMin = (2L << 20) + (16 << 10);
+
     public const long LaneBytesMax = 6L << 20;
 
     /// <summary>An append of one byte can rewrite a megabyte. So many of them keep a group busy for a moment.</summary>
@@ -27,8 +31,10 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
     /// <summary>What each operation of a request weighs beside its bytes, for the time that it takes.</summary>
     private const long OperationBytes = 512;
 
-    private readonly AdmissionLane _gathered = new(LaneRequestsMax, LaneRequestsMax, gatheredBytesMax);
-    private readonly AdmissionLane _unplaced = new(LaneRequestsMax, LaneRequestsMax, LaneBytesMax);
+    private readonly AdmissionLane _gathered =
+        new(LaneRequestsMax, LaneRequestsMax, gatheredBytesMax, gatheredBytesMax);
+
+    private readonly AdmissionLane _unplaced = new(LaneRequestsMax, LaneRequestsMax, LaneBytesMax, LaneBytesMax);
     private readonly Dictionary<(GroupId Group, bool Rewrites), AdmissionLane> _groups = [];
     private readonly Dictionary<AdmissionLane, LinkedList<Waiter>> _waiting = [];
     private readonly Queue<AdmissionTurn<TClient>> _turns = new();
@@ -145,7 +151,7 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
         var rewrites = Rewrites(request);
         if (!_groups.TryGetValue((group, rewrites), out var lane))
         {
-            lane = new AdmissionLane(rewrites ? RewritesMin : LaneRequestsMax, LaneRequestsMax, LaneBytesMax);
+            lane = new AdmissionLane(rewrites ? RewritesMin : LaneRequestsMax, LaneRequestsMax, LaneBytesMin, LaneBytesMax);
             _groups.Add((group, rewrites), lane);
         }
 

@@ -303,7 +303,8 @@ public sealed class Router<TClient>
         request.Attempts++;
         request.InFlight = true;
         request.SentAt = now.Milliseconds;
-        request.WakeAt = Math.Min(request.Deadline, now.Milliseconds + (long)_options.TimeoutOf(request.Request).TotalMilliseconds);
+        var timeout = _options.TimeoutOf(request.Request, request.Bytes.Length);
+        request.WakeAt = Math.Min(request.Deadline, now.Milliseconds + (long)timeout.TotalMilliseconds);
         _effects.Enqueue(new(request, target, null));
     }
 

@@ -44,11 +44,14 @@ public sealed record RouterOptions
     /// <summary>Shards remember for a limited time that they have given a transaction up, so none goes on for longer than a session lives.</summary>
     internal TimeSpan DeadlineOf(KvRequest request, TimeSpan wanted) => request is Transaction or GetMany && wanted > SessionLifetime ? SessionLifetime : wanted;
 
-    internal TimeSpan TimeoutOf(KvRequest request) => request switch
+    /// <summary>A large request takes longer, and sending it again would add to the load that has delayed it. So an
+    /// attempt gets another <see cref="AttemptTimeout"/> for each half mebibyte, and three of them at most.</summary>
+    /// <param name="bytes">The size of the encoded request.</param>
+    internal TimeSpan TimeoutOf(KvRequest request, int bytes) => request switch
     {
         Scan or GetMany { IsLong: true } => ScanTimeout,
         { MayBeHeld: true } => WatchTimeout,
-        _ => AttemptTimeout,
+        _ => AttemptTimeout * Math.Min(1 + (bytes >> 19), 3),
     };
 
     /// <summary>How long shards keep a session; the router opens a new one at half of it, so that no request of its own meets an expired one.</summary>

@@ -33,8 +33,19 @@ public sealed class AdmissionQueueTests
     [Fact]
     public void Large_requests_are_limited_by_their_bytes_and_one_of_any_size_is_sent()
     {
-        Assert.Equal(5, Offer(new Put(First, new byte[1 << 20]), 20));
+        Assert.Equal(2, Offer(new Put(First, new byte[1 << 20]), 20));
         Assert.Equal(1, Offer(new Put(Second, new byte[8 << 20]), 2));
+    }
+
+    [Fact]
+    public void More_large_requests_are_sent_at_once_only_while_they_are_quick()
+    {
+        Offer(new Put(First, new byte[1 << 20]), 1_000);
+
+        AnswerRounds(8, milliseconds: 1);
+        Assert.Equal(5, _queue.Admitted);
+        AnswerRounds(2, AdmissionLane.SlowMilliseconds);
+        Assert.Equal(2, _queue.Admitted);
     }
 
     [Fact]
@@ -77,12 +88,7 @@ public sealed class AdmissionQueueTests
         Assert.Equal(Admission.RewritesMin, Offer(new Append(First, new byte[1]), 10_000));
         Assert.Equal(1, Offer(new Put(First, new byte[1]), 1));
 
-        for (var round = 0; round < 8; round++)
-        {
-            _now = new MonotonicTime(_now.Milliseconds + milliseconds);
-            Answer(_admitted.Count);
-            Turns().ForEach(turn => _admitted.Enqueue(turn.Place!.Value));
-        }
+        AnswerRounds(8, milliseconds);
 
         Assert.Equal(expected, _queue.Admitted);
     }
@@ -117,6 +123,16 @@ public sealed class AdmissionQueueTests
         for (var i = 0; i < count; i++)
         {
             _queue.Leave(_admitted.Dequeue(), _now);
+        }
+    }
+
+    private void AnswerRounds(int rounds, long milliseconds)
+    {
+        for (var round = 0; round < rounds; round++)
+        {
+            _now = new MonotonicTime(_now.Milliseconds + milliseconds);
+            Answer(_admitted.Count);
+            Turns().ForEach(turn => _admitted.Enqueue(turn.Place!.Value));
         }
     }
 

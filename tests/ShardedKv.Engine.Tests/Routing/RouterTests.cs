@@ -32,6 +32,19 @@ public sealed class RouterTests
         Assert.Equal(N1, Assert.Single(_bench.Effects()).Target);
     }
 
+    [Theory]
+    [InlineData(100, 1_000), InlineData(600_000, 2_000), InlineData(1 << 20, 3_000)]
+    public void A_large_write_gets_more_time_before_it_is_sent_again(int bytes, int milliseconds)
+    {
+        _bench.Configure();
+        _bench.AcceptOne("a", new Put(Key.FromText("k"), new byte[bytes]), Deadline);
+
+        _bench.Pass(TimeSpan.FromMilliseconds(milliseconds - 1));
+        Assert.Empty(_bench.Effects());
+        _bench.Pass(TimeSpan.FromMilliseconds(1));
+        Assert.NotNull(Assert.Single(_bench.Effects()).Target);
+    }
+
     [Fact]
     public void A_redirect_is_followed_at_once_and_remembered()
     {
