@@ -14,15 +14,20 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
     /// <summary>A watcher that takes nothing of what is sent to it for so long is disconnected.</summary>
     private const int UnacknowledgedMillisecondsMax = 30_000;
 
+    /// <summary>A lock's holder keeps its connection this much longer between requests. On an overloaded node a new
+    /// connection can wait for seconds, which a short lock does not have.</summary>
+    private const int HolderIdleMilliseconds = 15_000;
+
     private static readonly TimeSpan VanishedCheck = TimeSpan.FromSeconds(1);
 
     private readonly ConnectionContext _connection;
     private readonly ClientLimits _limits;
     private readonly ConnectionTable _table;
     private readonly MemoryLease _head;
-    private volatile ClientPace? _request;
+    private ClientPace? _request;
     private long _idleSince = Environment.TickCount64;
     private int _isClosing;
+    private bool _isHolder;
     private Timer? _vanishedCheck;
 
     public ClientConnection(ConnectionContext connection, ClientLimits limits)
@@ -35,7 +40,7 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
 
     public bool IsSpare { get; set; }
 
-    public bool IsWorking => _request is { IsWaiting: false };
+    public bool IsWorking => Request is { IsWaiting: false };
 
     /// <summary>The server has taken all that has arrived, and waits for more.</summary>
     public bool IsReading { get; set; }
@@ -46,7 +51,7 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
         {
             try
             {
-                return _request is null && (!IsReading || Socket?.Available > 0);
+                return Request is null && (!IsReading || Socket?.Available > 0);
             }
             catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
             {
@@ -55,14 +60,23 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
         }
     }
 
+    private ClientPace? Request => Volatile.Read(ref _request);
+
     private Socket? Socket => _connection.Features.Get<IConnectionSocketFeature>()?.Socket;
 
-    public long WastedFor(long now) => _request?.LagAt(now) ?? now - Volatile.Read(ref _idleSince);
+    public long WastedFor(long now) => Request?.LagAt(now) ?? now - Volatile.Read(ref _idleSince);
 
     /// <inheritdoc cref="ConnectionTable.TryServe" path="/returns"/>
     public bool TryBegin(ClientPace request)
     {
-        _request = request;
+        // Either Close sees this request, or this sees that the connection is closing. So no request is carried out
+        // after its client was told that the connection was closed while idle.
+        Interlocked.Exchange(ref _request, request);
+        if (Volatile.Read(ref _isClosing) != 0)
+        {
+            return false;
+        }
+
         if (!IsSpare)
         {
             return true;
@@ -73,10 +87,14 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
         return mayServe;
     }
 
+    /// <summary>The client has just acquired or renewed a lock.</summary>
+    public void NoteLockHolder() => _isHolder = _isHolder || (!IsSpare && _limits.TryAddHolder());
+
     public void End()
     {
-        Volatile.Write(ref _idleSince, Environment.TickCount64);
-        _request = null;
+        var grace = _isHolder && !IsSpare ? HolderIdleMilliseconds : 0;
+        Volatile.Write(ref _idleSince, Environment.TickCount64 + grace);
+        Volatile.Write(ref _request, null);
         _head.Release();
     }
 
@@ -116,7 +134,18 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
         if (Interlocked.Exchange(ref _isClosing, 1) == 0)
         {
             _limits.NoteDisconnect();
-            _connection.Abort(new ConnectionAbortedException("The node needs the connection for another client."));
+            Abort("The node needs the connection for another client.");
+        }
+    }
+
+    /// <summary>Closes the connection after a refusal, once the client has had the chance to read it.</summary>
+    public async Task CloseAfterRefusalAsync()
+    {
+        if (Socket is { } socket)
+        {
+            IsReading = true;
+            await RefusedBody.DiscardAsync(socket).ConfigureAwait(false);
+            Abort("The request was refused before its body was read.");
         }
     }
 
@@ -124,8 +153,32 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
     {
         _vanishedCheck?.Dispose();
         _table.Remove(this);
+        if (_isHolder)
+        {
+            _limits.RemoveHolder();
+        }
+
         _head.Release();
         _limits.Memory.Release(MemoryUse.Connections, ClientLimits.ConnectionBytes);
+    }
+
+    /// <summary>Kestrel aborts with a reset. Between requests an orderly close goes first, because that is what makes
+    /// an HTTP client send its next request on a new connection instead of reporting an error.</summary>
+    private void Abort(string reason)
+    {
+        try
+        {
+            if (Request is null)
+            {
+                Socket?.Shutdown(SocketShutdown.Send);
+            }
+        }
+        catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
+        {
+            // The connection has ended already.
+        }
+
+        _connection.Abort(new ConnectionAbortedException(reason));
     }
 
     private void CloseIfVanished()

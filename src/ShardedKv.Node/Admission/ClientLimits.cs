@@ -19,6 +19,7 @@ internal sealed class ClientLimits : IDisposable
     private readonly RequestInstruments? _requests;
     private int _longRequests;
     private int _memoryWaiters;
+    private int _holders;
     private long _refused;
     private long _disconnected;
 
@@ -61,6 +62,11 @@ internal sealed class ClientLimits : IDisposable
     public bool TryBeginMemoryWait() => TryCount(ref _memoryWaiters, MemoryWaitersMax);
 
     public void EndMemoryWait() => Interlocked.Decrement(ref _memoryWaiters);
+
+    /// <summary>An eighth of the connections may stay idle for longer because their clients hold locks.</summary>
+    public bool TryAddHolder() => TryCount(ref _holders, ConnectionsMax / 8);
+
+    public void RemoveHolder() => Interlocked.Decrement(ref _holders);
 
     /// <summary>Counts a request that this interface, and not the store, has no room for.</summary>
     /// <returns><paramref name="hasRoom"/>.</returns>

@@ -46,6 +46,11 @@ internal sealed class MeteredStore(IKvStore store, RequestMemory memory, TimeSpa
         KvRequest request, TimeSpan deadline, bool mustKeep, CancellationToken cancellation)
     {
         var reply = await store.AskAsync(request, deadline, cancellation).ConfigureAwait(false);
+        if (reply is LockHeld)
+        {
+            memory.NoteLockHolder();
+        }
+
         var cost = MemoryCosts.OfReply(reply);
         if (cost <= MemoryCosts.Covered)
         {

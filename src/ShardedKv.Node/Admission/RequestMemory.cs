@@ -71,6 +71,12 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
         _connection?.End();
     }
 
+    /// <summary>Follows <see cref="End"/> when a request with a large body has been refused.</summary>
+    public Task DiscardBodyAsync() => _connection?.CloseAfterRefusalAsync() ?? Task.CompletedTask;
+
+    /// <inheritdoc cref="ClientConnection.NoteLockHolder"/>
+    public void NoteLockHolder() => _connection?.NoteLockHolder();
+
     /// <summary>The request is a watch or waits for a lock, and so keeps its connection.</summary>
     /// <returns>False: there are too many of those.</returns>
     public bool TryStayLong()

@@ -48,9 +48,10 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
     public async Task ProcessRequestAsync(Exchange context)
     {
         var fault = RequestTarget.Parse(context.RawTarget, out var target);
+        var hasRoom = true;
         try
         {
-            var hasRoom = context.Memory.TryBegin(
+            hasRoom = context.Memory.TryBegin(
                 fault is null ? KindOf(target.Resource) : AdmissionKind.Plain, target.Timeout ?? settings.Deadline);
             if (_isLeaving || context.Memory.IsOnSpareConnection)
             {
@@ -62,6 +63,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
         }
         catch (NoRoomException)
         {
+            hasRoom = false;
             await context.ProblemAsync(BusyProblems.NoMemoryForBody).ConfigureAwait(false);
         }
         catch (BadHttpRequestException bad) when (!context.HasStarted)
@@ -78,6 +80,11 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
         finally
         {
             context.Memory.End();
+        }
+
+        if (!hasRoom && context.ContentLength > RefusedBody.SmallBytesMax)
+        {
+            await context.Memory.DiscardBodyAsync().ConfigureAwait(false);
         }
     }
 

@@ -107,7 +107,8 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
             Assert.IsType<Done>(await client.Store.AskAsync(new Put(key, value), null, cancellation)));
         var batch = new Batch([.. keys.Select(key => new Append(key, new byte[1]))]);
 
-        var replies = await Task.WhenAll(Enumerable.Range(0, 3).Select(_ => client.Store.AskAsync(batch)));
+        var replies = await WithShortLocksAsync(
+            node, () => Task.WhenAll(Enumerable.Range(0, 3).Select(_ => client.Store.AskAsync(batch))));
 
         Assert.All(replies, reply => Assert.True(reply is BatchDone or Busy, $"{reply}"));
         Assert.Contains(replies, reply => reply is BatchDone { Replies: [Done, .., Rejected] });
@@ -132,12 +133,13 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
     });
 
     [SkippableFact]
-    public Task Ten_times_the_load_from_a_client_node_is_answered_busy() => WithstandsAsync(() => _cluster.StandAlone, async _ =>
+    public Task Ten_times_the_load_from_a_client_node_is_answered_busy() => WithstandsAsync(() => _cluster.StandAlone, async node =>
     {
         const int bytes = 32 * 1024;
         var capacity = (await _cluster.FloodAsync(_cluster.Client, "put", bytes, 0, CapacityTime))["Done"] / CapacityTime.TotalSeconds;
 
-        var replies = await WithFlatMemoryAsync(_cluster.FloodAsync(_cluster.Client, "put", bytes, (int)(10 * capacity), Time));
+        var replies = await WithShortLocksAsync(node, () =>
+            WithFlatMemoryAsync(_cluster.FloodAsync(_cluster.Client, "put", bytes, (int)(10 * capacity), Time)));
 
         Report(replies, capacity);
         Assert.Contains("Busy", replies);
@@ -161,7 +163,7 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
         var capacity = replies["204"] / watch.Elapsed.TotalSeconds;
         replies.Clear();
 
-        await WithFlatMemoryAsync(FloodAsync());
+        await WithShortLocksAsync(node, () => WithFlatMemoryAsync(FloodAsync()));
 
         Report(replies, capacity);
         Assert.Contains("503", replies);
@@ -217,6 +219,13 @@ public sealed class OverloadTests : IClassFixture<ScarceCluster>
         Assert.True(failure is null, failure?.Message);
         _output.WriteLine(await GoodClients.AreFastAgainAsync(node.Address, speed));
         await _cluster.HasLetGoAsync();
+    }
+
+    private async Task<T> WithShortLocksAsync<T>(TestNode node, Func<Task<T>> load)
+    {
+        Task<T> running = null!;
+        _output.WriteLine(await LockHolders.KeepTheirLocksAsync(node.Address, () => running = load()));
+        return await running;
     }
 
     /// <summary>In a run that is long enough to tell, no heap is much larger in the last third than in the second.</summary>

@@ -20,9 +20,12 @@ public sealed class ConnectionLimitTests : IAsyncLifetime
 
     public async Task InitializeAsync()
     {
-        _door.Instead = (request, _, cancellation) => request is Watch { From: null }
-            ? Task.FromResult<KvReply>(new Watched([], SessionToken.Empty))
-            : _answer.Task.WaitAsync(cancellation);
+        _door.Instead = (request, _, cancellation) => request switch
+        {
+            Watch { From: null } => Task.FromResult<KvReply>(new Watched([], SessionToken.Empty)),
+            RenewLock renew => Task.FromResult<KvReply>(new LockHeld(new LockToken(renew.Key, 1), renew.For)),
+            _ => _answer.Task.WaitAsync(cancellation),
+        };
         var settings = new HttpSettings(new IPEndPoint(IPAddress.Loopback, 0), TimeSpan.FromSeconds(60), ConnectionsMax: Limit);
         _listener = await StoreListener.StartAsync(settings, _door, NullLoggerFactory.Instance);
     }
@@ -58,11 +61,7 @@ public sealed class ConnectionLimitTests : IAsyncLifetime
     [Fact]
     public async Task Health_and_metrics_are_answered_while_every_connection_waits_for_the_store()
     {
-        for (var sent = 1; sent <= Limit + (ConnectionTable.SpareMax / 2); sent++)
-        {
-            await SendAsync("/v1/kv/a");
-            await UntilAsync(() => Task.FromResult(_door.Requests.Length == sent));
-        }
+        await TakeAllConnectionsAsync();
 
         var refused = await (await SendAsync("/v1/kv/a")).ReadAsync();
 
@@ -83,6 +82,64 @@ public sealed class ConnectionLimitTests : IAsyncLifetime
 
         // Only a connection within the limit stays open after its answer.
         await UntilAsync(async () => (await (await SendAsync("/healthz/live")).ReadAsync()).Header("Connection") is null);
+    }
+
+    [Fact]
+    public async Task A_refused_client_that_sends_its_whole_body_first_still_reads_the_refusal()
+    {
+        const int bytes = 16 << 20;
+        await TakeAllConnectionsAsync();
+        var client = Connect();
+
+        var refused = await client.AskAsync(
+            $"PUT /v1/kv/a HTTP/1.1\r\nHost: localhost\r\nContent-Length: {bytes}\r\n\r\n{new string('x', bytes)}");
+
+        Assert.Equal(503, refused.Status);
+        await Assert.ThrowsAsync<EndOfStreamException>(() => client.ReadAsync());
+    }
+
+    /// <summary>HTTP clients retry after an orderly close. After a reset they report an error.</summary>
+    [Fact]
+    public async Task An_idle_connection_that_loses_its_place_is_closed_without_a_reset()
+    {
+        var idle = await SendAsync("/healthz/live");
+        await idle.ReadAsync();
+        for (var sent = 1; sent < Limit; sent++)
+        {
+            await SendAsync("/v1/kv/a");
+            await UntilAsync(() => Task.FromResult(_door.Requests.Length == sent));
+        }
+
+        await UntilAsync(async () => (await (await SendAsync("/healthz/live")).ReadAsync()).Header("Connection") is null);
+
+        await Assert.ThrowsAsync<EndOfStreamException>(() => idle.ReadAsync());
+    }
+
+    [Fact]
+    public async Task A_lock_holder_keeps_its_connection_although_it_has_been_idle_the_longest()
+    {
+        const string body = """{"op":"renew","lock":"l","holder":"h","expiresAfterMs":5000}""";
+        var renewal = "POST /v1/lock HTTP/1.1\r\nHost: localhost\r\nContent-Type: application/json\r\n"
+            + $"Content-Length: {body.Length}\r\n\r\n{body}";
+        var holder = Connect();
+        Assert.Equal(200, (await holder.AskAsync(renewal)).Status);
+        for (var idle = 1; idle < Limit; idle++)
+        {
+            await (await SendAsync("/healthz/live")).ReadAsync();
+        }
+
+        await UntilAsync(async () => (await (await SendAsync("/healthz/live")).ReadAsync()).Header("Connection") is null);
+
+        Assert.Equal(200, (await holder.AskAsync(renewal)).Status);
+    }
+
+    private async Task TakeAllConnectionsAsync()
+    {
+        for (var sent = 1; sent <= Limit + (ConnectionTable.SpareMax / 2); sent++)
+        {
+            await SendAsync("/v1/kv/a");
+            await UntilAsync(() => Task.FromResult(_door.Requests.Length == sent));
+        }
     }
 
     private static async Task UntilAsync(Func<Task<bool>> holds)
