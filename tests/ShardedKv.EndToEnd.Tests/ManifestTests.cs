@@ -13,7 +13,7 @@ public sealed class ManifestTests
     [Fact]
     public void The_number_of_pods_is_set_in_one_place_and_the_manual_scales_there()
     {
-        var manual = File.ReadAllLines(Path.Combine(Deploy, "README.md"));
+        var manual = File.ReadAllLines(Path.Combine(DeployFiles.Root, "src", "docs", "deploying.md"));
 
         Assert.False(SpecOf("StatefulSet").Children.ContainsKey("replicas"));
         Assert.Equal("3", Kustomization["replicas"][0]["count"].ToString());

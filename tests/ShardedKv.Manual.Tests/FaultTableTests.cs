@@ -5,7 +5,7 @@ namespace ShardedKv.Manual.Tests;
 /// <summary>Each row of the table of faults is backed by a test.</summary>
 public sealed partial class FaultTableTests
 {
-    private static readonly string Page = Path.Combine(Pages.Root, "deploy", "faults.md");
+    private static readonly string Page = Path.Combine(Pages.Docs, "faults.md");
 
     [Fact]
     public void Every_fault_links_to_a_test()
@@ -14,7 +14,7 @@ public sealed partial class FaultTableTests
         var defined = Definition().Matches(text).Select(link => link.Groups["label"].Value);
         var used = Use().Matches(text).Select(link => link.Groups["label"].Value);
 
-        var rows = text.Split('\n').SkipWhile(line => !line.StartsWith("| fault |", StringComparison.Ordinal))
+        var rows = text.Split('\n').SkipWhile(line => !line.StartsWith("| Fault |", StringComparison.Ordinal))
             .TakeWhile(line => line.StartsWith('|')).Skip(2).ToArray();
 
         Assert.NotEmpty(rows);

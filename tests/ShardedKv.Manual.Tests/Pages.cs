@@ -7,6 +7,9 @@ internal static class Pages
 
     public static string Root { get; } = FindRoot();
 
+    /// <summary>The folder of the user's manual.</summary>
+    public static string Docs { get; } = Path.Combine(Root, "src", "docs");
+
     public static IReadOnlyList<string> All { get; } = [.. In(Root).Order(StringComparer.Ordinal)];
 
     private static IEnumerable<string> In(string folder) => Directory.EnumerateFiles(folder, "*.md")

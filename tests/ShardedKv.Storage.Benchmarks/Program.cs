@@ -1,7 +1,7 @@
 using System.Globalization;
 using ShardedKv.Storage.Benchmarks;
 
-// Figures of the storage engine. src/ShardedKv.Storage/README.md has those of beside, journal and large; the others time single parts.
+// Figures of the storage engine. src/docs/benchmarks.md has those of beside, journal and large; the others time single parts.
 // dotnet run -c Release --project tests/ShardedKv.Storage.Benchmarks -- memtable | store | machine | beside | journal | snapshot [directory]
 // dotnet run -c Release --project tests/ShardedKv.Storage.Benchmarks -- large GIB [directory]
 var what = args.Length > 0 ? args[0] : "beside";

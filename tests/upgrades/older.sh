@@ -1,8 +1,8 @@
 # Earlier programs, for the scripts that run them beside today's. Sourced, in the repository's root.
 
-# Commits that later ones run beside in one cluster, the newest last, as the storage manual lists them.
+# Commits that later ones run beside in one cluster, the newest last, as the manual lists them.
 listed_commits() {
-  sed -nE 's/^\| `([0-9a-f]{7,40})` \| yes.*/\1/p' src/ShardedKv.Storage/README.md
+  sed -nE 's/^\| `([0-9a-f]{7,40})` \| yes.*/\1/p' src/docs/upgrades.md
 }
 
 # is_here COMMIT: the history of this clone has it.

@@ -3,14 +3,14 @@
 #
 #   tests/upgrades/rolling.sh [commit]...
 #
-# Without one it takes all that src/ShardedKv.Storage/README.md lists as running beside later ones. Each is built in a worktree below TMPDIR, which is removed at the end.
+# Without one it takes all that src/docs/upgrades.md lists as running beside later ones. Each is built in a worktree below TMPDIR, which is removed at the end.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
 source tests/upgrades/older.sh
 
 [ $# -gt 0 ] || mapfile -t listed < <(listed_commits)
 commits=("$@" ${listed[@]+"${listed[@]}"})
-[ ${#commits[@]} -gt 0 ] || { echo "rolling.sh: the table under \"Formats\" in src/ShardedKv.Storage/README.md lists no commit with \"yes\". Name one: tests/upgrades/rolling.sh COMMIT" >&2; exit 2; }
+[ ${#commits[@]} -gt 0 ] || { echo "rolling.sh: the table under \"Format versions\" in src/docs/upgrades.md lists no commit with \"yes\". Name one: tests/upgrades/rolling.sh COMMIT" >&2; exit 2; }
 for commit in "${commits[@]}"; do
   is_here "$commit" || { echo "rolling.sh: $commit is no commit of this clone. Check the id; where the history is cut short, run git fetch --unshallow" >&2; exit 2; }
 done

@@ -1,13 +1,17 @@
 namespace ShardedKv.Manual.Tests;
 
-/// <summary>What the examples of a page take as given: the reader's own names, in the class that is called as the page's folder. They are compiled and never run.</summary>
+/// <summary>Names that the examples of a page use without declaring them. They are members of a class named after the
+/// page, or after its folder if the page is a README. They are compiled but never run.</summary>
 internal static class Givens
 {
-    /// <returns>Usings.</returns>
+    /// <returns>The using directives that bring these names into scope.</returns>
     public static IEnumerable<string> Of(string page)
     {
-        var folder = Path.GetFileName(Path.GetDirectoryName(page));
-        var type = $"{typeof(Givens).Namespace}.Given.{(string.IsNullOrEmpty(folder) ? "Readme" : folder.Replace("ShardedKv.", "", StringComparison.Ordinal))}";
-        return typeof(Givens).Assembly.GetType(type) is null ? [] : [$"static {type}"];
+        var name = Path.GetFileName(page) == "README.md"
+            ? Path.GetFileName(Path.GetDirectoryName(page)!).Replace("ShardedKv.", "", StringComparison.Ordinal)
+            : Path.GetFileNameWithoutExtension(page).Replace("-", "", StringComparison.Ordinal);
+        var type = typeof(Givens).Assembly.GetType(
+            $"{typeof(Givens).Namespace}.Given.{name}", throwOnError: false, ignoreCase: true);
+        return type is null ? [] : [$"static {type.FullName}"];
     }
 }

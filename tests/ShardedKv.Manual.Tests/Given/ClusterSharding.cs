@@ -3,7 +3,7 @@ using Microsoft.Extensions.Hosting;
 
 namespace ShardedKv.Manual.Tests.Given;
 
-public static class Cluster
+public static class ClusterSharding
 {
     public static HostApplicationBuilder builder => null!;
 

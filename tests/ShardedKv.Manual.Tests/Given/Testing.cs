@@ -6,7 +6,7 @@ using ShardedKv.TestKit;
 
 namespace ShardedKv.Manual.Tests.Given;
 
-public static class TestKit
+public static class Testing
 {
     public static ActorSystem Sys => null!;
 
