@@ -2,11 +2,16 @@ using ShardedKv.Actors.Gatherings;
 
 namespace ShardedKv.Actors;
 
-/// <summary>What a client node has to be told. Everything else stands in the section <c>sharded-kv</c> of the system's settings, of which it reads what is about requests and links.</summary>
+/// <summary>
+/// Options for <see cref="ShardedKvClientNode"/>. The client reads its other settings, those for requests and
+/// connections, from the <c>sharded-kv</c> section of the actor system's configuration.
+/// </summary>
 public sealed record ShardedKvClientOptions
 {
-    /// <summary>Some of the store's nodes, <c>host:port</c> of their actor systems, or <c>name@host:port</c> as in <c>sharded-kv.bootstrap.nodes</c>; the others are learned from them. Empty: those
-    /// of that setting.</summary>
+    /// <summary>
+    /// The Akka.Remote addresses of some of the store's nodes, as <c>host:port</c> or <c>name@host:port</c>. The client
+    /// discovers the other nodes through them. If the list is empty, it uses <c>sharded-kv.bootstrap.nodes</c>.
+    /// </summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 
     /// <summary>How nodes are found in place of those. Null: they are named.</summary>

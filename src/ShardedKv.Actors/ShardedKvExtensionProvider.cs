@@ -2,7 +2,10 @@ using Akka.Actor;
 
 namespace ShardedKv.Actors;
 
-/// <summary>Registers <see cref="ShardedKvExtension"/> with an actor system; also for <c>akka.extensions</c>.</summary>
+/// <summary>
+/// Registers <see cref="ShardedKvExtension"/> with an actor system. List this type in <c>akka.extensions</c> to start
+/// the node together with the system.
+/// </summary>
 public sealed class ShardedKvExtensionProvider : ExtensionIdProvider<ShardedKvExtension>
 {
     /// <inheritdoc />

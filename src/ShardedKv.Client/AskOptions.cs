@@ -1,12 +1,19 @@
 namespace ShardedKv.Client;
 
-/// <summary>What goes with one request.</summary>
+/// <summary>Options for one request of a <see cref="KvClient"/>.</summary>
 public sealed record AskOptions
 {
-    /// <summary>Names a write: 1 to 255 visible ASCII characters. The same write under the same key is done once for as long as a session lives (an hour, unless the cluster was
-    /// created with another time), whoever sends it. Null: the request's own id; without one, a random key.</summary>
+    /// <summary>
+    /// An idempotency key for a write, of 1 to 255 visible ASCII characters. The same write with the same key is
+    /// applied once, whichever client sends it, for the cluster's session lifetime (one hour by default). If it is
+    /// null, the client uses the write's own id, or else a random key.
+    /// </summary>
     public string? IdempotencyKey { get; init; }
 
-    /// <summary>What the last answer had as <see cref="KvAnswer.SessionToken"/>; null begins a new session.</summary>
+    /// <summary>
+    /// The <see cref="KvAnswer.SessionToken"/> of the session's previous answer, which lets a read at the session tier
+    /// see what the session has seen. If it is null, the client uses the token in the request's read tier, or starts a
+    /// new session.
+    /// </summary>
     public string? SessionToken { get; init; }
 }

@@ -3,31 +3,40 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ShardedKv.Client;
 
-/// <summary>Which cluster, and how long a request may take.</summary>
-/// <param name="Nodes">At least one; asked in this order, beginning with the one that answered last. The others are learned when these cannot help.
-/// Each is an http or https address, with the path prefix under which the store is served, if any.</param>
+/// <summary>Options for a <see cref="KvClient"/>.</summary>
+/// <param name="Nodes">
+/// The http or https address of at least one node, including the path prefix under which the store is served, if any.
+/// The client tries them in order, starting with the one that answered last, and discovers the cluster's other nodes if
+/// these fail.
+/// </param>
 public sealed record KvClientOptions(IReadOnlyList<Uri> Nodes)
 {
-    /// <summary>How long a request takes at most, with everything that is tried for it. After that a write that was sent is answered OutcomeUnknown.</summary>
+    /// <summary>
+    /// The longest time for one request, including all retries. The default is 30 seconds. After it, a write that was
+    /// sent gets the reply <see cref="Core.Requests.OutcomeUnknown"/>.
+    /// </summary>
     public TimeSpan Timeout { get; init; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Null: nodes are asked directly, whatever HTTP_PROXY and its like say. They are for the way out of a network, and nodes are inside.</summary>
+    /// <summary>
+    /// An HTTP proxy. If it is null, the client connects directly and ignores <c>HTTP_PROXY</c> and similar environment
+    /// variables.
+    /// </summary>
     public Uri? Proxy { get; init; }
 
     /// <summary>
-    /// Added to every request, such as <c>Authorization</c>. They go only to <see cref="Nodes"/> and to the nodes that
-    /// the cluster announces, and never over plain HTTP if all of <see cref="Nodes"/> are https.
+    /// Headers to add to every request, such as <c>Authorization</c>. They are sent only to <see cref="Nodes"/> and to
+    /// the nodes that the cluster announces, and never over plain HTTP if all of <see cref="Nodes"/> are https.
     /// </summary>
     /// <remarks>
-    /// The client's constructor refuses headers that belong to single requests, such as <c>If-Match</c>.
+    /// The client's constructor rejects headers that belong to a single request, such as <c>If-Match</c>.
     /// </remarks>
     public IReadOnlyDictionary<string, string> Headers { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>
-    /// Sends the requests in place of the client's own handler: for a private certificate authority, client
-    /// certificates, or tokens that are renewed. The client turns off its automatic redirects, and does not dispose it.
+    /// Replaces the client's own HTTP handler, for example to use a private certificate authority, client certificates
+    /// or tokens that are renewed. The client turns off its automatic redirects, and does not dispose it. It cannot be
+    /// combined with <see cref="Proxy"/>.
     /// </summary>
-    /// <remarks>It cannot be combined with <see cref="Proxy"/>.</remarks>
     public HttpMessageHandler? Handler { get; init; }
 
     /// <summary>How the client's own handler checks certificates. Null: as the system does.</summary>

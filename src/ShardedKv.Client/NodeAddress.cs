@@ -2,12 +2,16 @@ using System.Diagnostics.CodeAnalysis;
 
 namespace ShardedKv.Client;
 
-/// <summary>Where a node serves HTTP: <c>host:port</c>, as nodes are listed everywhere, or an http or https URL. Both may end in a path prefix.</summary>
+/// <summary>Parses the HTTP address of a node.</summary>
 public static class NodeAddress
 {
     private const string Scheme = "http://";
 
-    /// <returns>False when the text is neither: without a port, with another scheme, or no address at all.</returns>
+    /// <summary>Parses <c>host:port</c>, or an http or https URL. Both forms may end with a path prefix.</summary>
+    /// <returns>
+    /// False if the text has neither form: for example, if it has no scheme and no port, another scheme, or a user
+    /// name.
+    /// </returns>
     public static bool TryParse(string text, [NotNullWhen(true)] out Uri? address)
     {
         var isUri = text.Contains("://", StringComparison.Ordinal);

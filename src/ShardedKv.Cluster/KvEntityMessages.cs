@@ -3,30 +3,44 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Cluster;
 
-/// <summary>What sharding has to know of an application's messages, and where in the store their entities keep their state. It takes the place of an
-/// <see cref="IMessageExtractor"/>, whose shards would be others than the store's.</summary>
-/// <remarks>The same on all nodes, and for good: an entity that two nodes look for in two shards would run twice. <see cref="ShardingEnvelope"/>s need nothing of it.</remarks>
+/// <summary>
+/// Maps an application's messages to entities, and entities to their keys in the store. It replaces
+/// <see cref="IMessageExtractor"/>, so that entities are sharded in the same way as their data.
+/// </summary>
+/// <remarks>
+/// The mapping must be the same on all nodes, or an entity could run twice. Change it only with all nodes stopped. A
+/// <see cref="ShardingEnvelope"/> is unwrapped automatically.
+/// </remarks>
 public abstract class KvEntityMessages
 {
-    /// <summary>Of functions, where a class of its own would be too much.</summary>
-    /// <param name="key">As <see cref="KeyOf"/>.</param>
-    /// <param name="entityId">As <see cref="EntityId"/>. Null: all messages come in a <see cref="ShardingEnvelope"/>.</param>
-    /// <param name="entityMessage">As <see cref="EntityMessage"/>. Null: the entity gets messages as they are.</param>
+    /// <summary>Creates a mapping from functions, as an alternative to writing a subclass.</summary>
+    /// <param name="key">Returns the key that an entity uses most, given its id. See <see cref="KeyOf"/>.</param>
+    /// <param name="entityId">
+    /// Returns the id of a message's entity. If this is null, every message must be in a
+    /// <see cref="ShardingEnvelope"/>.
+    /// </param>
+    /// <param name="entityMessage">
+    /// Returns the message to deliver to the entity. If this is null, messages are delivered unchanged.
+    /// </param>
     public static KvEntityMessages Create(Func<string, Key> key, Func<object, string?>? entityId = null, Func<object, object>? entityMessage = null)
     {
         ArgumentNullException.ThrowIfNull(key);
         return new OfFunctions(key, entityId ?? (static _ => null), entityMessage ?? (static message => message));
     }
 
-    /// <summary>The entity that the message is for.</summary>
-    /// <returns>Null: it is for none, and is not delivered.</returns>
+    /// <summary>Returns the id of the entity that a message is for.</summary>
+    /// <returns>The id, or null if the message is not for an entity and should not be delivered.</returns>
     public abstract string? EntityId(object message);
 
-    /// <summary>The key that the entity reads and writes most. It decides where the entity lives: on the node that leads the key's group.</summary>
-    /// <exception cref="KeyBoundsException">No entity can have this id: the message is not delivered, and the log says so.</exception>
+    /// <summary>
+    /// Returns the key that an entity reads and writes most. The entity runs on the node that leads this key's group.
+    /// </summary>
+    /// <exception cref="KeyBoundsException">
+    /// The id does not give a valid key. The message is then logged and not delivered.
+    /// </exception>
     public abstract Key KeyOf(string entityId);
 
-    /// <summary>What the entity gets of the message.</summary>
+    /// <summary>Returns the message to deliver to the entity. By default it is the message itself.</summary>
     public virtual object EntityMessage(object message) => message;
 
     private sealed class OfFunctions(Func<string, Key> key, Func<object, string?> entityId, Func<object, object> entityMessage) : KvEntityMessages

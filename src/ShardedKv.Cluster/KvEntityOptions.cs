@@ -3,28 +3,45 @@ using Akka.Cluster.Sharding;
 
 namespace ShardedKv.Cluster;
 
-/// <summary>How entities are sharded. What is null stays as the application's HOCON has it (section <c>akka.cluster.sharding</c>).</summary>
+/// <summary>
+/// Options for entities that run near their data. An option that is null takes its value from the
+/// <c>akka.cluster.sharding</c> section of the application's HOCON.
+/// </summary>
 public sealed class KvEntityOptions
 {
-    /// <summary>Only members with this role have entities; others pass messages on. An empty text: all have.</summary>
+    /// <summary>
+    /// Only members with this role host entities, and the others forward messages. An empty string means all members.
+    /// </summary>
     public string? Role { get; set; }
 
-    /// <summary>Whether entities start again by themselves where their shard goes, and not at the next message.</summary>
+    /// <summary>True to restart entities as soon as their shard has moved, instead of at their next message.</summary>
     public bool? RememberEntities { get; set; }
 
-    /// <summary>An entity that gets no message for so long is stopped. Zero: none is.</summary>
+    /// <summary>Stops an entity that has received no message for this long. Zero turns passivation off.</summary>
     public TimeSpan? PassivateIdleEntityAfter { get; set; }
 
-    /// <summary>Tells an entity to write what it has to and to stop, because its shard goes elsewhere.</summary>
+    /// <summary>
+    /// The message that tells an entity to save its state and stop because its shard is moving. The default is
+    /// <see cref="PoisonPill"/>.
+    /// </summary>
     public object HandOffStopMessage { get; set; } = PoisonPill.Instance;
 
-    /// <summary>Entities follow a leader that has led for so long. It is looked at once in <c>akka.cluster.sharding.rebalance-interval</c>, which is 10 s.</summary>
+    /// <summary>
+    /// How long a new leader must have led before entities follow it. The default is 5 seconds. It is checked once in
+    /// each <c>akka.cluster.sharding.rebalance-interval</c> (10 seconds by default).
+    /// </summary>
     public TimeSpan StableFor { get; set; } = TimeSpan.FromSeconds(5);
 
-    /// <summary>Shards that are on their way at the same time, from 1. Their entities do not answer meanwhile.</summary>
+    /// <summary>
+    /// The most shards whose entities move at the same time: at least 1, and 16 by default. Entities do not answer
+    /// while they move.
+    /// </summary>
     public int MovesMax { get; set; } = 16;
 
-    /// <summary>Changes every other setting of sharding, also <c>state-store-mode</c>, which is <c>ddata</c> here whatever the HOCON says.</summary>
+    /// <summary>
+    /// Changes any other sharding setting, after the other options were applied. This is the only way to change the
+    /// state store mode, which is otherwise <c>ddata</c> whatever the HOCON says.
+    /// </summary>
     public Func<ClusterShardingSettings, ClusterShardingSettings>? Settings { get; set; }
 
     /// <exception cref="ArgumentOutOfRangeException">An option is out of its range.</exception>

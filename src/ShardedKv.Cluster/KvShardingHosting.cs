@@ -6,12 +6,22 @@ using Akka.Hosting;
 
 namespace ShardedKv.Cluster;
 
-/// <summary>Entities beside their data in applications that run their actor system by Akka.Hosting.</summary>
-/// <remarks>Here and not in ShardedKv.Hosting, so that applications without sharded entities do without Akka.Cluster.Sharding and what comes with it.</remarks>
+/// <summary>
+/// Akka.Hosting extensions that run Akka.Cluster.Sharding entities on the nodes that lead their data. See
+/// <see cref="KvSharding"/>.
+/// </summary>
 public static class KvShardingHosting
 {
-    /// <summary>As <see cref="WithShardRegionNearStore{TKey}(AkkaConfigurationBuilder, string, Func{ActorSystem, IActorRegistry, IDependencyResolver, Func{string, Props}}, KvEntityMessages, Action{KvEntityOptions}?)"/>,
-    /// for entities that need nothing of the application.</summary>
+    /// <summary>
+    /// Starts a shard region whose entities run on the nodes that lead their data, for entities that need no injected
+    /// services. Call it on all nodes, after <c>WithShardedKv</c> or <c>WithShardedKvClient</c>.
+    /// </summary>
+    /// <typeparam name="TKey">
+    /// The key under which the region is registered in the <see cref="ActorRegistry"/>.
+    /// </typeparam>
+    /// <param name="typeName">The name of the entity type, which must be the same on all nodes.</param>
+    /// <param name="entityProps">Returns the <c>Props</c> of an entity, given its id.</param>
+    /// <param name="messages">Maps messages to entities, and entities to keys.</param>
     public static AkkaConfigurationBuilder WithShardRegionNearStore<TKey>(
         this AkkaConfigurationBuilder builder, string typeName, Func<string, Props> entityProps, KvEntityMessages messages)
     {
@@ -20,11 +30,16 @@ public static class KvShardingHosting
     }
 
     /// <summary>
-    /// As Akka.Hosting's <c>WithShardRegion</c>, with entities that live on the node which leads their data (<see cref="KvSharding"/>). The region is in the <see cref="ActorRegistry"/> as
-    /// <typeparamref name="TKey"/>. Call it after <c>WithShardedKv</c> or <c>WithShardedKvClient</c>, on all nodes.
+    /// Like Akka.Hosting's <c>WithShardRegion</c>, but the entities run on the nodes that lead their data. Call it on
+    /// all nodes, after <c>WithShardedKv</c> or <c>WithShardedKvClient</c>.
     /// </summary>
-    /// <param name="typeName">The kind of entities, the same on all nodes.</param>
-    /// <param name="entityProps">Makes an entity of its id.</param>
+    /// <typeparam name="TKey">
+    /// The key under which the region is registered in the <see cref="ActorRegistry"/>.
+    /// </typeparam>
+    /// <param name="typeName">The name of the entity type, which must be the same on all nodes.</param>
+    /// <param name="entityProps">Returns a function that gives the <c>Props</c> of an entity, given its id.</param>
+    /// <param name="messages">Maps messages to entities, and entities to keys.</param>
+    /// <param name="configure">Sets further options.</param>
     public static AkkaConfigurationBuilder WithShardRegionNearStore<TKey>(
         this AkkaConfigurationBuilder builder,
         string typeName,
@@ -40,8 +55,16 @@ public static class KvShardingHosting
             registry.Register<TKey>(KvSharding.Start(system, typeName, entityProps(system, registry, resolver), messages, options)));
     }
 
-    /// <summary>As Akka.Hosting's <c>WithShardRegionProxy</c>, for entities that other nodes have by <c>WithShardRegionNearStore</c>.</summary>
-    /// <param name="role">Of the members that have them; null: all.</param>
+    /// <summary>
+    /// Like Akka.Hosting's <c>WithShardRegionProxy</c>, for entities that other nodes host with
+    /// <c>WithShardRegionNearStore</c>.
+    /// </summary>
+    /// <typeparam name="TKey">
+    /// The key under which the proxy is registered in the <see cref="ActorRegistry"/>.
+    /// </typeparam>
+    /// <param name="typeName">The name of the entity type.</param>
+    /// <param name="role">The role of the members that host the entities. Null means all members.</param>
+    /// <param name="messages">The same mapping that the hosting members use.</param>
     public static AkkaConfigurationBuilder WithShardRegionProxyNearStore<TKey>(this AkkaConfigurationBuilder builder, string typeName, string? role, KvEntityMessages messages)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -1,30 +1,58 @@
 namespace ShardedKv.Hosting;
 
-/// <summary>A node of the store in this application. What is null stays as the application's HOCON has it (section <c>sharded-kv</c>), or else as the defaults do.</summary>
+/// <summary>
+/// Options for the node that this application runs. An option that is null takes its value from the <c>sharded-kv</c>
+/// section of the application's HOCON, or else from the defaults.
+/// </summary>
 public sealed class ShardedKvOptions
 {
-    /// <summary>1 to 64 letters, digits, '-' or '_', unlike any other node's. Default: the name that the data directory has, or for a new one what
-    /// <see cref="KvBootstrap.Nodes"/> calls this node's address, or else a name made of the machine's and the port.</summary>
+    /// <summary>
+    /// The node's name: 1 to 64 letters, digits, <c>-</c> or <c>_</c>, unique in the cluster. By default a node keeps
+    /// the name that its data directory records. A new node takes the name that <see cref="KvBootstrap.Nodes"/> gives
+    /// its address, or else one made from the machine's name and the port.
+    /// </summary>
     public string? NodeName { get; set; }
 
-    /// <summary>Holds identity, journal and data; one process at a time. Default: a folder for this application in the user's local data. It is named in the log.</summary>
+    /// <summary>
+    /// The directory for the node's identity, log and data. Only one process can use it at a time. The default is a
+    /// folder for this application in the user's local application data, and the node logs its path. Set this in
+    /// production.
+    /// </summary>
     public string? DataDirectory { get; set; }
 
-    /// <summary>How this node finds the others. Default: <see cref="KvBootstrap.Alone"/>, except where Akka.Cluster runs: there it has to be said.</summary>
+    /// <summary>
+    /// How this node finds the others. The default is <see cref="KvBootstrap.Alone"/>, but an actor system that runs
+    /// Akka.Cluster must set it explicitly.
+    /// </summary>
     public KvBootstrap? Bootstrap { get; set; }
 
-    /// <summary>What fails together with this node: its rack, site or zone. Replicas of a group are spread over zones.</summary>
+    /// <summary>
+    /// The node's failure domain, such as its rack, site or availability zone. The replicas of a group are spread
+    /// across zones.
+    /// </summary>
     public string? Zone { get; set; }
 
-    /// <summary>Replica groups formed at the cluster's creation. Default: as many as nodes, and more as nodes come.</summary>
+    /// <summary>
+    /// The number of Raft groups that a new cluster starts with. By default there is one for each node, and more are
+    /// added as nodes join.
+    /// </summary>
     public int? Groups { get; set; }
 
-    /// <summary>Parts that the key space is cut into at the cluster's creation, 1 to 4096. Default: 64.</summary>
+    /// <summary>
+    /// The number of shards that a new cluster divides its keys into, from 1 to 4,096. The default is 64. It cannot be
+    /// changed later.
+    /// </summary>
     public int? Shards { get; set; }
 
-    /// <summary>Nodes that have each key, 1 to 9. Default: 3, and fewer while there are fewer nodes.</summary>
+    /// <summary>
+    /// The number of nodes that store each key, from 1 to 9. The default is 3, or fewer while the cluster has fewer
+    /// nodes.
+    /// </summary>
     public int? ReplicationFactor { get; set; }
 
-    /// <summary>Every other setting of the section <c>sharded-kv</c>, by its path below it and as HOCON writes it: <c>["journal.kind"] = "sqlite"</c>.</summary>
+    /// <summary>
+    /// Any other setting, with its path relative to <c>sharded-kv</c> and its value in HOCON syntax, such as
+    /// <c>["journal.kind"] = "sqlite"</c>.
+    /// </summary>
     public IDictionary<string, string> Settings { get; } = new Dictionary<string, string>(StringComparer.Ordinal);
 }

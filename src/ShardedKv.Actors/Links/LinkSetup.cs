@@ -5,7 +5,10 @@ using ShardedKv.Actors.Threads;
 
 namespace ShardedKv.Actors.Links;
 
-/// <summary>Has a node's links carried by something other than TCP. Part of the setup that its actor system is made with; see <see cref="LinkNetwork"/>.</summary>
+/// <summary>
+/// An actor system setup that replaces TCP as the transport between the store's nodes. The test kit supplies one for
+/// each node of an in-memory test cluster; pass it on unchanged.
+/// </summary>
 public sealed class LinkSetup : Setup
 {
     internal LinkSetup(Func<ILinkTransport> create, Standstill standstill) => (Create, Standstill) = (create, standstill);

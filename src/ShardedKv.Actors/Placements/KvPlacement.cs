@@ -6,17 +6,25 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Placements;
 
-/// <summary>Where keys live: of each its shard, the group that has the shard, and the node that leads the group. Immutable, so what is read of one belongs together.</summary>
-/// <remarks>It is what one node knows, and may lag behind. Good for placing things near their data; requests find their way without it.</remarks>
+/// <summary>
+/// An immutable view of where keys are stored: each key's shard, the group that owns the shard, and the node that leads
+/// the group.
+/// </summary>
+/// <remarks>
+/// This is one node's knowledge, and can be out of date. Use it to run work near its data. Requests are routed
+/// correctly without it.
+/// </remarks>
 public sealed class KvPlacement
 {
-    /// <summary>What is known before anything is: number 0, and no shard.</summary>
+    /// <summary>The placement before any shard map is known. Its number is 0, and it has no shards.</summary>
     public static readonly KvPlacement Unknown = new(Configuration.Empty, ImmutableDictionary<GroupId, KvLeader>.Empty);
 
     private readonly Configuration _configuration;
     private readonly FrozenDictionary<ShardId, ShardPlace> _places;
 
-    /// <param name="leaders">Of the groups; one that is missing has none that is known.</param>
+    /// <summary>Creates a placement, for example for a test.</summary>
+    /// <param name="configuration">The shard map.</param>
+    /// <param name="leaders">The leader of each group. Leave out groups whose leader is unknown.</param>
     public KvPlacement(Configuration configuration, IReadOnlyDictionary<GroupId, KvLeader> leaders)
     {
         ArgumentNullException.ThrowIfNull(configuration);
@@ -26,18 +34,27 @@ public sealed class KvPlacement
         _places = Shards.ToFrozenDictionary(place => place.Shard);
     }
 
-    /// <summary>The number of the configuration that this is made from; rises whenever a shard moves to another group. 0: no configuration is known yet.</summary>
+    /// <summary>
+    /// The number of the shard map. It increases whenever a shard moves to another group, and is 0 until a map is
+    /// known.
+    /// </summary>
     public ConfigNumber Number => _configuration.Number;
 
-    /// <summary>Which part of a key decides its shard.</summary>
+    /// <summary>Which part of a key selects its shard.</summary>
     public KeyHashing Hashing { get; init; }
 
-    /// <summary>All, in the order of their ranges. Their number never changes in the life of a cluster.</summary>
+    /// <summary>
+    /// All shards, ordered by their ranges. The number of shards never changes during the life of a cluster.
+    /// </summary>
     public ImmutableArray<ShardPlace> Shards { get; }
 
-    /// <returns>Null only while <see cref="Number"/> is 0.</returns>
+    /// <summary>
+    /// Returns the location of the key's shard. The result is null only while <see cref="Number"/> is 0.
+    /// </summary>
     public ShardPlace? Find(Key key) => _configuration.Find(RoutingKey.Of(key.Span, Hashing)) is { } assignment ? _places[assignment.Shard] : null;
 
-    /// <returns>Null: there is no such shard, or nothing is known yet.</returns>
+    /// <summary>
+    /// Returns the location of a shard, or null if there is no such shard or <see cref="Number"/> is 0.
+    /// </summary>
     public ShardPlace? Find(ShardId shard) => _places.GetValueOrDefault(shard);
 }

@@ -1,5 +1,12 @@
 namespace ShardedKv.Actors.Placements;
 
-/// <summary>On the actor system's event stream: keys live elsewhere than before. A shard has moved to another group, or another node leads a group and has done so for a second.</summary>
-/// <remarks><c>Context.System.EventStream.Subscribe(Self, typeof(KvPlacementChanged))</c>. Who subscribes first and then looks at the extension's Placement misses nothing.</remarks>
+/// <summary>
+/// Published on the actor system's event stream when a shard has moved to another group, or when a group has had a new
+/// leader for one second.
+/// </summary>
+/// <remarks>
+/// Subscribe with <c>Context.System.EventStream.Subscribe(Self, typeof(KvPlacementChanged))</c>. To miss no change,
+/// subscribe first and then read <see cref="ShardedKvExtension.Placement"/>.
+/// </remarks>
+/// <param name="Placement">The new placement.</param>
 public sealed record KvPlacementChanged(KvPlacement Placement);

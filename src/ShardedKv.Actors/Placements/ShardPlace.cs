@@ -3,6 +3,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Placements;
 
-/// <summary>Where a shard lives.</summary>
-/// <param name="Leader">Null while nobody is known to lead the group.</param>
+/// <summary>The location of one shard.</summary>
+/// <param name="Shard">The shard.</param>
+/// <param name="Group">The group that owns the shard.</param>
+/// <param name="Leader">The group's leader, or null if none is known.</param>
 public sealed record ShardPlace(ShardId Shard, GroupId Group, KvLeader? Leader);

@@ -2,10 +2,22 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>To the region, by Ask or Tell: a request with a deadline of its own. The answer is one <see cref="KvReply"/>.</summary>
-/// <param name="Request">What to do. A bare <see cref="KvRequest"/> takes the deadline of the settings.</param>
-/// <param name="Deadline">After it the answer is OutcomeUnknown (a write that was sent) or Unavailable. More than 0.</param>
+/// <summary>
+/// A message for the store's region actor that gives a request its own deadline. The reply is one
+/// <see cref="KvReply"/>.
+/// </summary>
+/// <param name="Request">
+/// The request. Sent without this wrapper, it gets the deadline in <c>sharded-kv.request.deadline</c> (10 seconds).
+/// </param>
+/// <param name="Deadline">
+/// How long the store keeps trying; it must be positive. When it passes, the reply is a failure such as
+/// <see cref="Unavailable"/>, or <see cref="OutcomeUnknown"/> for a write that may have been applied. Give <c>Ask</c> a
+/// longer timeout than this.
+/// </param>
 public sealed record RegionRequest(KvRequest Request, TimeSpan Deadline)
 {
+    /// <summary>
+    /// The source under which metrics count this request. The default is <see cref="RequestDoor.Actor"/>.
+    /// </summary>
     public RequestDoor Door { get; init; }
 }

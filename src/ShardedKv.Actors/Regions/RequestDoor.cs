@@ -1,9 +1,11 @@
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>How a request came to its node; a label of the request's figures.</summary>
+/// <summary>How a request reached its node. Request metrics use this as a label.</summary>
 public enum RequestDoor
 {
-    /// <summary>From an actor of this process.</summary>
+    /// <summary>Through the region actor or the task-based API.</summary>
     Actor,
+
+    /// <summary>Through the HTTP API.</summary>
     Http,
 }

@@ -16,7 +16,10 @@ using ShardedKv.Node.Http;
 
 namespace ShardedKv.Node;
 
-/// <summary>The store's HTTP interface, console, health and metrics in an ASP.NET Core application that runs a node: the same as a stand-alone node has.</summary>
+/// <summary>
+/// Serves the store's HTTP API, web console, health checks and metrics from an ASP.NET Core application, as a
+/// stand-alone node does.
+/// </summary>
 public static class ShardedKvEndpoints
 {
     /// <summary>The application's own endpoints of the same path are asked first.</summary>
@@ -25,14 +28,20 @@ public static class ShardedKvEndpoints
     private static readonly string[] _paths = ["/v1/{**rest}", "/console/{**file}", "/openapi.json", "/healthz/live", "/healthz/ready", "/metrics"];
 
     /// <summary>
-    /// Maps <c>/v1/</c>, <c>/console/</c>, <c>/healthz/</c>, <c>/metrics</c> and <c>/openapi.json</c>; under a prefix with <c>app.MapGroup("/store").MapShardedKv()</c>. The node is that of
-    /// the application's <see cref="ActorSystem"/>, which Akka.Hosting provides.
+    /// Maps <c>/v1/</c>, <c>/console/</c>, <c>/healthz/</c>, <c>/metrics</c> and <c>/openapi.json</c>. To put them
+    /// under a prefix, call <c>app.MapGroup("/store").MapShardedKv()</c>.
     /// </summary>
-    /// <returns>All of them, for conventions such as <c>RequireAuthorization()</c>. Without any, whoever reaches the application can read and change all keys.</returns>
     /// <remarks>
-    /// An application that is a client of the store serves keys, health and metrics. It refuses requests about the
-    /// cluster.
+    /// <para>
+    /// The endpoints have no authentication of their own. Unless you add some, anyone who can reach the application can
+    /// read and change every key.
+    /// </para>
+    /// <para>
+    /// They use the node in the <see cref="ActorSystem"/> that Akka.Hosting registers as a service. An application that
+    /// is only a client of the store serves keys, health and metrics, and refuses requests about the cluster.
+    /// </para>
     /// </remarks>
+    /// <returns>A builder for all the endpoints, for conventions such as <c>RequireAuthorization()</c>.</returns>
     public static IEndpointConventionBuilder MapShardedKv(this IEndpointRouteBuilder endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);

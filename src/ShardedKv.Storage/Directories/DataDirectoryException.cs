@@ -2,7 +2,7 @@ using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage;
 
-/// <summary>The message names the path and what to do.</summary>
+/// <summary>A node's data directory cannot be used. The message names the path, the problem and the remedy.</summary>
 public sealed class DataDirectoryException : Exception
 {
     public DataDirectoryException(DataDirectoryRefusal kind, string path, string reason, string remedy, Exception? inner = null)
@@ -14,17 +14,19 @@ public sealed class DataDirectoryException : Exception
         Remedy = remedy;
     }
 
+    /// <summary>The kind of problem, for programs.</summary>
     public DataDirectoryRefusal Kind { get; }
 
-    /// <summary>The directory, or the file in it that is at fault.</summary>
+    /// <summary>The directory, or the file in it that has the problem.</summary>
     public string Path { get; }
 
-    /// <summary>Without path and remedy.</summary>
+    /// <summary>A description of the problem, without the path and the remedy.</summary>
     public string Reason { get; }
 
+    /// <summary>What an operator should do.</summary>
     public string Remedy { get; }
 
-    /// <summary>The disk has no room: the same succeeds once there is some.</summary>
+    /// <summary>True if the disk is full, in which case the same action succeeds once there is space.</summary>
     public bool IsDiskFull => FullDisk.IsMeantBy(InnerException);
 
     internal static DataDirectoryException Damaged(string path, string reason, Exception? inner = null) => new(

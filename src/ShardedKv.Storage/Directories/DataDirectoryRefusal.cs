@@ -1,29 +1,34 @@
 namespace ShardedKv.Storage;
 
-/// <summary>Why a data directory is not opened, or does not take a change.</summary>
+/// <summary>The reason why a data directory cannot be opened or changed.</summary>
 public enum DataDirectoryRefusal
 {
-    /// <summary>It cannot be created, read or written.</summary>
+    /// <summary>The directory cannot be created, read or written.</summary>
     Unwritable,
 
-    /// <summary>Another process, or another part of this one, has it open.</summary>
+    /// <summary>Another process, or another node in this process, has the directory open.</summary>
     LockedByAnotherProcess,
 
-    /// <summary>Made by another version, or no data directory at all.</summary>
+    /// <summary>The directory was written by an incompatible version, or is not a data directory.</summary>
     UnknownFormat,
 
-    /// <summary>It belongs to a node of another name.</summary>
+    /// <summary>The directory belongs to a node with a different name.</summary>
     OtherNode,
 
-    /// <summary>It belongs to another cluster, or to this one by another record.</summary>
+    /// <summary>
+    /// The directory belongs to a different cluster, or has a different record of this cluster's creation.
+    /// </summary>
     OtherCluster,
 
-    /// <summary>What is in it contradicts itself or fails its checksum.</summary>
+    /// <summary>The directory's contents are inconsistent or fail a checksum.</summary>
     Damaged,
 
-    /// <summary>The replica's number is at or below the highest that was removed here.</summary>
+    /// <summary>
+    /// A replica cannot be created, because one with the same or a higher number was already removed from this
+    /// directory.
+    /// </summary>
     Tombstoned,
 
-    /// <summary>Its file system keeps no locks, so that two nodes could open it at once.</summary>
+    /// <summary>The file system does not support locks, so two nodes could open the directory at once.</summary>
     NotLockable,
 }

@@ -1,38 +1,46 @@
 namespace ShardedKv.Storage;
 
-/// <summary>Why the log refuses, as far as it changes what the caller does.</summary>
+/// <summary>The reason for a <see cref="LogException"/>.</summary>
 public enum LogFailure
 {
-    /// <summary>No space. Nothing of the write is kept; the next one is tried.</summary>
+    /// <summary>The disk is full. None of the write was stored, and the log will try later writes.</summary>
     DiskFull,
 
-    /// <summary>The disk refused a read or a write. Nothing of the write is kept.</summary>
+    /// <summary>A read or write of the disk failed. None of the write was stored.</summary>
     InputOutput,
 
-    /// <summary>A sync failed: the log stays down until it is repaired, because what was never synced may read back as if it were.</summary>
+    /// <summary>
+    /// A flush to disk (fsync) failed. The log stays stopped until it is repaired, because data that was never flushed
+    /// could otherwise be read back as if it were durable.
+    /// </summary>
     SyncFailed,
 
-    /// <summary>A file is not what was written.</summary>
+    /// <summary>A file is corrupt.</summary>
     Damaged,
 
-    /// <summary>Another version wrote the file.</summary>
+    /// <summary>A file was written by an incompatible version.</summary>
     UnknownFormat,
 
-    /// <summary>Another process, or another part of this one, has the log open.</summary>
+    /// <summary>Another process, or another part of this process, has the log open.</summary>
     InUse,
 
-    /// <summary>The write is larger than the log takes.</summary>
+    /// <summary>The write is larger than the log allows.</summary>
     TooLarge,
 
-    /// <summary>The persistence id is empty, too long, or has half a character, under which two could meet.</summary>
+    /// <summary>
+    /// The persistence id is empty or too long, or has an unpaired surrogate, which could make two ids collide.
+    /// </summary>
     BadPersistenceId,
 
-    /// <summary>A sequence number does not rise, or a write of the persistence id failed and it was not read again since.</summary>
+    /// <summary>
+    /// A sequence number did not increase, or an earlier write for the persistence id failed and its events have not
+    /// been read again since.
+    /// </summary>
     OutOfOrder,
 
-    /// <summary>Too much waits for the disk already.</summary>
+    /// <summary>Too many writes are already waiting for the disk.</summary>
     QueueFull,
 
-    /// <summary>An earlier failure stopped the log, or it is closed.</summary>
+    /// <summary>The log is closed, or an earlier failure has stopped it.</summary>
     Stopped,
 }

@@ -3,25 +3,37 @@ using Akka.Configuration;
 
 namespace ShardedKv.TestKit;
 
-/// <summary>How the nodes of a <see cref="KvTestCluster"/> are made. The defaults do for most tests.</summary>
+/// <summary>Options for a <see cref="KvTestCluster"/>. The defaults suit most tests.</summary>
 public sealed class KvTestClusterOptions
 {
-    /// <summary>The name of all actor systems.</summary>
+    /// <summary>The name of every node's actor system. The default is <c>test</c>.</summary>
     public string SystemName { get; set; } = "test";
 
-    /// <summary>Settings of every actor system, in HOCON: the application's own, and more of the section <c>sharded-kv</c>. They go before those of the test cluster.</summary>
+    /// <summary>
+    /// HOCON for every node's actor system: the application's own settings, and any <c>sharded-kv</c> settings. It
+    /// overrides the test cluster's settings.
+    /// </summary>
     public Config Config { get; set; } = Config.Empty;
 
-    /// <summary>Raft groups that the cluster begins with, from 1. With as many as nodes each node leads one.</summary>
+    /// <summary>
+    /// The number of Raft groups that the cluster starts with: at least 1, and 3 by default. With as many groups as
+    /// nodes, each node leads one.
+    /// </summary>
     public int Groups { get; set; } = 3;
 
-    /// <summary>Slices of the key space; at least as many as groups.</summary>
+    /// <summary>The number of shards, which must be at least the number of groups. The default is 12.</summary>
     public int Shards { get; set; } = 12;
 
-    /// <summary>How long the cluster's methods wait for what they promise: a bound against hanging, not a measure.</summary>
+    /// <summary>
+    /// How long the cluster's methods wait before they throw <see cref="KvTestTimeoutException"/>. The default is 30
+    /// seconds.
+    /// </summary>
     public TimeSpan Patience { get; set; } = TimeSpan.FromSeconds(30);
 
-    /// <summary>Makes a node's actor system, at its start and at each restart, where <c>ActorSystem.Create</c> will not do: with Akka.Hosting, for instance. It has to be made with
-    /// everything in <see cref="KvTestNodeStart"/>. The cluster ends it.</summary>
+    /// <summary>
+    /// Creates a node's actor system at each start and restart. Replace it if <c>ActorSystem.Create</c> is not enough,
+    /// for example to use Akka.Hosting. The system must use everything in the <see cref="KvTestNodeStart"/>. The
+    /// cluster terminates it.
+    /// </summary>
     public Func<KvTestNodeStart, Task<ActorSystem>> CreateSystem { get; set; } = start => Task.FromResult(ActorSystem.Create(start.SystemName, start.Setup));
 }

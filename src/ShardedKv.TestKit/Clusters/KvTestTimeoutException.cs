@@ -1,20 +1,22 @@
 namespace ShardedKv.TestKit;
 
-/// <summary>A state did not come in time. The message says which, and what was there instead.</summary>
+/// <summary>
+/// A test cluster did not reach a state in time. The message says what was expected and what was found.
+/// </summary>
 public sealed class KvTestTimeoutException : TimeoutException
 {
-    /// <summary>Without words.</summary>
+    /// <summary>Creates an exception with a default message.</summary>
     public KvTestTimeoutException()
     {
     }
 
-    /// <summary>With words.</summary>
+    /// <summary>Creates an exception with a message.</summary>
     public KvTestTimeoutException(string message)
         : base(message)
     {
     }
 
-    /// <summary>With what was thrown when the state was looked at last.</summary>
+    /// <summary>Creates an exception with a message and the exception that the last check of the state threw.</summary>
     public KvTestTimeoutException(string message, Exception? innerException)
         : base(message, innerException)
     {
