@@ -3,19 +3,19 @@ name: skv
 
 x-node: &node
   image: skv:local
-  # The image is built here, by n1. A registry's image of the same name would be a stranger's.
+  # The service n1 builds the image. Never pull it: an image of this name in a registry would be someone else's.
   pull_policy: never
   restart: unless-stopped
-  # The node stops within 15 s by itself: leaderships, flush, locks.
+  # The node needs up to 15 s to transfer its leaderships, flush its data and release its locks.
   stop_grace_period: 20s
-  # Healthy once it serves. The image's own check asks only whether it lives.
+  # The container is healthy once the node is ready to serve. The image's own health check only tests liveness.
   healthcheck:
     test: ["CMD", "bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8080; printf 'GET /healthz/ready HTTP/1.0\\r\\n\\r\\n' >&3; read -r _ code _ <&3; [ \"$$code\" = 200 ]"]
     interval: 5s
     timeout: 5s
     start_period: 5m
 
-# HTTP has neither login nor encryption: its ports are this machine's alone.
+# The HTTP API has no authentication or encryption, so its ports are published on loopback only.
 services:
   n1:
     <<: *node

@@ -10,14 +10,14 @@ RUN dotnet publish -c Release -a $TARGETARCH -p:RunAnalyzers=false src/ShardedKv
 FROM mcr.microsoft.com/dotnet/aspnet:10.0
 COPY --from=build /opt/skv /opt/skv
 COPY hocon/container.conf /etc/skv/node.conf
-# APP_UID is the user that the base image has for applications. A new volume takes its folder's owner.
+# APP_UID is the base image's non-root user. A new volume inherits the owner of the directory that it is mounted on.
 RUN ln -s /opt/skv/skv /usr/local/bin/skv && install -d -o $APP_UID -g $APP_UID /var/lib/skv
-# As in skv@.service, where the reason stands.
+# Collect garbage less often, which raises throughput in virtual machines. See deploy/skv@.service for details.
 ENV DOTNET_GCgen0size=0x2000000
 USER $APP_UID
 VOLUME /var/lib/skv
 EXPOSE 8080 9080 10080
-# The image has no curl. A node that starts reads its log first.
+# The check uses bash because the image has no curl. The long start period lets a node replay its journal.
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m \
     CMD ["bash", "-c", "exec 3<>/dev/tcp/127.0.0.1/8080; printf 'GET /healthz/live HTTP/1.0\\r\\n\\r\\n' >&3; read -r _ code _ <&3; [ \"$code\" = 200 ]"]
 ENTRYPOINT ["skv"]

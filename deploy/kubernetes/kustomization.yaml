@@ -5,12 +5,12 @@ resources: [skv.yaml]
 replicas:
   - { name: skv, count: 3 }
 
-# A changed file makes another ConfigMap, which rollout.sh brings to the pods.
+# Changing the file creates a new ConfigMap. Run rollout.sh to restart the pods with it.
 configMapGenerator:
   - name: skv
     files: [node.conf]
 
-# Where your cluster gets the image from. Give every build a new tag: a pod that restarts must get the same program.
+# The registry and tag of your image. Give every build a new tag, so that a restarted pod runs the same version.
 images:
   - name: skv
     newName: registry.example/skv

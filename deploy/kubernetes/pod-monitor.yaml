@@ -1,10 +1,10 @@
-# With Prometheus' operator: kubectl apply -f deploy/kubernetes/pod-monitor.yaml
+# For the Prometheus Operator: kubectl apply -f deploy/kubernetes/pod-monitor.yaml
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
   name: skv
 spec:
-  # The job is skv, as the alert rules expect.
+  # This names the job skv, which the alert rules expect.
   jobLabel: app.kubernetes.io/name
   selector:
     matchLabels: { app.kubernetes.io/name: skv }

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Prints the alert rules as a PrometheusRule for Prometheus' operator:
+# Prints the alert rules as a PrometheusRule for the Prometheus Operator:
 #   deploy/kubernetes/prometheus-rule.sh | kubectl apply -f -
 set -euo pipefail
 

@@ -4,7 +4,7 @@
 #
 #   deploy/kubernetes/rollout.sh [KUBECTL OPTION]...    such as --namespace store
 #
-# SKV_WAIT_SECONDS (600) is how long it waits for each step, and SKV_POLL_SECONDS (2) how often it looks.
+# SKV_WAIT_SECONDS is the timeout for each step (default 600). SKV_POLL_SECONDS is the polling interval (default 2).
 set -euo pipefail
 
 options=("$@")
@@ -49,7 +49,7 @@ while true; do
   if [ "$observed" != "$generation" ]; then
     reason="Kubernetes has not seen the change yet"
   elif [ -n "$old_unready" ]; then
-    # It goes first, because the change may be what it needs to start.
+    # Replace an unready pod first, because it may need the change in order to start.
     next=$old_unready
   elif [ "$ready" != "$replicas" ] || [ "$total" != "$replicas" ]; then
     reason="$ready of $replicas pods are ready"

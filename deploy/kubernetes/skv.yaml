@@ -1,4 +1,4 @@
-# Names the pods: skv-0.skv-nodes. They find each other by these names before they are ready.
+# Gives each pod a DNS name, such as skv-0.skv-nodes. Pods use these names to find each other before they are ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -13,7 +13,7 @@ spec:
     - { name: remoting, port: 9080 }
     - { name: links, port: 10080 }
 ---
-# For clients: any pod that is ready.
+# The service for clients. It routes to any pod that is ready.
 apiVersion: v1
 kind: Service
 metadata:
@@ -31,10 +31,10 @@ metadata:
   labels: { app.kubernetes.io/name: skv }
 spec:
   serviceName: skv-nodes
-  # The number of pods is in kustomization.yaml. They start together, because none is ready without a majority.
+  # The number of pods is set in kustomization.yaml. Pods start in parallel, because none is ready without a majority.
   podManagementPolicy: Parallel
-  # Kubernetes' own rolling update would stop a pod while another is down, and so take the majority. rollout.sh replaces
-  # the pods instead. The null removes the default from a StatefulSet that had rolling updates.
+  # A Kubernetes rolling update could stop a pod while another is down, which would lose the majority. rollout.sh
+  # replaces the pods instead. The null clears the default from a StatefulSet that used rolling updates before.
   updateStrategy: { type: OnDelete, rollingUpdate: null }
   selector:
     matchLabels: { app.kubernetes.io/name: skv }
@@ -42,11 +42,11 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: skv }
     spec:
-      # preStop takes 5 s of it, and the node up to 15.
+      # The preStop hook takes 5 s, and the node needs up to 15 s to stop.
       terminationGracePeriodSeconds: 30
       affinity:
         podAntiAffinity:
-          # One lost machine must not take two of a group's three replicas.
+          # Run each pod on its own machine, so that one machine failure cannot take two of a group's three replicas.
           requiredDuringSchedulingIgnoredDuringExecution:
             - topologyKey: kubernetes.io/hostname
               labelSelector:
@@ -67,7 +67,7 @@ spec:
             - { name: http, containerPort: 8080 }
             - { name: remoting, containerPort: 9080 }
             - { name: links, containerPort: 10080 }
-          # No limit for the processor: a node that is held up loses its leaderships.
+          # There is no CPU limit, because a throttled node loses its leaderships.
           resources:
             requests: { cpu: 500m, memory: 1Gi }
             limits: { memory: 2Gi }
@@ -75,7 +75,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          # A node that starts reads its log first.
+          # Allows up to 5 minutes for a starting node to replay its journal.
           startupProbe:
             httpGet: { path: /healthz/live, port: http }
             periodSeconds: 2
@@ -87,7 +87,7 @@ spec:
             httpGet: { path: /healthz/ready, port: http }
             periodSeconds: 2
             timeoutSeconds: 5
-          # Clients are sent elsewhere first. On SIGTERM other nodes take over its groups.
+          # The pause lets the service stop routing clients to this pod. On SIGTERM, other nodes take over its groups.
           lifecycle:
             preStop:
               exec: { command: [sleep, "5"] }
@@ -108,7 +108,7 @@ spec:
         resources:
           requests: { storage: 20Gi }
 ---
-# Neither rollout.sh nor the drain of a machine can stop a pod while another is not ready.
+# Prevents rollout.sh and kubectl drain from stopping a pod while another pod is not ready.
 apiVersion: policy/v1
 kind: PodDisruptionBudget
 metadata:
@@ -118,7 +118,8 @@ spec:
   selector:
     matchLabels: { app.kubernetes.io/name: skv }
 ---
-# HTTP has neither login nor encryption: pods of this namespace reach it, and a Prometheus in the namespace monitoring. The other ports are the nodes' own.
+# The HTTP API has no authentication or encryption, so only pods in this namespace and in the namespace "monitoring"
+# (for Prometheus) may reach it. Only the store's own pods may reach the other ports.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

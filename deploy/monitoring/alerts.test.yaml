@@ -1,5 +1,5 @@
 # promtool test rules alerts.test.yaml
-# Each test says which alerts of all fire at a moment. A series 'a+bxn' begins with a and rises by b a minute, n times.
+# Each test lists all alerts that fire at one time. A series 'a+bxn' starts at a and rises by b each minute, n times.
 rule_files: [alerts.yaml]
 evaluation_interval: 1m
 
@@ -32,7 +32,7 @@ tests:
       - { eval_time: 30m, expr: *firing, exp_samples: [] }
       - { eval_time: 3h, expr: *firing, exp_samples: [] }
 
-  - name: no node is there
+  - name: no node is running
     interval: 1m
     input_series:
       - { series: 'shardedkv_group_has_leader{group="g1",node="n1"}', values: '1x5 stale' }
@@ -57,10 +57,11 @@ tests:
             exp_annotations:
               summary: "g1 has no leader: its shards are not served."
               description: >-
-                Most of its replicas are down, or do not reach each other. `skv status` names their nodes: start those that are down, and open their ports to each other. Start no node with
-                an empty data directory meanwhile.
+                A majority of the group's replicas are down or cannot reach each other. `skv status` shows their nodes.
+                Start the nodes that are down, and check the network between them. Do not start any node with an empty
+                data directory until the group has a leader again.
 
-  - name: more than one request of a hundred fails; what the store refuses by its own rules is no failure
+  - name: more than 1% of requests fail; requests that the store rejects by its own rules do not count
     interval: 1m
     input_series:
       - *led
@@ -71,7 +72,7 @@ tests:
       - { eval_time: 20m, expr: *firing, exp_samples: [] }
       - { eval_time: 30m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvRequestsFail"}', value: 1 }] }
 
-  - name: slow requests; listings may take their time
+  - name: slow requests; scans do not count
     interval: 1m
     input_series:
       - *led
@@ -85,7 +86,7 @@ tests:
       - { eval_time: 20m, expr: *firing, exp_samples: [] }
       - { eval_time: 45m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvRequestsSlow"}', value: 1 }] }
 
-  - name: a node is away; another job's target does not count
+  - name: a node is down; another job's target does not count
     interval: 1m
     input_series:
       - *led
@@ -108,7 +109,7 @@ tests:
       - { eval_time: 10m, expr: *firing, exp_samples: [] }
       - { eval_time: 14m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvNodeMissing"}', value: 1 }] }
 
-  - name: a node ends again and again
+  - name: a node keeps restarting
     interval: 1m
     input_series:
       - *led
@@ -117,7 +118,7 @@ tests:
       - { eval_time: 20m, expr: *firing, exp_samples: [] }
       - { eval_time: 26m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvNodeRestarts"}', value: 1 }] }
 
-  - name: a replica is down; one whose disk refuses writes begins again by itself
+  - name: a replica is down; one whose disk refuses writes restarts automatically
     interval: 1m
     input_series:
       - *led
@@ -128,7 +129,7 @@ tests:
       - { eval_time: 10m, expr: *firing, exp_samples: [] }
       - { eval_time: 14m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvReplicaDown"}', value: 1 }] }
 
-  - name: a replica that never stays
+  - name: a replica keeps restarting
     interval: 1m
     input_series:
       - *led
@@ -137,7 +138,7 @@ tests:
       - { eval_time: 20m, expr: *firing, exp_samples: [] }
       - { eval_time: 30m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvReplicaRestarts"}', value: 1 }] }
 
-  - name: leaders come and go; one election is seen by every node
+  - name: the leader keeps changing; one election is seen by every node
     interval: 1m
     input_series:
       - *led
@@ -215,7 +216,7 @@ tests:
       - { eval_time: 13m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvDataDamaged"}', value: 1 }] }
       - { eval_time: 23m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvDataDamaged"}', value: 2 }] }
 
-  - name: a store that nobody has read through for more than a week; the time begins at 0
+  - name: a store that was not scrubbed for more than a week; the time begins at 0
     interval: 1m
     input_series:
       - *led

@@ -1,4 +1,4 @@
-# Prometheus' alert rules for ShardedKv. critical: wake somebody. warning: look at it today.
+# Prometheus alert rules for ShardedKv. A critical alert should page someone; a warning needs attention the same day.
 groups:
   - name: shardedkv-service
     rules:
@@ -8,9 +8,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: No node of the store answers Prometheus.
+          summary: "Prometheus receives no metrics from any node of the store."
           description: >-
-            Start the nodes. If `skv health` says that they serve, open their HTTP ports to Prometheus.
+            Start the nodes. If `skv health` shows that they are serving, make their HTTP ports reachable from
+            Prometheus.
 
       - alert: SkvGroupWithoutLeader
         expr: max by (group) (shardedkv_group_has_leader) < 1
@@ -20,8 +21,9 @@ groups:
         annotations:
           summary: "{{ $labels.group }} has no leader: its shards are not served."
           description: >-
-            Most of its replicas are down, or do not reach each other. `skv status` names their nodes: start those that are down, and open their ports to each other. Start no node with
-            an empty data directory meanwhile.
+            A majority of the group's replicas are down or cannot reach each other. `skv status` shows their nodes.
+            Start the nodes that are down, and check the network between them. Do not start any node with an empty data
+            directory until the group has a leader again.
 
       - alert: SkvRequestsFail
         expr: |
@@ -31,9 +33,11 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value | humanize }} requests a second fail, more than 1 % of all."
+          summary: "{{ $value | humanize }} requests per second are failing, more than 1% of all requests."
           description: >-
-            See the dashboard's requests by outcome. no-room: make room on the disks. busy: send fewer requests at a time, or add nodes. unavailable and unknown: start what `skv health` misses.
+            Check "Requests by outcome" on the dashboard. For no-room, free up disk space. For busy, send fewer
+            concurrent requests or add nodes. For unavailable and unknown, start the nodes that `skv health` reports as
+            down.
 
       - alert: SkvClientsRefused
         expr: rate(shardedkv_http_refused_total[2m]) > 0.1
@@ -41,9 +45,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.node }} has no memory or connections for {{ $value | humanize }} requests a second."
+          summary: "{{ $labels.node }} lacks memory or connections for {{ $value | humanize }} requests per second."
           description: >-
-            Compare shardedkv_http_connections and shardedkv_memory_clients_bytes with their limits. Find the client that takes them, or give the node more memory and file descriptors.
+            Compare shardedkv_http_connections and shardedkv_memory_clients_bytes with their limits. Find the client
+            that uses them up, or give the node more memory and file descriptors.
 
       - alert: SkvRequestsSlow
         expr: |
@@ -52,9 +57,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "One request of a hundred takes longer than {{ $value | humanizeDuration }}."
+          summary: "The 99th percentile of request latency is {{ $value | humanizeDuration }}."
           description: >-
-            Look at the time of log syncs and at the nodes' processors: a slow disk wants another one or fewer neighbours, busy processors want more nodes.
+            Check the journal's sync time and the nodes' CPU usage. If the disk is slow, use a faster or dedicated one.
+            If the CPUs are busy, add nodes.
 
   - name: shardedkv-nodes
     rules:
@@ -64,9 +70,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $labels.instance }} does not answer: its groups may not bear the loss of another node."
+          summary: "{{ $labels.instance }} is not responding; its groups may not tolerate another node failure."
           description: >-
-            Start the node; its log says why it ended. If its disk is lost, start it with an empty data directory, and if its machine is, on another one under its old name.
+            Start the node; its log says why it stopped. If its disk is lost, start it with an empty data directory. If
+            its machine is lost, start it on another machine under the same name.
 
       # A pod that is pending has no address, so Prometheus has no target for it and SkvNodeDown stays silent.
       - alert: SkvNodeMissing
@@ -86,9 +93,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.node }} was started {{ $value }} times within an hour."
+          summary: "{{ $labels.node }} restarted {{ $value }} times in the last hour."
           description: >-
-            The last lines of its log before each start say why it ended. If there are none, the system ended it: give it more memory.
+            The last log lines before each start say why the node stopped. If they give no reason, the operating system
+            probably killed it for lack of memory: give it more.
 
       - alert: SkvReplicaDown
         expr: |
@@ -97,10 +105,11 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "{{ $value }} replicas of {{ $labels.node }} have ended: {{ $labels.reason }}."
+          summary: "{{ $value }} replicas on {{ $labels.node }} have stopped: {{ $labels.reason }}."
           description: >-
-            The node's log names the remedy; `skv status` shows the groups. Check the disk of a node with JournalNotSynced or JournalDamaged, stop the node and run `skv repair`. Stores that
-            are damaged, differ or are behind are fetched anew by themselves.
+            The node's log says what to do, and `skv status` shows the affected groups. For JournalNotSynced or
+            JournalDamaged, check the disk, stop the node and run `skv repair`. A store that is damaged, differs from
+            the others or is behind is fetched again automatically.
 
       - alert: SkvReplicaRestarts
         expr: increase(shardedkv_replica_restarts_total[1h]) > 5
@@ -108,9 +117,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The replica of {{ $labels.group }} on {{ $labels.node }} begins again and again."
+          summary: "The replica of {{ $labels.group }} on {{ $labels.node }} keeps restarting."
           description: >-
-            Its disk or its journal's database refuses writes; the node's log says which and why. Make room or repair what it names.
+            Writes to its disk or to its journal's database are failing; the node's log says which and why. Free up disk
+            space, or fix the problem that the log names.
 
       - alert: SkvLeadersChange
         expr: max by (group) (increase(shardedkv_group_leader_changes_total[15m])) > 5
@@ -118,9 +128,10 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.group }} has had {{ $value | humanize }} new leaders within a quarter of an hour."
+          summary: "{{ $labels.group }} changed its leader {{ $value | humanize }} times in the last 15 minutes."
           description: >-
-            Nodes do not hear each other for half a second at a time. Look at the network between them, at processors that others use, and at the time of log syncs.
+            Nodes are losing contact with each other for half a second or more. Check the network between them, CPU
+            contention from other processes, and the journal's sync time.
 
       - alert: SkvSnapshotsRepeat
         expr: sum by (group) (increase(shardedkv_snapshots_made_total[1h])) > 10
@@ -128,9 +139,11 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "{{ $labels.group }} makes one snapshot after the other, and a replica does not catch up."
+          summary: "{{ $labels.group }} keeps creating snapshots because a replica cannot catch up."
           description: >-
-            The group writes more than it keeps while a snapshot is fetched: raise sharded-kv.replica.compaction.held-bytes-max on its nodes, or write less until the replica is there.
+            While a snapshot is being fetched, the group writes more than its log retains. Raise
+            sharded-kv.replica.compaction.held-bytes-max on its nodes, or reduce the write rate until the replica has
+            caught up.
 
   - name: shardedkv-disks
     rules:
@@ -140,9 +153,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The disk of {{ $labels.node }} has no room for writes."
+          summary: "The disk of {{ $labels.node }} has too little free space for writes."
           description: >-
-            Make room, or enlarge the disk: the node goes on by itself. Once a majority of a group's nodes is full, its writes are refused.
+            Free up space or enlarge the disk; the node then recovers automatically. A group refuses writes once a
+            majority of its nodes have full disks.
 
       - alert: SkvDiskFills
         expr: predict_linear(shardedkv_disk_free_bytes[1h], 4 * 3600) < 0
@@ -150,9 +164,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The disk of {{ $labels.node }} is full within four hours if it goes on like this."
+          summary: "At the current rate, the disk of {{ $labels.node }} will be full within four hours."
           description: >-
-            Enlarge the disk, delete what is not the store's, or take the load away that fills it. More nodes hold less each.
+            Enlarge the disk, delete files that do not belong to the store, or reduce the writes that are filling it.
+            Adding nodes reduces the data on each node.
 
       - alert: SkvLogStopped
         expr: shardedkv_log_failed > 0
@@ -160,9 +175,10 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The log of {{ $labels.node }} has stopped after an error of its disk."
+          summary: "The journal of {{ $labels.node }} has stopped after a disk error."
           description: >-
-            Stop the node, check its disk and run `skv repair`. If the disk is bad, start the node with a new, empty one: the others send it its replicas.
+            Stop the node, check its disk and run `skv repair`. If the disk is faulty, start the node with a new, empty
+            one; it then copies its replicas from the other nodes.
 
       - alert: SkvSyncsSlow
         expr: rate(shardedkv_log_sync_time_seconds_total[5m]) / rate(shardedkv_log_batches_total[5m]) > 0.1
@@ -170,9 +186,9 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "A sync of the log of {{ $labels.node }} takes {{ $value | humanizeDuration }}."
+          summary: "Journal syncs on {{ $labels.node }} take {{ $value | humanizeDuration }} on average."
           description: >-
-            Every write waits for one. Give the node a disk of its own, or a faster one.
+            Every write waits for a sync. Give the node a dedicated or faster disk.
 
       - alert: SkvDataDamaged
         expr: increase(shardedkv_stores_withdrawn_total[1d]) > 0 or increase(shardedkv_scrub_findings_total[1d]) > 0
@@ -182,7 +198,8 @@ groups:
         annotations:
           summary: "The store of {{ $labels.group }} on {{ $labels.node }} was damaged."
           description: >-
-            The node fetches it anew from the group. Check its disk and memory, and replace them if it happens again: `skv drain` empties the node first.
+            The node fetches the store again from another replica. Check the node's disk and memory, and replace them if
+            this happens again. Run `skv drain` first to move the node's replicas elsewhere.
 
       - alert: SkvCertificateExpiring
         expr: shardedkv_certificate_expiry_timestamp_seconds - time() < 30 * 86400
@@ -192,7 +209,8 @@ groups:
         annotations:
           summary: "A TLS certificate of {{ $labels.node }} expires in {{ $value | humanizeDuration }}."
           description: >-
-            Once it has expired, the node cannot connect to the others or start. `skv health` names the certificate. Overwrite its file with a renewed one; no restart is needed.
+            Once it has expired, the node cannot connect to the others or start. `skv health` names the certificate.
+            Overwrite its file with a renewed one; no restart is needed.
 
       - alert: SkvScrubBehind
         expr: time() - shardedkv_scrub_last_pass_timestamp_seconds > 7 * 86400
@@ -200,6 +218,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "The store of {{ $labels.group }} on {{ $labels.node }} was last read through {{ $value | humanizeDuration }} ago."
+          summary: "{{ $labels.group }} on {{ $labels.node }} was last scrubbed {{ $value | humanizeDuration }} ago."
           description: >-
-            Damage would be found late. Raise sharded-kv.store.scrub.bytes-per-second, or give the node less to do.
+            Damage to this store could go unnoticed. Raise sharded-kv.store.scrub.bytes-per-second, or reduce the node's
+            load.

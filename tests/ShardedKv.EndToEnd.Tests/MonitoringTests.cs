@@ -10,7 +10,7 @@ public sealed partial class MonitoringTests
     /// <summary>Queries that find nothing in a healthy cluster, by their panel, with the reason.</summary>
     private static readonly Dictionary<string, string> Empty = new()
     {
-        ["Replicas that are down, and why"] = "none is down",
+        ["Replicas down, by reason"] = "none is down",
     };
 
     [SkippableTheory]
