@@ -307,7 +307,9 @@ public sealed class Replica
     {
         if (MayQuestionLeader)
         {
-            Invariant.Holds(_state.Leader is not null && _state.Leader != _state.Self, "who follows somebody asks");
+            Invariant.Holds(
+                _state.Leader is not null && _state.Leader != _state.Self,
+                "only a replica that follows another leader sends read requests");
             _state.Question.Asked();
             _state.Outbox.SendNow.Add(
                 new RequestPreVote(_state.Log.Last) { From = _state.Self, To = _state.Leader.Value, Term = _state.Term });

@@ -58,17 +58,22 @@ public sealed record ReplicaOptions
         Lease?.Check();
         if (QuiesceAfterTicks < 0)
         {
-            throw new ReplicaOptionsException(nameof(QuiesceAfterTicks), $"must not be negative, is {QuiesceAfterTicks}");
+            throw new ReplicaOptionsException(
+                nameof(QuiesceAfterTicks), $"must not be negative, but is {QuiesceAfterTicks}");
         }
 
         if (ElectionTicksMin <= HeartbeatTicks)
         {
-            throw new ReplicaOptionsException(nameof(ElectionTicksMin), $"must be above HeartbeatTicks ({HeartbeatTicks}), is {ElectionTicksMin}");
+            throw new ReplicaOptionsException(
+                nameof(ElectionTicksMin),
+                $"must be above HeartbeatTicks ({HeartbeatTicks}), but is {ElectionTicksMin}");
         }
 
         if (ElectionTicksMax < ElectionTicksMin)
         {
-            throw new ReplicaOptionsException(nameof(ElectionTicksMax), $"must not be below ElectionTicksMin ({ElectionTicksMin}), is {ElectionTicksMax}");
+            throw new ReplicaOptionsException(
+                nameof(ElectionTicksMax),
+                $"must not be below ElectionTicksMin ({ElectionTicksMin}), but is {ElectionTicksMax}");
         }
     }
 
@@ -76,7 +81,7 @@ public sealed record ReplicaOptions
     {
         if (value <= 0)
         {
-            throw new ReplicaOptionsException(name, $"must be positive, is {value}");
+            throw new ReplicaOptionsException(name, $"must be positive, but is {value}");
         }
     }
 }

@@ -101,7 +101,9 @@ internal sealed class Leadership
 
     public LogPosition Append(EntryKind kind, ReadOnlyMemory<byte> payload)
     {
-        Invariant.Holds(_state.Leadership == this && _state.Term == _term, "only the leader of the term appends of itself");
+        Invariant.Holds(
+            _state.Leadership == this && _state.Term == _term,
+            "only the leader of the current term appends new entries");
         var entry = new Entry(_state.Log.LastIndex.Next(), _term, kind, payload);
         _state.Append(entry);
         UncommittedBytes += payload.Length;
@@ -139,7 +141,7 @@ internal sealed class Leadership
                 follower.Rejected(rejected.Previous, NextToTry(rejected.Conflict), First, _state.Ticks);
                 break;
             default:
-                throw new InvariantException("the family of append replies is closed");
+                throw new InvariantException("every type of append reply is handled");
         }
     }
 

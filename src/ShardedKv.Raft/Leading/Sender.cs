@@ -125,7 +125,8 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
         follower.HeartbeatSent();
         if (leadership.Quiescing.Asks)
         {
-            Invariant.Holds(state.Cursor.Commit == state.Log.LastIndex, "who falls asleep has committed all");
+            Invariant.Holds(
+                state.Cursor.Commit == state.Log.LastIndex, "a leader that quiesces has committed its whole log");
             state.Outbox.SendNow.Add(new Quiesce(state.Log.Last, leadership.Quiescing.Attempt)
             {
                 From = state.Self,

@@ -16,12 +16,13 @@ public sealed record LeaseOptions(long PromiseMilliseconds, int DriftPercentMax)
     {
         if (PromiseMilliseconds <= 0)
         {
-            throw new ReplicaOptionsException(nameof(PromiseMilliseconds), $"must be positive, is {PromiseMilliseconds}");
+            throw new ReplicaOptionsException(
+                nameof(PromiseMilliseconds), $"must be positive, but is {PromiseMilliseconds}");
         }
 
         if (DriftPercentMax is < 0 or > 50)
         {
-            throw new ReplicaOptionsException(nameof(DriftPercentMax), $"must be 0 to 50, is {DriftPercentMax}");
+            throw new ReplicaOptionsException(nameof(DriftPercentMax), $"must be 0 to 50, but is {DriftPercentMax}");
         }
     }
 }

@@ -24,12 +24,12 @@ public sealed record Membership
         Check(learners, nameof(learners));
         if (voters.IsEmpty && !outgoing.IsEmpty)
         {
-            throw new ArgumentException("a joint configuration has incoming voters", nameof(voters));
+            throw new ArgumentException("a joint configuration must have incoming voters", nameof(voters));
         }
 
         if (voters.Any(voter => learners.Contains(voter)))
         {
-            throw new ArgumentException("a learner does not vote", nameof(learners));
+            throw new ArgumentException("a replica cannot be both a learner and a voter", nameof(learners));
         }
 
         Voters = voters;
@@ -97,7 +97,8 @@ public sealed record Membership
         {
             if (replicas[i - 1] >= replicas[i])
             {
-                throw new ArgumentException($"{name} are not ascending: {replicas[i - 1]} before {replicas[i]}", name);
+                throw new ArgumentException(
+                    $"{name} must be in ascending order, but {replicas[i - 1]} comes before {replicas[i]}", name);
             }
         }
     }

@@ -26,7 +26,8 @@ public static class MembershipCodec
         var version = input.ReadByte();
         if (version != Version)
         {
-            throw new MessageFormatException($"membership version {version} is not known, only {Version}");
+            throw new MessageFormatException(
+                $"membership format version {version} is not supported; only version {Version} is");
         }
 
         var membership = ReadMembership(ref input);
@@ -52,7 +53,7 @@ public static class MembershipCodec
         }
         catch (ArgumentException wrong)
         {
-            throw new MessageFormatException($"not a membership: {wrong.Message}", wrong);
+            throw new MessageFormatException($"the bytes are not a valid membership: {wrong.Message}", wrong);
         }
     }
 

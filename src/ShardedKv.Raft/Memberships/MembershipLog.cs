@@ -19,7 +19,7 @@ internal sealed class MembershipLog
         var place = _changes.Count - 1;
         while (_changes[place].Index > index)
         {
-            Invariant.Holds(place > 0, "a membership is asked for within the log");
+            Invariant.Holds(place > 0, "a membership is looked up only at an index within the log");
             place--;
         }
 
@@ -46,7 +46,7 @@ internal sealed class MembershipLog
     {
         while (_changes[^1].Index >= first)
         {
-            Invariant.Holds(_changes.Count > 1, "the membership at the log's start is not cut");
+            Invariant.Holds(_changes.Count > 1, "the membership at the start of the log is never truncated");
             _changes.RemoveAt(_changes.Count - 1);
         }
     }

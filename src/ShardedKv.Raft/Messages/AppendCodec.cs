@@ -46,7 +46,8 @@ internal static class AppendCodec
             var entryTerm = new Term(input.ReadVarint());
             if (entryTerm < last.Term || entryTerm > term || last.Index.Value == long.MaxValue)
             {
-                throw new MessageFormatException($"an entry of {entryTerm} after {last} in a message of {term}");
+                throw new MessageFormatException(
+                    $"an entry of term {entryTerm} cannot follow {last} in a message of term {term}");
             }
 
             last = new LogPosition(last.Index.Next(), entryTerm);
@@ -67,6 +68,6 @@ internal static class AppendCodec
         var kind = input.ReadByte();
         return kind <= (byte)EntryKind.Membership
             ? (EntryKind)kind
-            : throw new MessageFormatException($"an entry of kind {kind} is not known");
+            : throw new MessageFormatException($"unknown entry kind {kind}");
     }
 }

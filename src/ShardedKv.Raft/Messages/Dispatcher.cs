@@ -76,7 +76,7 @@ internal sealed class Dispatcher(ReplicaState state, Election election, Follower
                 state.Forwarded.Answered(reply, state.Outbox.ReadStates);
                 break;
             default:
-                throw new InvariantException("the family of messages is closed");
+                throw new InvariantException("every type of message is handled");
         }
     }
 

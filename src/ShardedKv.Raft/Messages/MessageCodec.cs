@@ -97,7 +97,7 @@ public static class MessageCodec
                 output.WriteVarint(reply.Index.Value);
                 break;
             default:
-                throw new InvariantException("the family of messages is closed");
+                throw new InvariantException("every type of message is handled");
         }
     }
 
@@ -109,13 +109,14 @@ public static class MessageCodec
         var version = input.ReadByte();
         if (version is not (1 or 2 or 3))
         {
-            throw new MessageFormatException($"version {version} is not known, only 1 to 3");
+            throw new MessageFormatException(
+                $"message format version {version} is not supported; only versions 1 to 3 are");
         }
 
         var kind = input.ReadByte();
         if (version != VersionOf(kind))
         {
-            throw new MessageFormatException($"kind {kind} is not known in version {version}");
+            throw new MessageFormatException($"unknown message kind {kind} in format version {version}");
         }
 
         var from = new ReplicaId(input.ReadVarint());
@@ -184,7 +185,7 @@ public static class MessageCodec
                 }
 
             default:
-                throw new MessageFormatException($"kind {kind} is not known");
+                throw new MessageFormatException($"unknown message kind {kind}");
         }
     }
 
@@ -208,6 +209,6 @@ public static class MessageCodec
     {
         0 => false,
         1 => true,
-        var other => throw new MessageFormatException($"a flag is {other}"),
+        var other => throw new MessageFormatException($"a flag has the invalid value {other}"),
     };
 }

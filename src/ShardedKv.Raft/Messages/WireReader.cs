@@ -11,7 +11,7 @@ internal struct WireReader(ReadOnlyMemory<byte> input)
     {
         if (_rest.IsEmpty)
         {
-            throw new MessageFormatException("the message ends early");
+            throw new MessageFormatException("the message is truncated");
         }
 
         var value = _rest.Span[0];
@@ -31,7 +31,7 @@ internal struct WireReader(ReadOnlyMemory<byte> input)
                 // One number, one encoding: equal messages are equal bytes.
                 if (i > 0 && span[i] == 0)
                 {
-                    throw new MessageFormatException("a number has a longer form than it needs");
+                    throw new MessageFormatException("a number is not in its shortest encoding");
                 }
 
                 _rest = _rest[(i + 1)..];
@@ -39,7 +39,7 @@ internal struct WireReader(ReadOnlyMemory<byte> input)
             }
         }
 
-        throw new MessageFormatException(span.Length < 9 ? "the message ends early" : "a number is too long");
+        throw new MessageFormatException(span.Length < 9 ? "the message is truncated" : "a number is too long");
     }
 
     public LogPosition ReadPosition()
@@ -63,7 +63,7 @@ internal struct WireReader(ReadOnlyMemory<byte> input)
         var length = ReadVarint();
         if (length > _rest.Length)
         {
-            throw new MessageFormatException("the message ends early");
+            throw new MessageFormatException("the message is truncated");
         }
 
         var bytes = _rest[..(int)length];

@@ -10,7 +10,7 @@ internal static class Quorum
     /// <returns>The greatest value that a majority has reached.</returns>
     public static long Reached(Span<long> values)
     {
-        Invariant.Holds(!values.IsEmpty, "a quorum is of one voter at least");
+        Invariant.Holds(!values.IsEmpty, "a quorum has at least one voter");
         values.Sort();
         return values[values.Length - Of(values.Length)];
     }

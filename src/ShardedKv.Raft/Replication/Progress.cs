@@ -51,7 +51,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
 
     public void Sent(LogIndex last, int payloadBytes)
     {
-        Invariant.Holds(State != ProgressState.Snapshot, "who needs a snapshot gets no entries");
+        Invariant.Holds(State != ProgressState.Snapshot, "a follower that needs a snapshot is sent no entries");
         if (State == ProgressState.Replicate)
         {
             Next = last.Next();

@@ -104,7 +104,7 @@ public sealed class DataDirectory : IDisposable
                     DataDirectoryRefusal.OtherCluster,
                     Path,
                     here.Cluster == record.Cluster
-                        ? $"it holds another record of cluster {here.Cluster}"
+                        ? $"it holds a different bootstrap record for cluster {here.Cluster}"
                         : $"it belongs to cluster {here.Cluster}, not to {record.Cluster}",
                     "Give the node an empty directory, or correct its settings");
             }
@@ -155,7 +155,8 @@ public sealed class DataDirectory : IDisposable
 
             if (manifest.Journal is not null)
             {
-                throw new InvalidOperationException($"the events are in '{manifest.Journal}', so they cannot be in '{kind}'");
+                throw new InvalidOperationException(
+                    $"the directory uses the journal '{manifest.Journal}' and cannot switch to '{kind}'");
             }
 
             // A version that knows nothing of kinds is told so by FORMAT, not by a manifest that it takes for damaged.
@@ -180,7 +181,7 @@ public sealed class DataDirectory : IDisposable
                     return;
                 }
 
-                throw new InvalidOperationException($"{hosted} is hosted, so {replica} cannot be");
+                throw new InvalidOperationException($"cannot host {replica}, because {hosted} is already hosted here");
             }
 
             var tombstone = manifest.Tombstone(replica.Group);
@@ -189,7 +190,8 @@ public sealed class DataDirectory : IDisposable
                 throw new DataDirectoryException(
                     DataDirectoryRefusal.Tombstoned,
                     Path,
-                    $"{replica.Replica} of {replica.Group} is at or below {tombstone}, which was removed here",
+                    $"{replica.Replica} of {replica.Group} cannot be hosted, "
+                    + $"because the replicas up to {tombstone} were removed from this node",
                     "Let the meta group issue a new replica number");
             }
 

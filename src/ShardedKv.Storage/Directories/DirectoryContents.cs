@@ -32,7 +32,7 @@ internal static class DirectoryContents
         {
             if (others.Length > 0 || !NodeManifestFile.Read(path).IsFresh)
             {
-                throw DataDirectoryException.Damaged(path, "FORMAT is missing");
+                throw DataDirectoryException.Damaged(path, "the FORMAT file is missing");
             }
         }
         else if (others.Length > 0)
@@ -40,8 +40,8 @@ internal static class DirectoryContents
             throw new DataDirectoryException(
                 DataDirectoryRefusal.UnknownFormat,
                 path,
-                $"it holds other files ('{others[0]}') and no FORMAT",
-                "Name a directory that is empty or not there");
+                $"it contains other files ('{others[0]}') but no FORMAT file",
+                "Choose a directory that is empty or does not exist yet");
         }
 
         var manifest = NodeManifest.New(node, new IncarnationId(Guid.NewGuid()));
@@ -78,8 +78,9 @@ internal static class DirectoryContents
             throw new DataDirectoryException(
                 DataDirectoryRefusal.OtherCluster,
                 path,
-                $"FORMAT names cluster {cluster}, the manifest {recorded?.ToString() ?? "none"}",
-                "Files of two directories were mixed: restore both from one, or start the node with an empty directory");
+                $"the FORMAT file names cluster {cluster}, but the manifest names {recorded?.ToString() ?? "none"}",
+                "Files from two data directories were mixed: restore both files from the same one, "
+                + "or start the node with an empty directory");
         }
 
         return manifest;

@@ -23,7 +23,9 @@ internal static class DirectoryDisk
                 DataDirectoryRefusal.Unwritable,
                 path,
                 $"it cannot be used: {failure.Message}",
-                FullDisk.IsMeantBy(failure) ? "Make room on its disk" : "Check that the path is a directory which this user may read and write",
+                FullDisk.IsMeantBy(failure)
+                    ? "Free up space on its disk"
+                    : "Check that the path is a directory which this user may read and write",
                 failure);
         }
     }

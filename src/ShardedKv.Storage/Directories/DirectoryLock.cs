@@ -81,8 +81,9 @@ internal sealed class DirectoryLock : IDisposable
         throw new DataDirectoryException(
             DataDirectoryRefusal.NotLockable,
             directory,
-            "a lock on its file LOCK does not hold, so that a second node could open it as well and destroy it",
-            "Put it on a local disk, or mount its file system with locks; DOTNET_SYSTEM_IO_DISABLEFILELOCKING must not be set");
+            "locking its LOCK file has no effect, so a second node could open the directory and corrupt it",
+            "Put it on a local disk, or mount its file system with locking enabled; "
+            + "DOTNET_SYSTEM_IO_DISABLEFILELOCKING must not be set");
     }
 
     // EWOULDBLOCK of Linux and of macOS; the sharing violation of Windows.

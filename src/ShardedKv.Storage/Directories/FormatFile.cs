@@ -31,7 +31,7 @@ internal static class FormatFile
         CheckVersion(path, Encoding.UTF8.GetString(bytes));
         if (!ChecksummedText.TryOpen(bytes, out var text))
         {
-            throw DataDirectoryException.Damaged(path, "the checksum does not fit");
+            throw DataDirectoryException.Damaged(path, "the checksum does not match");
         }
 
         var cluster = text.Split('\n').First(line => line.StartsWith(ClusterMark, StringComparison.Ordinal))[ClusterMark.Length..];
@@ -46,7 +46,7 @@ internal static class FormatFile
             || !lines[1].StartsWith(VersionMark, StringComparison.Ordinal)
             || !int.TryParse(lines[1][VersionMark.Length..], CultureInfo.InvariantCulture, out var version))
         {
-            throw DataDirectoryException.Damaged(path, "this is no FORMAT file");
+            throw DataDirectoryException.Damaged(path, "this is not a valid FORMAT file");
         }
 
         if (version is < OldestVersion or > Version)
@@ -54,8 +54,8 @@ internal static class FormatFile
             throw new DataDirectoryException(
                 DataDirectoryRefusal.UnknownFormat,
                 path,
-                $"it is of format {version}; this version reads {OldestVersion} to {Version}",
-                "Start the version that made it");
+                $"it has format {version}, but this version reads formats {OldestVersion} to {Version}",
+                "Run the version that wrote it");
         }
     }
 }

@@ -16,6 +16,6 @@ internal static class GatheringFile
         var file = Path.Combine(directory, Name);
         return !File.Exists(file) ? null
             : ChecksummedText.TryOpen(File.ReadAllBytes(file), out var text) ? text
-            : throw DataDirectoryException.Damaged(file, "the checksum does not fit");
+            : throw DataDirectoryException.Damaged(file, "the checksum does not match");
     }
 }

@@ -44,7 +44,8 @@ internal sealed record NodeManifest(
         {
             if (!Core.Bootstrap.Tombstone.Allows(replica.Replica, Tombstone(replica.Group)))
             {
-                return $"{replica.Replica} of {replica.Group} is hosted, and removed up to {Tombstone(replica.Group)}";
+                return $"{replica.Replica} of {replica.Group} is listed as hosted, "
+                    + $"but the replicas up to {Tombstone(replica.Group)} are listed as removed";
             }
         }
 

@@ -33,7 +33,7 @@ internal static class NodeManifestFile
         var path = Path.Combine(directory, Name);
         if (!ChecksummedText.TryOpen(File.ReadAllBytes(path), out var text))
         {
-            throw DataDirectoryException.Damaged(path, "the checksum does not fit");
+            throw DataDirectoryException.Damaged(path, "the checksum does not match");
         }
 
         NodeManifest manifest;
@@ -43,7 +43,7 @@ internal static class NodeManifestFile
         }
         catch (Exception failure) when (failure is JsonException or FormatException or ArgumentException or CoreFormatException)
         {
-            throw DataDirectoryException.Damaged(path, $"it does not say what a manifest says ({failure.Message})", failure);
+            throw DataDirectoryException.Damaged(path, $"it is not a valid node manifest ({failure.Message})", failure);
         }
 
         return manifest.Contradiction() is { } contradiction

@@ -99,7 +99,7 @@ public sealed class ReplicaFiles
     /// <summary>Deletes a store that is not in use, with all that belongs to it.</summary>
     public void Delete(string store)
     {
-        Invariant.Holds(store != Store, "the store in use stays");
+        Invariant.Holds(store != Store, "the store in use is never deleted");
         foreach (var path in Directory.GetFiles(directory, Path.GetFileName(store) + "*"))
         {
             File.Delete(path);
@@ -121,11 +121,12 @@ public sealed class ReplicaFiles
         // Only a store that was never opened may be missing, and that is the first, with no other beside it.
         return File.Exists(path) || (path == first && Directory.GetFiles(directory, $"{StoreName}-*").Length == 0)
             ? path
-            : throw new StoreException(StoreFailure.Corrupt, pointer, $"The replica's store is {name}, which is not there");
+            : throw new StoreException(StoreFailure.Corrupt, pointer, $"The replica's store file, {name}, is missing");
     }
 
     private string PointedTo() => TryPointedTo()
-        ?? throw new StoreException(StoreFailure.Corrupt, pointer, "The name of the replica's store fails its checksum");
+        ?? throw new StoreException(
+            StoreFailure.Corrupt, pointer, "The file that names the replica's store fails its checksum");
 
     private string? TryPointedTo() => !File.Exists(pointer) ? Path.GetFileName(first)
         : ChecksummedText.TryOpen(File.ReadAllBytes(pointer), out var name) ? name.TrimEnd('\n')

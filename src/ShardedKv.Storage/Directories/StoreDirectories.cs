@@ -35,7 +35,7 @@ internal static class StoreDirectories
         {
             if (!TryParse(Path.GetFileName(path), out var group, out var replica))
             {
-                throw DataDirectoryException.Damaged(path, "this is no replica's store");
+                throw DataDirectoryException.Damaged(path, "this is not a replica's store directory");
             }
 
             if (manifest.Replicas.TryGetValue(group, out var hosted) && hosted.Replica == replica)
@@ -45,7 +45,7 @@ internal static class StoreDirectories
 
             if (replica > manifest.Tombstone(group))
             {
-                throw DataDirectoryException.Damaged(path, "the manifest knows nothing of this replica");
+                throw DataDirectoryException.Damaged(path, "this replica is not listed in the node manifest");
             }
 
             Durably.DeleteDirectory(path);

@@ -120,6 +120,6 @@ public static class StoreRepair
     private static string? Difference(StateHashes.Recount recount)
     {
         var differing = recount.Differing();
-        return differing.IsEmpty ? null : $"the rows of {string.Join(", ", differing)} do not add up to their hash";
+        return differing.IsEmpty ? null : $"the rows of {string.Join(", ", differing)} do not match their hash";
     }
 }

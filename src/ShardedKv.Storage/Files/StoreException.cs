@@ -12,7 +12,8 @@ public sealed class StoreException : Exception
 
     /// <summary>Damage at rest, with the one remedy there is for it: no byte of the file can be trusted to be the only bad one.</summary>
     internal static StoreException Damaged(string path, string detail) => new(
-        StoreFailure.Corrupt, path, $"{detail}: the file was damaged at rest; 'skv repair' rebuilds this replica from its peers");
+        StoreFailure.Corrupt, path,
+        $"{detail}: the file is damaged on disk; 'skv repair' rebuilds this replica from its peers");
 
     public StoreFailure Failure { get; }
 

@@ -31,8 +31,8 @@ public sealed class LogException : Exception
         LogFailure.Damaged,
         path,
         $"damage at byte {offset}: expected {expected}, found {found}",
-        "Nothing was cut away. See what else is damaged with 'skv repair'; then remove this node from the cluster and let it join "
-        + "with an empty directory, its groups have the data",
+        "The log was left unchanged. Run 'skv repair' to see what else is damaged. Then remove this node from the "
+        + "cluster and let it join with an empty directory, to copy the data from the other replicas",
         inner)
     {
         Offset = offset,
@@ -42,7 +42,7 @@ public sealed class LogException : Exception
     internal static LogException SyncFailed(string path, Exception? inner = null) => new(
         LogFailure.SyncFailed,
         path,
-        "a sync failed, so what it holds of the last write is unknown",
+        "a sync failed, so the last write may be incomplete on disk",
         "Check the disk, then run 'skv repair' on the node's data directory",
         inner);
 
@@ -54,14 +54,16 @@ public sealed class LogException : Exception
     {
         LogException already => already,
         _ when FullDisk.IsMeantBy(cause) => new LogException(
-            LogFailure.DiskFull, path, "the disk is full, the write was not stored", "Make room; writes go on by themselves", cause),
+            LogFailure.DiskFull, path, "the disk is full, so the write was not stored",
+            "Free up disk space; writes resume automatically", cause),
         _ when ResourceShortage.IsCauseOf(cause) => new LogException(
             LogFailure.InputOutput,
             path,
             $"the write was not stored: {cause.Message}",
-            "Writes go on by themselves once the shortage is over",
+            "Writes resume automatically when the shortage is over",
             cause),
         _ => new LogException(
-            LogFailure.InputOutput, path, $"the disk failed, the write was not stored: {cause.Message}", "Check the disk", cause),
+            LogFailure.InputOutput, path,
+            $"the disk failed, so the write was not stored: {cause.Message}", "Check the disk", cause),
     };
 }

@@ -111,13 +111,15 @@ public sealed class SegmentedLog : IDisposable
     {
         var fault = IdFault(write.PersistenceId);
         return fault is not null
-                ? new LogException(LogFailure.BadPersistenceId, files.PathOf(""), fault, $"Use one of 1 to {PersistenceIdBytesMax} bytes in UTF-8")
+                ? new LogException(
+                    LogFailure.BadPersistenceId, files.PathOf(""), fault,
+                    $"Use a persistence id of 1 to {PersistenceIdBytesMax} bytes in UTF-8")
             : SizeOf(write) > options.WriteBytesMax
                 ? new LogException(
                     LogFailure.TooLarge,
                     files.PathOf(""),
-                    $"a write of {SizeOf(write)} bytes; {options.WriteBytesMax} is the most",
-                    "Write less at once, or raise the bound")
+                    $"a write has {SizeOf(write)} bytes, but the limit is {options.WriteBytesMax}",
+                    "Write less at once, or raise the journal's write-bytes-max")
                 : null;
     }
 
@@ -249,11 +251,13 @@ public sealed class SegmentedLog : IDisposable
         try
         {
             var bytes = StrictUtf8.GetByteCount(persistenceId);
-            return bytes is 0 or > PersistenceIdBytesMax ? $"a persistence id of {bytes} bytes" : null;
+            return bytes is 0 or > PersistenceIdBytesMax
+                ? $"a persistence id has an invalid length of {bytes} bytes"
+                : null;
         }
         catch (EncoderFallbackException)
         {
-            return "a persistence id with half a character";
+            return "a persistence id contains an unpaired surrogate";
         }
     }
 }

@@ -31,7 +31,8 @@ public sealed class SnapshotFile : IDisposable
             var read = RandomAccess.Read(handle, record, (long)chunk * (SnapshotChunk.HeaderBytes + Manifest.ChunkBytes));
             return read == record.Length
                 ? record
-                : throw new StoreException(StoreFailure.Corrupt, path, $"Chunk {chunk} has {read} bytes of {record.Length}");
+                : throw new StoreException(
+                    StoreFailure.Corrupt, path, $"Chunk {chunk} has only {read} of {record.Length} bytes");
         }
         catch (IOException failure)
         {

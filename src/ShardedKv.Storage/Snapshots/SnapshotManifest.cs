@@ -51,7 +51,9 @@ public sealed record SnapshotManifest(SnapshotId Id, GroupId Group, LogPosition 
         // A newer format may be longer, so its number is looked at first.
         if (bytes.Length > 0 && bytes[0] > Format)
         {
-            throw new StoreException(StoreFailure.UnknownFormat, "", $"A snapshot of format {bytes[0]}; this version reads {Format}");
+            throw new StoreException(
+                StoreFailure.UnknownFormat, "",
+                $"The snapshot has format {bytes[0]}, but this version reads format {Format}");
         }
 
         if (bytes.Length != EncodedBytes
@@ -71,6 +73,7 @@ public sealed record SnapshotManifest(SnapshotId Id, GroupId Group, LogPosition 
             Convert.ToHexString(bytes.Slice(41, SHA256.HashSizeInBytes)));
         return manifest.ChunkBytes is >= ChunkBytesMin and <= ChunkBytesMax && manifest.Bytes >= 0 && manifest.Bytes <= (long)int.MaxValue * manifest.ChunkBytes
             ? manifest
-            : throw new StoreException(StoreFailure.Corrupt, "", $"{manifest} is out of bounds");
+            : throw new StoreException(
+                StoreFailure.Corrupt, "", $"The chunk size or total size of {manifest} is out of range");
     }
 }

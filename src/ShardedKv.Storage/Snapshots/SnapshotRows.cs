@@ -43,7 +43,9 @@ internal sealed class SnapshotRows(string path)
             var (keyBytes, valueBytes) = (BinaryPrimitives.ReadInt32LittleEndian(left), BinaryPrimitives.ReadInt32LittleEndian(left[4..]));
             if (keyBytes is < 1 or > KeyBytesMax || valueBytes is < 0 or > ValueBytesMax)
             {
-                throw new StoreException(StoreFailure.Corrupt, path, $"A row of a snapshot says {keyBytes} and {valueBytes} bytes");
+                throw new StoreException(
+                    StoreFailure.Corrupt, path,
+                    $"A snapshot row has invalid lengths: key of {keyBytes} bytes, value of {valueBytes} bytes");
             }
 
             var end = HeaderBytes + keyBytes + valueBytes;

@@ -39,7 +39,7 @@ public sealed class SnapshotStaging : IDisposable
     /// <exception cref="StoreException">The disk refused, or what was sealed is no snapshot.</exception>
     public bool TryAdd(ReadOnlyMemory<byte> record)
     {
-        Invariant.Holds(!IsWhole, "a whole snapshot takes no chunk");
+        Invariant.Holds(!IsWhole, "a complete snapshot accepts no more chunks");
         if (!SnapshotChunk.TryOpen(Next, record, out var body) || body.Length != manifest.BytesOf(Next))
         {
             return false;
@@ -64,10 +64,11 @@ public sealed class SnapshotStaging : IDisposable
     /// refused.</exception>
     public void Finish()
     {
-        Invariant.Holds(IsWhole, "only a whole snapshot becomes a store");
+        Invariant.Holds(IsWhole, "only a complete snapshot becomes a store");
         if (Convert.ToHexString(hash.GetHashAndReset()) != manifest.Hash || !rows.IsBetweenRows)
         {
-            throw new StoreException(StoreFailure.Corrupt, path, $"The chunks of {manifest.Id} are not what its manifest says");
+            throw new StoreException(
+                StoreFailure.Corrupt, path, $"The chunks of {manifest.Id} do not match its manifest");
         }
 
         load.Finish(manifest.Position);

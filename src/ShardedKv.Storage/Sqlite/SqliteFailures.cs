@@ -16,7 +16,7 @@ internal static class SqliteFailures
             return StoreException.Damaged(path, $"Page {page} fails its checksum");
         }
 
-        var (failure, text) = (FailureOf(code & 0xff), $"SQLite says: {detail} (code {code})");
+        var (failure, text) = (FailureOf(code & 0xff), $"SQLite error: {detail} (code {code})");
         return failure is StoreFailure.Corrupt
             ? StoreException.Damaged(path, text)
             : new(failure, path, text, ShortageOf(code, systemError));

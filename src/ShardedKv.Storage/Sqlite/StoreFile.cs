@@ -29,7 +29,7 @@ internal static class StoreFile
         {
             if (wal.Exists)
             {
-                throw StoreException.Damaged(path, "The file is missing while its WAL is there");
+                throw StoreException.Damaged(path, "The file is missing, but its WAL exists");
             }
 
             UnfinishedStore.Finish(UnfinishedStore.Create(path), path, LogPosition.Zero);
@@ -49,7 +49,7 @@ internal static class StoreFile
             ReadPosition(connection, out var closed);
             if (!closed && !wal.Exists)
             {
-                throw StoreException.Damaged(path, "The WAL is missing, and the store was not closed");
+                throw StoreException.Damaged(path, "The WAL is missing, and the store was not closed cleanly");
             }
 
             connection.Execute("PRAGMA synchronous = FULL");
@@ -158,7 +158,8 @@ internal static class StoreFile
         var length = new FileInfo(connection.Path).Length;
         if (length < expected)
         {
-            throw StoreException.Damaged(connection.Path, $"The file was cut: it has {length:n0} bytes of {expected:n0}");
+            throw StoreException.Damaged(
+                connection.Path, $"The file is truncated: it has {length:n0} of {expected:n0} bytes");
         }
     }
 
@@ -167,18 +168,20 @@ internal static class StoreFile
         var path = connection.Path;
         if (connection.Number("PRAGMA application_id") != ApplicationId)
         {
-            throw StoreException.Damaged(path, "The file is no store of a replica");
+            throw StoreException.Damaged(path, "The file is not a replica's store");
         }
 
         var format = ReadFormat(connection);
         if (format is < FirstFormat or > NewestFormat)
         {
-            throw new StoreException(StoreFailure.UnknownFormat, path, $"Format {format}; this version reads {FirstFormat} to {NewestFormat}");
+            throw new StoreException(
+                StoreFailure.UnknownFormat, path,
+                $"The store has format {format}, but this version reads formats {FirstFormat} to {NewestFormat}");
         }
 
         if (connection.Number("PRAGMA auto_vacuum") != 2)
         {
-            throw StoreException.Damaged(path, "The file was made without incremental vacuum");
+            throw StoreException.Damaged(path, "The file was created without incremental vacuum");
         }
     }
 }

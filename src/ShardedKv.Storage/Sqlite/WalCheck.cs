@@ -34,7 +34,7 @@ internal static class WalCheck
         {
             throw StoreException.Damaged(path, damaged == 0
                 ? "The header of its WAL is damaged"
-                : $"Frame {damaged} of its WAL is damaged, and commits after it were synced");
+                : $"Frame {damaged} of its WAL is damaged, although later commits were synced");
         }
     }
 

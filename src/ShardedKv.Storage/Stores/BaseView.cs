@@ -237,7 +237,7 @@ internal sealed class BaseView
     // A failed statement can end the transaction under it, and the connection would then read a newer commit.
     private void Failed(StoreException failure)
     {
-        expired = "A read before this one has failed";
+        expired = "An earlier read of this snapshot failed";
         failed(failure);
     }
 }

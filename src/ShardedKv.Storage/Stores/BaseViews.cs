@@ -43,7 +43,7 @@ internal sealed class BaseViews(string path, int readersMax, StoreMemory memory,
             readers[i] = Take();
             readers[i].LimitCache(memory.CacheBytesPerConnection);
             var position = readers[i].Begin();
-            Invariant.Holds(i == 0 || position == applied, "all readers of a view stand on one commit");
+            Invariant.Holds(i == 0 || position == applied, "all readers of a view see the same commit");
             applied = position;
         }
 

@@ -203,7 +203,8 @@ internal sealed class MemtableQueue
     {
         lock (gate)
         {
-            Invariant.Holds(state.Oldest.Applied == view.Applied, "the view stands where the flushed table ends");
+            Invariant.Holds(
+                state.Oldest.Applied == view.Applied, "the view is at the position where the flushed table ends");
             var before = state.View;
             account.Flushed(state.Oldest.Bytes);
             Volatile.Write(ref state, state.WithoutOldest(view));
@@ -218,7 +219,7 @@ internal sealed class MemtableQueue
     {
         lock (gate)
         {
-            Invariant.Holds(state.View.Applied == view.Applied, "both views stand on one commit");
+            Invariant.Holds(state.View.Applied == view.Applied, "both views see the same commit");
             var before = state.View;
             Volatile.Write(ref state, state.WithView(view));
             return before;
@@ -326,7 +327,8 @@ internal sealed class MemtableQueue
         catch (OutOfMemoryException shortage)
         {
             isTorn = true;
-            var reason = new StoreException(StoreFailure.Unexpected, path, "A write was cut short", shortage);
+            var reason = new StoreException(
+                StoreFailure.Unexpected, path, "A write was interrupted by a lack of memory", shortage);
             Fail(reason);
             throw reason;
         }
@@ -351,7 +353,7 @@ internal sealed class MemtableQueue
         if (failure is { } reason)
         {
             var what = reason.Failure == StoreFailure.DiskFull
-                ? "The store is read-only until there is room"
+                ? "The store is read-only until its disk has free space"
                 : "The store has failed";
             throw new StoreException(reason.Failure, reason.Path, $"{what}: {reason.Message}", reason);
         }

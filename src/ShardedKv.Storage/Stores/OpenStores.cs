@@ -13,7 +13,7 @@ internal static class OpenStores
     {
         if (!Paths.TryAdd(fullPath, true))
         {
-            throw new StoreException(StoreFailure.InUse, fullPath, "The store is open in this process");
+            throw new StoreException(StoreFailure.InUse, fullPath, "The store is already open in this process");
         }
     }
 

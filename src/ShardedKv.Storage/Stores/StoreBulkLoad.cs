@@ -47,7 +47,8 @@ public sealed class StoreBulkLoad : IDisposable
         try
         {
             return File.Exists(fullPath)
-                ? throw new StoreException(StoreFailure.InUse, fullPath, "There is a store already; a load makes a new one")
+                ? throw new StoreException(
+                    StoreFailure.InUse, fullPath, "A store already exists here; a bulk load must create a new one")
                 : new StoreBulkLoad(fullPath, mayUpgrade ? StoreFile.NewestFormat : StoreFile.FirstFormat);
         }
         catch (Exception failure)
@@ -71,7 +72,9 @@ public sealed class StoreBulkLoad : IDisposable
         if (lastLength >= 0 && key.SequenceCompareTo(last.AsSpan(0, lastLength)) <= 0)
         {
             throw new ArgumentException(
-                $"the key {Convert.ToHexString(key)} is not above {Convert.ToHexString(last.AsSpan(0, lastLength))}", nameof(key));
+                $"the key {Convert.ToHexString(key)} is not greater than the previous key, "
+                + $"{Convert.ToHexString(last.AsSpan(0, lastLength))}",
+                nameof(key));
         }
 
         rows.Add(key, value);

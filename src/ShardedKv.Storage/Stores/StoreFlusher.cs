@@ -240,7 +240,9 @@ internal sealed class StoreFlusher(
         if (held >= Math.Min(options.LongSnapshotWalBytesMax, free))
         {
             views.ExpireReadAtLength(
-                $"While it was read, writes have made the WAL grow to {held} bytes; it may reach {options.LongSnapshotWalBytesMax}, and its disk has {free} left");
+                $"The WAL grew to {held} bytes while the store was being read in full; its limit is "
+                + $"{options.LongSnapshotWalBytesMax} bytes (sharded-kv.store.long-snapshot-wal-bytes-max), "
+                + $"and the disk has {free} bytes free");
         }
     }
 

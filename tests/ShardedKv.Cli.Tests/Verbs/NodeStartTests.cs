@@ -32,7 +32,7 @@ public sealed class NodeStartTests : IDisposable
 
         Assert.Equal(12, code);
         Assert.Contains(disk.Path, error, StringComparison.Ordinal);
-        Assert.Contains("Make room", error, StringComparison.Ordinal);
+        Assert.Contains("Free up space", error, StringComparison.Ordinal);
         Assert.DoesNotContain(12, CodesWithoutAnotherStart());
     }
 
@@ -45,8 +45,10 @@ public sealed class NodeStartTests : IDisposable
         var (code, _, error) = await _skv.RunAsync("node", "--config", "n1.conf");
 
         Assert.Equal(
-            $"skv: Data directory '{Path.Combine(_skv.Folder, "data")}': a lock on its file LOCK does not hold, so that a second node could open it as well and destroy it. "
-            + "Put it on a local disk, or mount its file system with locks; DOTNET_SYSTEM_IO_DISABLEFILELOCKING must not be set\n",
+            $"skv: Data directory '{Path.Combine(_skv.Folder, "data")}': locking its LOCK file has no effect, "
+            + "so a second node could open the directory and corrupt it. "
+            + "Put it on a local disk, or mount its file system with locking enabled; "
+            + "DOTNET_SYSTEM_IO_DISABLEFILELOCKING must not be set\n",
             error);
         Assert.Equal(7, code);
         Assert.Contains(7, CodesWithoutAnotherStart());

@@ -31,12 +31,19 @@ public sealed class MembershipTests
         ChangedBytes.AreRefusedOrReadAsAnother(bytes, membership, changed => MembershipCodec.Decode(changed), MembershipCodec.Encode);
 
     [Theory]
-    [InlineData("02000000", "membership version 2 is not known, only 1")]
+    [InlineData("02000000", "membership format version 2 is not supported; only version 1 is")]
     [InlineData("0100000000", "1 bytes are left over")]
     [InlineData("0105", "5 replicas do not fit in 0 bytes")]
-    [InlineData("010202010000", "not a membership: voters are not ascending: r2 before r1 (Parameter 'voters')")]
-    [InlineData("0101010001" + "01", "not a membership: a learner does not vote (Parameter 'learners')")]
-    [InlineData("0100010100", "not a membership: a joint configuration has incoming voters (Parameter 'voters')")]
+    [InlineData(
+        "010202010000",
+        "the bytes are not a valid membership: voters must be in ascending order, "
+        + "but r2 comes before r1 (Parameter 'voters')")]
+    [InlineData(
+        "0101010001" + "01",
+        "the bytes are not a valid membership: a replica cannot be both a learner and a voter (Parameter 'learners')")]
+    [InlineData(
+        "0100010100",
+        "the bytes are not a valid membership: a joint configuration must have incoming voters (Parameter 'voters')")]
     public void A_refusal_says_why(string bytes, string reason) =>
         Assert.Equal(reason, Assert.Throws<MessageFormatException>(() => MembershipCodec.Decode(Convert.FromHexString(bytes))).Message);
 

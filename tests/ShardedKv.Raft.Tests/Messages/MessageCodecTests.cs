@@ -87,19 +87,19 @@ public sealed class MessageCodecTests
         ChangedBytes.AreRefusedOrReadAsAnother(bytes, message, changed => MessageCodec.Read(changed), Write);
 
     [Theory]
-    [InlineData("00", "version 0 is not known, only 1 to 3")]
-    [InlineData("04", "version 4 is not known, only 1 to 3")]
-    [InlineData("0310010101", "kind 16 is not known")]
-    [InlineData("020E010101", "kind 14 is not known in version 2")]
-    [InlineData("0109010101", "kind 9 is not known in version 1")]
-    [InlineData("020201020700", "kind 2 is not known in version 2")]
-    [InlineData("010202010702", "a flag is 2")]
-    [InlineData("0102020187000", "a number has a longer form than it needs")]
+    [InlineData("00", "message format version 0 is not supported; only versions 1 to 3 are")]
+    [InlineData("04", "message format version 4 is not supported; only versions 1 to 3 are")]
+    [InlineData("0310010101", "unknown message kind 16")]
+    [InlineData("020E010101", "unknown message kind 14 in format version 2")]
+    [InlineData("0109010101", "unknown message kind 9 in format version 1")]
+    [InlineData("020201020700", "unknown message kind 2 in format version 2")]
+    [InlineData("010202010702", "a flag has the invalid value 2")]
+    [InlineData("0102020187000", "a number is not in its shortest encoding")]
     [InlineData("0102FFFFFFFFFFFFFFFFFF0101", "a number is too long")]
     [InlineData("010301020700000000FFFFFFFF0F", "4294967295 entries do not fit in 0 bytes")]
-    [InlineData("01030102070000000001080100", "an entry of t8 after (i0,t0) in a message of t7")]
-    [InlineData("01030102070000050501040100", "an entry of t4 after (i5,t5) in a message of t7")]
-    [InlineData("01030102070000000001070300", "an entry of kind 3 is not known")]
+    [InlineData("01030102070000000001080100", "an entry of term t8 cannot follow (i0,t0) in a message of term t7")]
+    [InlineData("01030102070000050501040100", "an entry of term t4 cannot follow (i5,t5) in a message of term t7")]
+    [InlineData("01030102070000000001070300", "unknown entry kind 3")]
     public void A_refusal_says_why(string bytes, string reason)
     {
         var even = bytes.Length % 2 == 0 ? bytes : bytes[..^1];

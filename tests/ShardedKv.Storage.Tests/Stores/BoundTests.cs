@@ -152,8 +152,14 @@ public sealed class BoundTests : IDisposable
     }
 
     [Theory]
-    [InlineData(400_000, long.MaxValue, "may reach 400000, and its disk has 9223372036854775807 left")]
-    [InlineData(long.MaxValue, 400_000, "may reach 9223372036854775807, and its disk has 400000 left")]
+    [InlineData(
+        400_000, long.MaxValue,
+        "its limit is 400000 bytes (sharded-kv.store.long-snapshot-wal-bytes-max), "
+        + "and the disk has 9223372036854775807 bytes free")]
+    [InlineData(
+        long.MaxValue, 400_000,
+        "its limit is 9223372036854775807 bytes (sharded-kv.store.long-snapshot-wal-bytes-max), "
+        + "and the disk has 400000 bytes free")]
     public async Task It_may_make_the_log_grow_to_a_bound_and_to_the_room_on_the_disk_and_is_told_when_it_has(long walBytesMax, long free, string reason)
     {
         using var store = SqliteOrderedStore.Open(FilePath, ImpatientOptions() with { LongSnapshotWalBytesMax = walBytesMax, FreeBytes = _ => free });

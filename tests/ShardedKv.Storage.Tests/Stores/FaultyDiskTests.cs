@@ -38,7 +38,7 @@ public sealed class FaultyDiskTests : IDisposable
             Assert.Equal(StoreFailure.DiskFull, flushing.Failure);
             var writing = Assert.Throws<StoreException>(() => store.Write(new(new LogPosition(new LogIndex(3), new Term(1)))));
             Assert.Equal(StoreFailure.DiskFull, writing.Failure);
-            Assert.Contains("read-only until there is room", writing.Message, StringComparison.Ordinal);
+            Assert.Contains("read-only until its disk has free space", writing.Message, StringComparison.Ordinal);
             Assert.Equal(kept, store.Durable);
             Assert.Equal("a=2;b=2", TextNow(store));
 

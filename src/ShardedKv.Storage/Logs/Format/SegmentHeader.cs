@@ -49,7 +49,7 @@ internal sealed record SegmentHeader(Guid Log, long Number, long First, long Fir
     {
         if (bytes.Length < Bytes || BinaryPrimitives.ReadUInt64LittleEndian(bytes) != Magic)
         {
-            throw LogException.Damaged(path, 0, "a segment's header", "something else");
+            throw LogException.Damaged(path, 0, "a segment's header", "other data");
         }
 
         // Before the checksum, whose place another version may have changed.
@@ -57,7 +57,8 @@ internal sealed record SegmentHeader(Guid Log, long Number, long First, long Fir
         if (version != Version)
         {
             throw new LogException(
-                LogFailure.UnknownFormat, path, $"it is of format {version}; this version reads {Version}", "Start the version that made it");
+                LogFailure.UnknownFormat, path, $"it has format {version}, but this version reads format {Version}",
+                "Run the version that wrote it");
         }
 
         var crc = Crc32C.Of(bytes[..CrcAt]);

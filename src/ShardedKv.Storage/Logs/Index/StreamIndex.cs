@@ -169,7 +169,7 @@ internal sealed class StreamIndex
                 Add(segment, record.Place.Length);
                 break;
             default:
-                throw new InvalidOperationException($"{record.Kind} has no place in the index");
+                throw new InvalidOperationException($"a record of kind {record.Kind} cannot be indexed");
         }
 
         (stream.PendingDeleted, stream.PendingHighest) = (stream.Deleted, stream.Highest);

@@ -74,8 +74,8 @@ internal sealed record ScannedSegment(SegmentHeader Header, int End, int LastBat
             throw LogException.Damaged(
                 path,
                 0,
-                $"a segment of log {previous.Header.Log} that goes on with batch {previous.NextBatch}",
-                $"one of log {header.Log} with batch {header.FirstBatch}");
+                $"a segment of log {previous.Header.Log} that continues with batch {previous.NextBatch}",
+                $"a segment of log {header.Log} that starts with batch {header.FirstBatch}");
         }
     }
 }

@@ -36,7 +36,7 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
         FaultyLength = 0;
         if (!BatchFrame.TryHeader(file, Offset, header.Log, header.Number, out var number, out var length, out var recordsEnd))
         {
-            return file.Length == Offset ? "the file's end" : "no batch's header";
+            return file.Length == Offset ? "the end of the file" : "no valid batch header";
         }
 
         if (number != NextBatch)
@@ -53,7 +53,7 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
         var batch = file.Slice(Offset, length);
         if (!BatchFrame.HasTrailer(batch, number))
         {
-            return $"batch {number} without its end";
+            return $"batch {number} without its trailer";
         }
 
         var fault = ReadRecords(batch[..recordsEnd]);
@@ -116,7 +116,7 @@ internal ref struct SegmentScan(ReadOnlySpan<byte> file, SegmentHeader header, s
             }
             catch (ArgumentException failure)
             {
-                throw LogException.Damaged(path, offset, "a persistence id", "no UTF-8", failure);
+                throw LogException.Damaged(path, offset, "a persistence id", "invalid UTF-8", failure);
             }
 
             return;

@@ -30,7 +30,7 @@ internal static class TornTail
 
         if (length > file.Length - offset)
         {
-            return $"the file's end at byte {file.Length}";
+            return $"the end of the file at byte {file.Length}";
         }
 
         // A header lies in one sector and does not end in zeros, nor does a batch.
@@ -48,7 +48,7 @@ internal static class TornTail
             }
         }
 
-        return "no part of it that was left unwritten";
+        return "no unwritten part that would indicate an interrupted write";
     }
 
     private static bool IsZero(ReadOnlySpan<byte> bytes) => !bytes.ContainsAnyExcept((byte)0);

@@ -27,7 +27,8 @@ internal sealed class AppendOrder(StreamIndex index, string path)
                     return new LogException(
                         LogFailure.OutOfOrder,
                         path,
-                        $"'{write.PersistenceId}' has sequence number {highest} already, and {logEvent.SequenceNumber} came after it",
+                        $"'{write.PersistenceId}' is already at sequence number {highest}, "
+                        + $"so {logEvent.SequenceNumber} is out of order",
                         "Two actors may be writing under one persistence id");
                 }
 
@@ -45,7 +46,7 @@ internal sealed class AppendOrder(StreamIndex index, string path)
         LogFailure.OutOfOrder,
         path,
         $"an earlier write of '{write.PersistenceId}' failed, and this one would leave a gap",
-        "Recover its actor, which reads its highest sequence number anew");
+        "Restart the persistent actor, so that it recovers its highest sequence number");
 
     /// <summary>The item was not stored, so what waits behind it is not either.</summary>
     public void Refuse(AppendItem item)

@@ -41,7 +41,9 @@ internal sealed class LogQueue(string path, SegmentedLogOptions options)
             refusal = closed
                 ? new LogException(LogFailure.Stopped, path, "it is closed", "Open it again")
                 : new LogException(
-                    LogFailure.QueueFull, path, $"{waiting.Count} calls with {bytes} bytes wait for the disk", "Send less, or give it a faster disk");
+                    LogFailure.QueueFull, path,
+                    $"the queue is full: {waiting.Count} calls with {bytes} bytes are waiting for the disk",
+                    "Reduce the write rate, or use a faster disk");
         }
 
         item.Fail(refusal);

@@ -90,7 +90,8 @@ internal sealed class LogWriter : IDisposable
         catch (Exception mistake)
         {
             // Our mistake, or a lack of memory. Nobody who waits must wait for ever.
-            appender.Stop(new LogException(LogFailure.Stopped, path, $"the writer ended: {mistake.Message}", "Open it again", mistake));
+            appender.Stop(new LogException(
+                LogFailure.Stopped, path, $"the writer stopped: {mistake.Message}", "Open it again", mistake));
             inBatch.ForEach(item => item.Fail(appender.Failure!));
             do
             {

@@ -22,7 +22,9 @@ internal sealed class FileFaults : IDisposable
     public static FileFaults Of(string path)
     {
         var faults = new FileFaults(path);
-        return ByPath.TryAdd(path, faults) ? faults : throw new InvalidOperationException($"'{path}' has faults already");
+        return ByPath.TryAdd(path, faults)
+            ? faults
+            : throw new InvalidOperationException($"'{path}' already has injected faults");
     }
 
     public static FileFaults Of(nint handle) => (FileFaults)GCHandle.FromIntPtr(handle).Target!;

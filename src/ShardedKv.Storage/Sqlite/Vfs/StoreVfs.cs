@@ -51,7 +51,8 @@ internal static unsafe class StoreVfs
         var code = NativeSqlite.sqlite3_vfs_register(vfs, 0);
         if (code != raw.SQLITE_OK)
         {
-            throw new InvalidOperationException($"SQLite takes no layer over the file system (code {code})");
+            throw new InvalidOperationException(
+                $"Cannot register the store's virtual file system with SQLite (code {code})");
         }
     }
 
