@@ -39,12 +39,16 @@ public sealed class ShardedKvClientNode : IExtension
     {
         if (system.HasExtension<ShardedKvExtension>())
         {
-            throw new InvalidOperationException("This actor system is a node of the store already: ask ShardedKvExtension.Get(system), which does all that a client does.");
+            throw new InvalidOperationException(
+                "This actor system is already a node of the store. Use ShardedKvExtension.Get(system), "
+                + "which can do everything that a client can.");
         }
 
         if (system.Provider is not IRemoteActorRefProvider && !system.Settings.Setup.Get<LinkSetup>().HasValue)
         {
-            throw new SettingsException("akka.actor.provider", "is local, and a client speaks with the store's nodes: set it to remote, or to cluster");
+            throw new SettingsException(
+                "akka.actor.provider",
+                "is local, but a client must connect to the store's nodes; set it to remote or cluster");
         }
 
         system.Settings.InjectTopLevelFallback(ShardedKvSettings.Defaults);

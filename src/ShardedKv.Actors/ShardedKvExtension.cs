@@ -46,7 +46,9 @@ public sealed class ShardedKvExtension : IExtension
     {
         if (system.HasExtension<ShardedKvClientNode>())
         {
-            throw new InvalidOperationException("This actor system is a client of the store (ShardedKvClientNode). Start the node before anybody asks for a client, or in a system of its own.");
+            throw new InvalidOperationException(
+                "This actor system is already a client of the store (ShardedKvClientNode). "
+                + "Start the node before any code requests a client, or start it in a separate actor system.");
         }
 
         Settings = ShardedKvSettings.From(DecidedSettings.Of(system));
@@ -211,7 +213,8 @@ public sealed class ShardedKvExtension : IExtension
     {
         ArgumentNullException.ThrowIfNull(operation);
         return operation.IsIncomplete
-            ? throw new ArgumentException($"{operation.GetType().Name} has a list that was never set, or a node without a name", nameof(operation))
+            ? throw new ArgumentException(
+                $"{operation.GetType().Name} has an uninitialized list or a node without a name", nameof(operation))
             : _node.Ask<OperationAnswer>(new OperationQuery(id, operation, wait), wait + AskSlack);
     }
 

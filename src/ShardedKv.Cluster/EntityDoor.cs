@@ -35,7 +35,10 @@ internal sealed class EntityDoor(string typeName, Func<KvPlacement> placement, F
                 Open(started.Region);
                 break;
             case NotStarted failure:
-                _log.Error(failure.Cause, "{0}: the shard region could not be started; {1} messages for its entities are lost", typeName, _waiting.Count);
+                _log.Error(
+                    failure.Cause,
+                    "{0}: the shard region could not be started; {1} messages for its entities were dropped",
+                    typeName, _waiting.Count);
                 Context.Stop(Self);
                 break;
             case Terminated ended when ended.ActorRef.Equals(_region):
@@ -80,7 +83,10 @@ internal sealed class EntityDoor(string typeName, Func<KvPlacement> placement, F
         if (!_isFull)
         {
             _isFull = true;
-            _log.Warning("{0}: {1} messages wait for the store's cluster, and later ones are dropped. The store's health says what it waits for", typeName, waitingMax);
+            _log.Warning(
+                "{0}: the buffer of {1} messages waiting for the store's cluster is full, "
+                + "so further messages are dropped. The store's health check shows what the store is waiting for",
+                typeName, waitingMax);
         }
 
         Context.System.DeadLetters.Tell(message, Sender);

@@ -53,7 +53,8 @@ public static class KvSharding
         ArgumentNullException.ThrowIfNull(messages);
         return system.Settings.HasCluster
             ? (StoreView.Of(system), ClusterSharding.Get(system))
-            : throw new InvalidOperationException("Entities are shared out among the members of Akka.Cluster: set akka.actor.provider = cluster, or call WithClustering");
+            : throw new InvalidOperationException(
+                "Sharded entities need Akka.Cluster: set akka.actor.provider = cluster, or call WithClustering");
     }
 
     private static IActorRef Open(ActorSystem system, string name, StoreView store, ClusterShardingSettings settings, Func<KvPlacement, Task<IActorRef>> start) =>

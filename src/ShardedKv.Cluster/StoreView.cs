@@ -27,8 +27,9 @@ internal sealed record StoreView(Func<KvPlacement> Placement, Func<GroupId, KvLe
         if (!system.HasExtension<ShardedKvExtension>())
         {
             throw new InvalidOperationException(
-                "This actor system has no store yet, and entities are to live beside it. Call WithShardedKv or WithShardedKvClient before WithShardRegionNearStore; without Akka.Hosting, "
-                + "ShardedKvExtension.Get(system) or ShardedKvClientNode.Get(system)");
+                "This actor system has no store to place entities near. Call WithShardedKv or WithShardedKvClient "
+                + "before WithShardRegionNearStore. Without Akka.Hosting, "
+                + "first call ShardedKvExtension.Get(system) or ShardedKvClientNode.Get(system)");
         }
 
         var node = ShardedKvExtension.Get(system);

@@ -15,21 +15,26 @@ internal static class DowningAdvice
         var strategy = settings.GetString($"{Resolver}.active-strategy", "");
         if (settings.GetString("akka.cluster.downing-provider-class", "").Length == 0 || strategy is "" or "off")
         {
-            return "No split brain resolver runs: after a node is lost, sharded entities that were there never come back. Set akka.cluster.downing-provider-class = "
-                + $"\"Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster\" and {Resolver}.active-strategy = keep-majority";
+            return "No split brain resolver is running, so the sharded entities of a lost node are never restarted "
+                + "elsewhere. Set akka.cluster.downing-provider-class = \"Akka.Cluster.SBR.SplitBrainResolverProvider, "
+                + $"Akka.Cluster\" and {Resolver}.active-strategy = keep-majority";
         }
 
         if (strategy is "keep-oldest" or "keep-referee" or "down-all")
         {
-            return $"The split brain resolver's strategy {strategy} may end most of the store's nodes and keep a few, which serve nothing without the others. Set {Resolver}.active-strategy = keep-majority";
+            return $"The split brain resolver's strategy {strategy} may down most of the store's nodes and keep a "
+                + $"minority, which cannot serve requests. Set {Resolver}.active-strategy = keep-majority";
         }
 
         var counted = settings.GetString($"{Resolver}.{strategy}.role", "");
         return role is not null && counted != role
-                ? $"The split brain resolver counts {(counted.Length == 0 ? "all members" : $"members with the role '{counted}'")}, and those with the store's role '{role}' are others: it may end most of them. "
+                ? "The split brain resolver counts "
+                    + $"{(counted.Length == 0 ? "all members" : $"members with the role '{counted}'")} instead of the "
+                    + $"members with the store's role '{role}', so it may down most of the store's nodes. "
                     + $"Set {Resolver}.{strategy}.role = {role}"
             : role is null && counted.Length > 0 && !own.Contains(counted)
-                ? $"The split brain resolver counts members with the role '{counted}' only, and this node of the store has another: it may end most of them. Set {Resolver}.{strategy}.role = \"\""
+                ? $"The split brain resolver counts only members with the role '{counted}', which this store node does "
+                    + $"not have, so it may down most of the store's nodes. Set {Resolver}.{strategy}.role = \"\""
             : null;
     }
 }

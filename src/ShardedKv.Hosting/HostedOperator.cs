@@ -10,7 +10,8 @@ namespace ShardedKv.Hosting;
 /// <summary>The cluster's operators' door for services that are made before the actor system starts: what they ask waits for the node.</summary>
 internal sealed class HostedOperator(IServiceProvider services) : IClusterOperator
 {
-    private const string NotStarted = "the application's actor system has not started a node of the store yet; WithShardedKv has to be called in AddAkka";
+    private const string NotStarted =
+        "the application's actor system has not started a node of the store yet; call WithShardedKv in AddAkka";
 
     private IClusterOperator? _node;
 
@@ -41,7 +42,9 @@ internal sealed class HostedOperator(IServiceProvider services) : IClusterOperat
         }
 
         _node = system.HasExtension<ShardedKvClientNode>()
-            ? throw new InvalidOperationException("This application is a client of the store (WithShardedKvClient). Its cluster is operated from an application that has a node, or by HTTP.")
+            ? throw new InvalidOperationException(
+                "This application is a client of the store (WithShardedKvClient). "
+                + "Run cluster operations from an application that hosts a node, or over HTTP.")
             : ShardedKvExtension.Get(system).Operator;
         var left = wait - Stopwatch.GetElapsedTime(began);
         return await ask(_node, left < TimeSpan.Zero ? TimeSpan.Zero : left).ConfigureAwait(false);

@@ -20,7 +20,9 @@ internal sealed class HostedStore(IServiceProvider services) : IKvStore
         var began = Stopwatch.GetTimestamp();
         if (await StartedStore.WithinAsync(services, deadline ?? StartMax, cancellation).ConfigureAwait(false) is not { } system)
         {
-            return new Unavailable("the application's actor system has not started the store yet; WithShardedKv or WithShardedKvClient has to be called in AddAkka");
+            return new Unavailable(
+                "the application's actor system has not started the store yet; "
+                + "call WithShardedKv or WithShardedKvClient in AddAkka");
         }
 
         _store = system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(system).Store : ShardedKvExtension.Get(system).Store;

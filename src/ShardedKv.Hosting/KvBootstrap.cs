@@ -44,7 +44,9 @@ public abstract class KvBootstrap
 
     private static int Stated(int nodes) => nodes is >= 1 and <= NodesMax
         ? nodes
-        : throw new SettingsException("ShardedKvOptions.Bootstrap", $"states {nodes} nodes for the first start; it must be 1 to {NodesMax}");
+        : throw new SettingsException(
+            "ShardedKvOptions.Bootstrap",
+            $"expects {nodes} nodes at the first start, but the number must be 1 to {NodesMax}");
 
     internal sealed class OfOne : KvBootstrap;
 

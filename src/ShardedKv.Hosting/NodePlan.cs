@@ -37,8 +37,10 @@ internal sealed record NodePlan(string Node, string DataDirectory, ImmutableArra
         // Each member would begin a store of its own, and nobody would notice before data is missing.
         null => throw new SettingsException(
             "ShardedKvOptions.Bootstrap",
-            "must be set where Akka.Cluster runs. Take KvBootstrap.FromCluster(nodes: 3), with the number of members at the first start, or KvBootstrap.Alone if this is to be the only node"),
-        KvBootstrap.OfNodes => throw new SettingsException("ShardedKvOptions.Bootstrap", "names no node; give \"name@host:port\" of each first node"),
+            "must be set when Akka.Cluster is used. Use KvBootstrap.FromCluster(nodes: "
+            + "3) with the number of members at the first start, or KvBootstrap.Alone if this is the only node"),
+        KvBootstrap.OfNodes => throw new SettingsException(
+            "ShardedKvOptions.Bootstrap", "is empty; list each bootstrap node as \"name@host:port\""),
         _ => throw new InvalidOperationException($"no case for {bootstrap.GetType().Name}"),
     };
 

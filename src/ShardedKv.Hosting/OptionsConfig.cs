@@ -60,6 +60,8 @@ internal static class OptionsConfig
         return path == "journal.segmented-log.directory" || (path.Trim().Length > 0 && defaults.HasPath($"{Root}.{path}") && !defaults.GetValue($"{Root}.{path}").IsObject())
             ? path
             : throw new SettingsException(
-                $"{nameof(ShardedKvOptions)}.{nameof(ShardedKvOptions.Settings)}", $"'{path}' is no setting of the section {Root}; write its path below that, such as raft.tick");
+                $"{nameof(ShardedKvOptions)}.{nameof(ShardedKvOptions.Settings)}",
+                $"'{path}' is not a setting in the section {Root}; give the path relative to that section, "
+                + "such as raft.tick");
     }
 }

@@ -43,8 +43,11 @@ internal static class OptionsSection
 
                     break;
                 default:
+                    var names = typeof(ShardedKvOptions).GetProperties().Select(option => option.Name);
                     throw new SettingsException(
-                        entry.Path, $"is no option of the store. There are {string.Join(", ", typeof(ShardedKvOptions).GetProperties().Select(option => option.Name))}; what else the section sharded-kv has goes into Settings");
+                        entry.Path,
+                        $"is not an option of the store. The options are {string.Join(", ", names)}; "
+                        + "put any other sharded-kv setting under Settings");
             }
         }
 
@@ -52,7 +55,9 @@ internal static class OptionsSection
     }
 
     private static int Number(IConfigurationSection entry) =>
-        int.TryParse(entry.Value, out var number) ? number : throw new SettingsException(entry.Path, $"must be a whole number, is '{entry.Value}'");
+        int.TryParse(entry.Value, out var number)
+            ? number
+            : throw new SettingsException(entry.Path, $"must be a whole number, but is '{entry.Value}'");
 
     private static KvBootstrap ReadBootstrap(IConfigurationSection section) =>
         string.Equals(section.Value, nameof(KvBootstrap.Alone), StringComparison.OrdinalIgnoreCase) ? KvBootstrap.Alone
@@ -60,5 +65,7 @@ internal static class OptionsSection
         : section["Service"] is { } service ? KvBootstrap.FromDiscovery(service, Number(section.GetSection("Total")), section["PortName"], section["Method"])
         : section["Total"] is not null ? KvBootstrap.FromCluster(Number(section.GetSection("Total")), section["Role"])
         : throw new SettingsException(
-            section.Path, $"must be {nameof(KvBootstrap.Alone)}, or have a list Nodes of \"name@host:port\", or a Total with the Role of cluster members or the Service to look up");
+            section.Path,
+            $"must be {nameof(KvBootstrap.Alone)}, or contain either Nodes (a list of \"name@host:port\"), "
+            + "or Total with the Role of the cluster members or the Service to look up");
 }

@@ -81,7 +81,10 @@ public static class ShardedKvHosting
         ArgumentNullException.ThrowIfNull(builder);
         if (bootstrap is KvBootstrap.OfOne)
         {
-            throw new SettingsException("WithShardedKvClient", "a client has nobody to ask in KvBootstrap.Alone; name some of the store's nodes, or say how they are found");
+            throw new SettingsException(
+                "WithShardedKvClient",
+                "a client cannot use KvBootstrap.Alone; list some of the store's nodes, "
+                + "or choose a way to discover them");
         }
 
         return builder

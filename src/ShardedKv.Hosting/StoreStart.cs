@@ -20,8 +20,10 @@ internal sealed class StoreStart(KvBootstrap? bootstrap, DecidedSettings decided
         (decided.Config, decided.Gathering) = (OptionsConfig.Of(plan), plan.Search?.Begin(system, isClient: false));
         var log = Logging.GetLogger(system, typeof(StoreStart));
         log.Info(
-            "The store's node {0} keeps its data in {1}; first nodes: {2}",
-            plan.Node, Path.GetFullPath(plan.DataDirectory), plan.Search is null ? string.Join(", ", plan.Nodes) : "to be found");
+            "The store's node {0} keeps its data in {1}; bootstrap nodes: {2}",
+            plan.Node, Path.GetFullPath(plan.DataDirectory), plan.Search is null
+                ? string.Join(", ", plan.Nodes)
+                : "to be discovered");
         if (system.Settings.HasCluster && DowningAdvice.Of(system.Settings.Config, plan.Search?.Role, Akka.Cluster.Cluster.Get(system).SelfRoles) is { } advice)
         {
             log.Warning("{0}", advice);

@@ -60,7 +60,7 @@ public sealed class EmptyingTests : IDisposable
             "skv health says healthy",
             async () => (await SkvProcess.RunAsync("health", "--address", address.Authority)).Code == 0,
             () => nodes[0].Output);
-        Assert.All(nodes.All, node => Assert.DoesNotContain("is down and begins anew", node.Output));
+        Assert.All(nodes.All, node => Assert.DoesNotContain("is down and will restart", node.Output));
 
         static string Lock(string op) => $$"""{"op":"{{op}}","lock":"job","holder":"me"{{Lasts(op)}}}""";
         static string Lasts(string op) => op == "release" ? "" : ",\"expiresAfterMs\":600000";

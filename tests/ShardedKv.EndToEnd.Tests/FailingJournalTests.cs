@@ -47,7 +47,7 @@ public sealed class FailingJournalTests : IDisposable
         Assert.Matches("shardedkv_replicas_down{[^}]*reason=\"JournalNotSynced\"[^}]*} [34]", await MetricsAsync(node));
         Assert.Contains("stays down: ", node.Output, StringComparison.Ordinal);
         Assert.Contains("and run `skv repair`", node.Output, StringComparison.Ordinal);
-        Assert.DoesNotContain("begins anew from its disk", node.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("will restart from its disk", node.Output, StringComparison.Ordinal);
 
         // The disk is well again, and still: what was never synced may read back as if it were.
         Assert.Equal(0, await node.StopAsync());
@@ -79,7 +79,7 @@ public sealed class FailingJournalTests : IDisposable
         }
 
         await nodes.Status.WaitForAsync(nodes.Addresses[0], "all replicas are level", StatusClient.Level);
-        Assert.Contains("is down and begins anew from its disk in 00:00:01", node.Output, StringComparison.Ordinal);
+        Assert.Contains("is down and will restart from its disk in 00:00:01", node.Output, StringComparison.Ordinal);
         Assert.DoesNotContain("stays down", node.Output, StringComparison.Ordinal);
         Assert.Empty(await during.MissingAsync());
         using var through = new Writers([node.Address], 2 * Keys, Parallel);

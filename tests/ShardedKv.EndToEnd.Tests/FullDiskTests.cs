@@ -30,7 +30,7 @@ public sealed class FullDiskTests
             refusal = await answer.Content.ReadAsStringAsync();
             return answer.StatusCode == HttpStatusCode.InsufficientStorage;
         });
-        Assert.Contains("make room", refusal);
+        Assert.Contains("free up space", refusal);
         var read = await http.GetStringAsync(key);
         Assert.Contains(read, (string[])["before", "meanwhile"]);
 

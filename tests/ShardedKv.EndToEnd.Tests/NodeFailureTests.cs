@@ -22,7 +22,8 @@ public class NodeFailureTests
 
         Assert.Equal(1, await first.EndedAsync());
         Assert.Contains(
-            $"skv: the node has failed and serves nothing until its process starts again: Data directory '{first.DataDirectory}': it cannot be used",
+            "skv: the node has failed and cannot serve requests until its process is restarted: "
+            + $"Data directory '{first.DataDirectory}': it cannot be used",
             first.Output,
             StringComparison.Ordinal);
     }

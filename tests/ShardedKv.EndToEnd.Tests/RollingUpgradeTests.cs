@@ -112,7 +112,9 @@ public class RollingUpgradeTests(ITestOutputHelper output)
         await nodes.StopAsync();
 
         // A replica whose state hash differs fetches another store, which would hide the difference from the rows.
+        // The older program and this one word the same finding differently.
         Assert.All(nodes.All, node => Assert.DoesNotContain("a majority; it differs in", node.Output));
+        Assert.All(nodes.All, node => Assert.DoesNotContain("differs from that of the majority (", node.Output));
         Assert.All(Groups, group => Assert.All(nodes.All, node =>
             Assert.Equal(StoreRows.Of(nodes[0].DataDirectory, group), StoreRows.Of(node.DataDirectory, group))));
     }

@@ -91,7 +91,7 @@ public sealed class ShortageTests : IDisposable
             Assert.True(await node.EndedAsync() == 1, node.Output);
         }
 
-        Assert.Contains("the node ends so that it is started again: the replica of g", node.Output);
+        Assert.Contains("the node is exiting so that it can be restarted: the replica of g", node.Output);
         node.Start();
         await nodes.HaveLeadersAsync();
         Assert.Equal(Value, await _http.GetByteArrayAsync(new Uri(node.Address, "/v1/kv/kept")));

@@ -53,7 +53,7 @@ public sealed class DiscoveryTests
         Akka.Cluster.Cluster.Get(web.System).Join(seed!);
         await Task.WhenAll(late.HealthyAsync(), web.HealthyAsync());
 
-        Assert.Matches("^waiting for (a first look|more nodes)", alone.Description);
+        Assert.Matches("^waiting for (the first result|more nodes)", alone.Description);
         Assert.Equal("dave"u8.ToArray(), Assert.IsType<Found>(await late.AskAsync(new Get(Owner))).Value.ToArray());
         Assert.Equal(await ClusterOf(first), await ClusterOf(late));
         Assert.IsType<Found>(await web.Services.GetRequiredService<IKvStore>().AskAsync(new Get(Owner)));

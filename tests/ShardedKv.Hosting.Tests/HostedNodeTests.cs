@@ -73,7 +73,9 @@ public sealed class HostedNodeTests
 
         var reply = await host.Services.GetRequiredService<IKvStore>().AskAsync(new Get(Owner), TimeSpan.FromMilliseconds(50));
 
-        Assert.Contains("WithShardedKv or WithShardedKvClient has to be called in AddAkka", Assert.IsType<Unavailable>(reply).Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "call WithShardedKv or WithShardedKvClient in AddAkka",
+            Assert.IsType<Unavailable>(reply).Reason, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -103,7 +105,7 @@ public sealed class HostedNodeTests
             options.ReplicationFactor = 12;
         })));
 
-        Assert.Equal("sharded-kv.replication-factor: must be 1 to 9, is 12", refused.GetBaseException().Message);
+        Assert.Equal("sharded-kv.replication-factor: must be 1 to 9, but is 12", refused.GetBaseException().Message);
         Assert.IsType<SettingsException>(refused.GetBaseException());
     }
 

@@ -95,7 +95,7 @@ public sealed class HostedOperatorTests
         var change = await cluster.ChangeAsync(new RequestId(Guid.NewGuid()), new JoinAuto(1, 1), TestHost.Patience);
         var record = await cluster.RecordAsync(TestHost.Patience);
 
-        Assert.StartsWith("the node has ended: ", status.Message, StringComparison.Ordinal);
+        Assert.StartsWith("the node has stopped: ", status.Message, StringComparison.Ordinal);
         Assert.Equal(new OperationAnswer.Unknown(status.Message), change);
         Assert.Equal(new RecordAnswer.NotConfirmed(status.Message), record);
         Assert.Null(await cluster.KnownRecordAsync());
@@ -109,7 +109,7 @@ public sealed class HostedOperatorTests
 
         var status = await Assert.ThrowsAsync<TimeoutException>(() => cluster.StatusAsync(moment));
 
-        Assert.Contains("WithShardedKv has to be called in AddAkka", status.Message, StringComparison.Ordinal);
+        Assert.Contains("call WithShardedKv in AddAkka", status.Message, StringComparison.Ordinal);
         Assert.Equal(new OperationAnswer.Unknown(status.Message), await cluster.ChangeAsync(new RequestId(Guid.NewGuid()), new JoinAuto(1, 1), moment));
         Assert.Equal(new RecordAnswer.NotConfirmed(status.Message), await cluster.RecordAsync(moment));
         Assert.Null(await cluster.KnownRecordAsync());
@@ -123,7 +123,7 @@ public sealed class HostedOperatorTests
 
         var refused = await Assert.ThrowsAsync<InvalidOperationException>(() => OperatorOf(host).StatusAsync(TestHost.Patience));
 
-        Assert.Contains("an application that has a node, or by HTTP", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("an application that hosts a node, or over HTTP", refused.Message, StringComparison.Ordinal);
     }
 
     private static Task<TestHost> StartAloneAsync(TestFolder folder) =>

@@ -51,7 +51,9 @@ public sealed class NodePlanTests
     {
         var refused = Assert.Throws<SettingsException>(() => NodePlan.Of(Config.Empty, null, Machine with { HasCluster = true }));
 
-        Assert.StartsWith("ShardedKvOptions.Bootstrap: must be set where Akka.Cluster runs. Take KvBootstrap.FromCluster(nodes: 3)", refused.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "ShardedKvOptions.Bootstrap: must be set when Akka.Cluster is used. Use KvBootstrap.FromCluster(nodes: 3)",
+            refused.Message, StringComparison.Ordinal);
         Assert.Single(NodePlan.Of(Config.Empty, KvBootstrap.Alone, Machine with { HasCluster = true }).Nodes);
     }
 }

@@ -28,7 +28,10 @@ public sealed class OptionsTests
     {
         var refused = Assert.Throws<SettingsException>(() => OptionsConfig.Of(new ShardedKvOptions { Settings = { [path] = "1" } }));
 
-        Assert.Equal($"ShardedKvOptions.Settings: '{path}' is no setting of the section sharded-kv; write its path below that, such as raft.tick", refused.Message);
+        Assert.Equal(
+            $"ShardedKvOptions.Settings: '{path}' is not a setting in the section sharded-kv; "
+            + "give the path relative to that section, such as raft.tick",
+            refused.Message);
     }
 
     [Fact]
@@ -44,9 +47,9 @@ public sealed class OptionsTests
     }
 
     [Theory]
-    [InlineData("NodeNames", "n1", "Store:NodeNames: is no option of the store. There are NodeName, ")]
-    [InlineData("Shards", "many", "Store:Shards: must be a whole number, is 'many'")]
-    [InlineData("Bootstrap", "yes", "Store:Bootstrap: must be Alone, or have ")]
+    [InlineData("NodeNames", "n1", "Store:NodeNames: is not an option of the store. The options are NodeName, ")]
+    [InlineData("Shards", "many", "Store:Shards: must be a whole number, but is 'many'")]
+    [InlineData("Bootstrap", "yes", "Store:Bootstrap: must be Alone, or contain ")]
     public void What_cannot_be_meant_is_named_with_its_place(string key, string value, string expected)
     {
         var refused = Assert.Throws<SettingsException>(() => OptionsSection.Read(Section((key, value))));

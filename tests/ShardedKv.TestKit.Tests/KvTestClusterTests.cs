@@ -153,8 +153,9 @@ public sealed class KvTestClusterTests(SharedCluster shared) : IClassFixture<Sha
         var value = await Assert.ThrowsAsync<KvTestTimeoutException>(() => Cluster.UntilAsync(KvTestCondition.Holds(_cart, "pen"), TimeSpan.Zero));
         var leader = await Assert.ThrowsAsync<KvTestTimeoutException>(() => Cluster.UntilAsync(new("the cart is sent", _ => throw new FormatException("no cart")), TimeSpan.Zero));
 
-        Assert.Matches($"^Waited 0 s until {_cart} is 'pen'. Seen last: 'book' at v\\d+$", value.Message);
-        Assert.Equal("Waited 0 s until the cart is sent. Seen last: no cart", leader.Message);
+        Assert.Matches(
+            $"^Timed out after 0 s waiting until {_cart} is 'pen'. Last seen: 'book' at v\\d+$", value.Message);
+        Assert.Equal("Timed out after 0 s waiting until the cart is sent. Last seen: no cart", leader.Message);
         Assert.IsType<FormatException>(leader.InnerException);
     }
 

@@ -137,7 +137,7 @@ public sealed class KvTestRegionTests
         Assert.Equal(0, _store.PlannedAnswers);
 
         var mistaken = Assert.Throws<ArgumentException>(() => _store.AnswerNext(new NotFound()));
-        Assert.Contains("Put it", mistaken.Message);
+        Assert.Contains("write the data with Put", mistaken.Message);
     }
 
     [Fact]

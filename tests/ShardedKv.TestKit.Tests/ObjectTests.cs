@@ -88,7 +88,7 @@ public sealed class ObjectTests
         Assert.IsType<Done>(await _store.PutObjectAsync(Name, new MemoryStream(bytes), with with { Sha256 = null }));
         Assert.Equal(bytes, await ReadAsync());
         var beyond = await Assert.ThrowsAsync<ObjectException>(() => _store.PutObjectAsync(Name, new MemoryStream(bytes), with with { Offset = 90L * Part }));
-        Assert.Contains("bytes of it are there", beyond.Message, StringComparison.Ordinal);
+        Assert.Contains("bytes are stored", beyond.Message, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -160,7 +160,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         }
         catch (Exception broken) when (broken is CoreFormatException or ArgumentException)
         {
-            _log.Warning("What node {0} says of the cluster cannot be read: {1}", peerMessage.Peer, broken.Message);
+            _log.Warning("Cannot read the cluster state sent by node {0}: {1}", peerMessage.Peer, broken.Message);
         }
     }
 
@@ -187,14 +187,28 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         }
     }
 
-    private NodeHealth Health() =>
-        !_peers.All.Any() && _unnamed.Count == 0 ? new NodeHealth.NotServing("looking for the store's nodes: none has answered that it is of a cluster")
-        : _peers.There.Count == 0
-            ? new NodeHealth.NotServing(
-                $"none of the store's nodes answers ({string.Join(", ", _peers.All.Select(node => node.Value).Concat(_unnamed.Select(node => $"{node.Host}:{node.Port}")).Take(NamedMax))}): their ports have to be reachable from here, and their actor systems have to be called "
-                + $"{Context.System.Name}, as this one is")
-        : _meta is null || _meta.Configurations.IsEmpty ? new NodeHealth.NotServing("waiting for the store's nodes to form their cluster")
-        : new NodeHealth.Serving();
+    private NodeHealth Health()
+    {
+        if (!_peers.All.Any() && _unnamed.Count == 0)
+        {
+            return new NodeHealth.NotServing(
+                "looking for the store's nodes: no node that belongs to a cluster has answered yet");
+        }
+
+        if (_peers.There.Count == 0)
+        {
+            var nodes = _peers.All.Select(node => node.Value)
+                .Concat(_unnamed.Select(node => $"{node.Host}:{node.Port}"))
+                .Take(NamedMax);
+            return new NodeHealth.NotServing(
+                $"none of the store's nodes answers ({string.Join(", ", nodes)}): check that their ports are reachable "
+                + $"from here and that their actor systems are also named {Context.System.Name}");
+        }
+
+        return _meta is null || _meta.Configurations.IsEmpty
+            ? new NodeHealth.NotServing("waiting for the store's nodes to form their cluster")
+            : new NodeHealth.Serving();
+    }
 
     /// <summary>The client to itself, by a timer: look for nodes that cannot be heard.</summary>
     private sealed class LookAround

@@ -54,7 +54,9 @@ internal sealed class ClusterWork
         }
         catch (CoreFormatException unreadable)
         {
-            _log.Warning("The state of g0 that is kept in {0} cannot be read and is asked for anew: {1}", _directory.Path, unreadable.Message);
+            _log.Warning(
+                "Cannot read the meta group's state saved in {0}; the node will fetch it again: {1}",
+                _directory.Path, unreadable.Message);
             return null;
         }
     }
@@ -69,7 +71,9 @@ internal sealed class ClusterWork
         }
         catch (DataDirectoryException refused)
         {
-            _log.Warning("A state of g0 cannot be kept, and is not followed before it can: {0}", refused.Message);
+            _log.Warning(
+                "Cannot save the meta group's new state; the node will not act on it until it is saved: {0}",
+                refused.Message);
             return false;
         }
     }
@@ -133,7 +137,8 @@ internal sealed class ClusterWork
         }
         catch (Exception broken) when (broken is CoreFormatException or ArgumentException)
         {
-            _log.Warning("A message of kind {0} from {1} cannot be read: {2}", peerMessage.Kind, peerMessage.Peer, broken.Message);
+            _log.Warning(
+                "Cannot read a message of kind {0} from {1}: {2}", peerMessage.Kind, peerMessage.Peer, broken.Message);
         }
 
         return true;

@@ -58,11 +58,11 @@ internal sealed class NodeOperator(ShardedKvExtension node) : IClusterOperator
         {
             return await Task.WhenAny(answer, node.Ended).ConfigureAwait(false) == answer
                 ? await answer.ConfigureAwait(false)
-                : silence($"the node has ended: {await node.Ended.ConfigureAwait(false)}");
+                : silence($"the node has stopped: {await node.Ended.ConfigureAwait(false)}");
         }
         catch (AskTimeoutException)
         {
-            return silence("the node's actor does not answer");
+            return silence("the node's actor did not answer");
         }
     }
 }

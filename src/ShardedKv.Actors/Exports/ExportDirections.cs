@@ -12,7 +12,7 @@ internal static class ExportDirections
     {
         if (meta is null || meta.Configurations.IsEmpty)
         {
-            asker.Tell(new ExportAnswer.Later("This node knows no configuration yet."));
+            asker.Tell(new ExportAnswer.Later("This node has not received the cluster's configuration yet."));
         }
         else if (meta.LastConfiguration().Shards.FirstOrDefault(assigned => assigned.Shard == query.Shard) is not { } shard)
         {

@@ -16,7 +16,7 @@ internal sealed record ExportRead(ConfirmExport Export, ReplicaSpec Spec, GroupS
     {
         { LeaderHint: { } leader } when leader != Spec.Replica && Spec.ReplicaLocations.NodeOf(leader) is { } node =>
             new ExportAnswer.Elsewhere(ExportDirections.HttpAddressOf(node, meta)),
-        { Kind: RefusalKind.Busy } => new ExportAnswer.Later("Too many reads wait at this node's replica."),
-        _ => new ExportAnswer.Later("This node's replica has stopped, or its group has no leader that it knows of."),
+        { Kind: RefusalKind.Busy } => new ExportAnswer.Later("Too many reads are waiting at this node's replica."),
+        _ => new ExportAnswer.Later("This node's replica has stopped, or it knows no leader for its group."),
     });
 }

@@ -153,7 +153,8 @@ internal sealed class GatheringActor(
     private void Begin(ImmutableArray<FirstNode> nodes)
     {
         Timers.CancelAll();
-        _log.Info("The first nodes are {0}", string.Join(", ", nodes.Select(node => $"{node.Name}@{node.Address}")));
+        _log.Info(
+            "The bootstrap nodes are {0}", string.Join(", ", nodes.Select(node => $"{node.Name}@{node.Address}")));
         _node = start(nodes);
         Context.Watch(_node);
         _lookout = new PeerLookout(_post, _node);

@@ -50,7 +50,7 @@ internal sealed class GatheringPost(IActorContext context, GatheringOptions opti
         }
         else if (Failure is null)
         {
-            Failure = $"looking for nodes fails: {found.Failure}";
+            Failure = $"node discovery failed: {found.Failure}";
             log.Warning("{0}", Failure);
         }
     }
@@ -64,7 +64,7 @@ internal sealed class GatheringPost(IActorContext context, GatheringOptions opti
         }
         else
         {
-            log.Warning("'{0}' is no address of a node", address);
+            log.Warning("'{0}' is not a valid node address", address);
         }
     }
 
@@ -77,7 +77,8 @@ internal sealed class GatheringPost(IActorContext context, GatheringOptions opti
         }
         catch (JsonException unreadable)
         {
-            log.Warning("A message of {0} cannot be read: {1}", context.Sender.Path.Address, unreadable.Message);
+            log.Warning(
+                "Cannot read a bootstrap message from {0}: {1}", context.Sender.Path.Address, unreadable.Message);
             return null;
         }
     }

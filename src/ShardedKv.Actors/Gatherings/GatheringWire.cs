@@ -13,12 +13,15 @@ internal static class GatheringWire
 
     /// <exception cref="JsonException">The text is no such message.</exception>
     public static (FirstNode From, GatheringMessage Message) Decode(string text) =>
-        JsonSerializer.Deserialize<Envelope>(text, Json) is { From.Name.Value.Length: > 0 } envelope ? (envelope.From, envelope.Message) : throw new JsonException("nobody is named as its sender");
+        JsonSerializer.Deserialize<Envelope>(text, Json) is { From.Name.Value.Length: > 0 } envelope
+            ? (envelope.From, envelope.Message)
+            : throw new JsonException("the message has no sender");
 
     public static string Encode(GatheringRecord record) => JsonSerializer.Serialize(record, Json);
 
     /// <exception cref="JsonException">The text is no record.</exception>
-    public static GatheringRecord DecodeRecord(string text) => JsonSerializer.Deserialize<GatheringRecord>(text, Json) ?? throw new JsonException("null is no record");
+    public static GatheringRecord DecodeRecord(string text) => JsonSerializer.Deserialize<GatheringRecord>(text, Json)
+        ?? throw new JsonException("the record is null");
 
     private sealed record Envelope(FirstNode From, [property: JsonPropertyName("Letter")] GatheringMessage Message);
 }

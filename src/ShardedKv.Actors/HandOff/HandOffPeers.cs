@@ -21,7 +21,8 @@ internal sealed class HandOffPeers(ReplicaSpec spec, GroupStore store, IActorRef
         }
         catch (CoreFormatException broken)
         {
-            log.Warning("Group {0}: a hand-off message of {1} cannot be read: {2}", spec.Group, sent.From, broken.Message);
+            log.Warning(
+                "Group {0}: cannot read a hand-off message from {1}: {2}", spec.Group, sent.From, broken.Message);
             return null;
         }
     }

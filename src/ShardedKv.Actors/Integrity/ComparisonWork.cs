@@ -28,7 +28,7 @@ internal sealed class ComparisonWork(PeerTable peers, ILoggingAdapter log, Actio
         }
         catch (InvalidProtocolBufferException broken)
         {
-            log.Warning("The state reports of {0} cannot be read: {1}", peerMessage.Peer, broken.Message);
+            log.Warning("Cannot read the state hashes sent by {0}: {1}", peerMessage.Peer, broken.Message);
             return;
         }
 
@@ -58,7 +58,9 @@ internal sealed class ComparisonWork(PeerTable peers, ILoggingAdapter log, Actio
                 withdraw(group, differs);
                 break;
             case StateVerdict.OthersDiffer others:
-                log.Error("Group {0}: the state of {1} at {2} is not that of the majority", group, string.Join(", ", others.Replicas), others.At);
+                log.Error(
+                    "Group {0}: the state of {1} at {2} differs from that of the majority",
+                    group, string.Join(", ", others.Replicas), others.At);
                 break;
             case StateVerdict.Undecided undecided:
                 log.Error(

@@ -33,7 +33,9 @@ internal sealed record EventHead(int SerializerId, string SerializerManifest, st
     {
         if (bytes.Length < FixedBytes || bytes[0] != Format)
         {
-            throw new FormatException(bytes.Length == 0 ? "an event without a head" : $"an event of format {bytes[0]}; this version reads {Format}");
+            throw new FormatException(bytes.Length == 0
+                ? "an event has no header"
+                : $"an event has format {bytes[0]}, but this version reads format {Format}");
         }
 
         var rest = bytes[FixedBytes..];
@@ -54,7 +56,8 @@ internal sealed record EventHead(int SerializerId, string SerializerManifest, st
         var bytes = Utf8.GetByteCount(text);
         return bytes <= ushort.MaxValue
             ? sizeof(ushort) + bytes
-            : throw new ArgumentException($"a manifest or writer of {bytes} bytes; {ushort.MaxValue} is the most");
+            : throw new ArgumentException(
+                $"the manifest or writer id has {bytes} bytes, but the limit is {ushort.MaxValue}");
     }
 
     private static void Put(string text, ref Span<byte> rest)
@@ -68,7 +71,7 @@ internal sealed record EventHead(int SerializerId, string SerializerManifest, st
     {
         if (rest.Length < sizeof(ushort) || rest.Length - sizeof(ushort) < BinaryPrimitives.ReadUInt16LittleEndian(rest))
         {
-            throw new FormatException("an event's head that ends too early");
+            throw new FormatException("an event's header is truncated");
         }
 
         var bytes = BinaryPrimitives.ReadUInt16LittleEndian(rest);

@@ -45,16 +45,17 @@ internal static class NodeJournal
         {
             throw new SettingsException(
                 JournalKind.Key,
-                $"is '{kind}', but the data directory '{directory.Path}' has its events in '{recorded}'; set it to {recorded}, "
-                + "or let the node join anew with an empty directory");
+                $"is '{kind}', but the data directory '{directory.Path}' uses the journal '{recorded}'; "
+                + $"set it to {recorded}, or rejoin the node with an empty data directory");
         }
 
         if (recorded is null && kind == JournalKind.SegmentedLog && directory.ReplicaRecords.Count > 0)
         {
             throw new SettingsException(
                 JournalKind.Key,
-                $"is '{kind}', but the data directory '{directory.Path}' has replicas with events elsewhere; set it to what they were written "
-                + "with (sqlite, postgresql or application), or let the node join anew with an empty directory");
+                $"is '{kind}', but the replicas in the data directory '{directory.Path}' use another journal; set it "
+                + "to the kind that they were written with (sqlite, postgresql or application), "
+                + "or rejoin the node with an empty data directory");
         }
     }
 
@@ -72,8 +73,8 @@ internal static class NodeJournal
             throw new DataDirectoryException(
                 DataDirectoryRefusal.Damaged,
                 settings.Directory,
-                "it has no segment, and the node's replicas had their events there",
-                $"Correct {SegmentedLogSettings.Section}.directory, or let the node join anew with an empty data directory");
+                "it has no segment files, although this node's replicas stored their events there",
+                $"Correct {SegmentedLogSettings.Section}.directory, or rejoin the node with an empty data directory");
         }
 
         SegmentedLog.Open(settings.Directory, settings.Options).Dispose();
@@ -88,8 +89,9 @@ internal static class NodeJournal
         {
             throw new SettingsException(
                 JournalKind.Key,
-                $"is '{kind}', but the application's DataOptionsSetup sends the events of all SQL journals into its own database, this node's too; "
-                + "name the journal that it is for in a MultiDataOptionsSetup instead, or take segmented-log here");
+                $"is '{kind}', but the application's DataOptionsSetup sends the events of all SQL journals, including "
+                + "this node's, to the application's database; "
+                + "use a MultiDataOptionsSetup that names the application's journal, or set this to segmented-log");
         }
 
         if (kind == JournalKind.Sqlite)

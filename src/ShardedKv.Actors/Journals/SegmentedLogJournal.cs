@@ -129,7 +129,8 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
             if (events.CutBytes > 0)
             {
                 _log.Info(
-                    "The log in {0} ended in {1} bytes of a write that was cut short and never acknowledged",
+                    "The log in {0} ended with an incomplete write of {1} bytes, "
+                    + "which was never acknowledged and is discarded",
                     _directory,
                     events.CutBytes);
             }
@@ -142,7 +143,8 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
         catch (Exception failure) when (failure is LogException or Settings.SettingsException)
         {
             _failure = failure;
-            _log.Error(failure, "The journal did not start and fails everything: {0}", failure.Message);
+            _log.Error(
+                failure, "The journal failed to start, so all its reads and writes will fail: {0}", failure.Message);
         }
     }
 
@@ -165,7 +167,7 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
             var failure = _events is { } events ? events.Status.Failure : _failure;
             if (failure is not null && JournalFailures.EndOf(failure) == LifeEnd.ResourceShortage)
             {
-                _log.Warning("The journal is opened again after this failure: {0}", ResourceShortage.Describe(failure));
+                _log.Warning("Reopening the journal after this failure: {0}", ResourceShortage.Describe(failure));
                 _failure = failure;
                 Close();
                 Open();

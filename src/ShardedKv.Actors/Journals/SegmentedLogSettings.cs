@@ -22,7 +22,8 @@ internal sealed record SegmentedLogSettings(string Directory, SegmentedLogOption
         var directory = config.GetString("directory", "").Trim();
         if (directory.Length == 0)
         {
-            throw new SettingsException(read.Path("directory"), "must be set; name a directory of this journal's own");
+            throw new SettingsException(
+                read.Path("directory"), "must be set to a directory that only this journal uses");
         }
 
         return new SegmentedLogSettings(directory, ReadOptions(read), read.Text("serializer") is { Length: > 0 } name ? name : null);

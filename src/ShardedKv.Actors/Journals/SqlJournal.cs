@@ -69,7 +69,8 @@ internal sealed class SqlJournal(Config config) : SqlWriteJournal(Bounded(config
     {
         if (_unsynced is { } failure)
         {
-            throw new InvalidOperationException("A sync of this journal failed before, and what came after it may be on no disk", failure);
+            throw new InvalidOperationException(
+                "An earlier sync of this journal failed, so later writes may not be durable", failure);
         }
     }
 }

@@ -30,8 +30,8 @@ internal static class SqliteJournalFile
                 throw new DataDirectoryException(
                     DataDirectoryRefusal.Unwritable,
                     path,
-                    $"SQLite {connection.ServerVersion}, as this application has it, does not sync its commits",
-                    "Reference SQLitePCLRaw.bundle_e_sqlite3, or take another sharded-kv.journal.kind");
+                    $"the application's build of SQLite {connection.ServerVersion} does not sync its commits to disk",
+                    "Reference SQLitePCLRaw.bundle_e_sqlite3, or choose another sharded-kv.journal.kind");
             }
         }
         catch (SqliteException failure)
@@ -59,7 +59,8 @@ internal static class SqliteJournalFile
             connection.Open();
             if (First(connection, "PRAGMA quick_check(1)") is string and not "ok" and var damage)
             {
-                throw new DataDirectoryException(DataDirectoryRefusal.Damaged, path, damage, "Let the node join anew with an empty directory");
+                throw new DataDirectoryException(
+                    DataDirectoryRefusal.Damaged, path, damage, "Rejoin the node with an empty data directory");
             }
 
             First(connection, "PRAGMA synchronous = FULL");
@@ -71,13 +72,16 @@ internal static class SqliteJournalFile
 
             if (First(connection, "PRAGMA wal_checkpoint(TRUNCATE)") is not 0L)
             {
-                throw new DataDirectoryException(DataDirectoryRefusal.Unwritable, path, "another program reads it", "End that program, and repeat");
+                throw new DataDirectoryException(
+                    DataDirectoryRefusal.Unwritable, path, "another program is reading it",
+                    "Close that program and try again");
             }
         }
         catch (SqliteException failure)
         {
             throw new DataDirectoryException(
-                DataDirectoryRefusal.Unwritable, path, failure.Message, "Check the disk, or let the node join anew with an empty directory", failure);
+                DataDirectoryRefusal.Unwritable, path, failure.Message,
+                "Check the disk, or rejoin the node with an empty data directory", failure);
         }
     }
 
@@ -97,7 +101,7 @@ internal static class SqliteJournalFile
             throw new DataDirectoryException(
                 DataDirectoryRefusal.Unwritable,
                 connection.DataSource,
-                $"SQLite keeps it in the journal mode '{mode}', in which a power cut may undo what was acknowledged",
+                $"SQLite uses the journal mode '{mode}' for it, in which a power failure can lose acknowledged writes",
                 "Put it on a local disk");
         }
     }

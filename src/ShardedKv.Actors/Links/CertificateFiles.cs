@@ -36,7 +36,10 @@ internal sealed class CertificateFiles
         }
         catch (Exception failure) when (IsOfFiles(failure))
         {
-            throw new SettingsException($"{TlsSettings.Section}.certificate", $"{settings.Certificate}, its key and {settings.Authority} cannot be used: {failure.Message}");
+            throw new SettingsException(
+                $"{TlsSettings.Section}.certificate",
+                $"cannot load the certificate {settings.Certificate}, its key or the authority {settings.Authority}: "
+                + $"{failure.Message}");
         }
 
         WarnOfExpiry();
@@ -75,7 +78,7 @@ internal sealed class CertificateFiles
 
             (_current, _used, _refused) = (loaded, contents, null);
             _log.Info(
-                "New connections between nodes have the new certificate of {0}, valid until {1:u}.",
+                "Loaded the new certificate from {0}, valid until {1:u}. New connections between nodes will use it.",
                 _settings.Certificate, _current.Expiry.At);
         }
         catch (Exception failure) when (IsOfFiles(failure))
@@ -85,7 +88,7 @@ internal sealed class CertificateFiles
             {
                 _refused = contents;
                 _log.Warning(
-                    "The new certificate of {0} cannot be used, and the one before stays in use, until {1:u}: {2}",
+                    "Cannot use the new certificate in {0}; the previous one, valid until {1:u}, stays in use: {2}",
                     _settings.Certificate, _current.Expiry.At, failure.Message);
             }
         }

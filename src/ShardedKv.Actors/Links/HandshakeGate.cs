@@ -44,7 +44,7 @@ internal sealed class HandshakeGate(string port, SparseLog log, TimeProvider? cl
 
         if (surplus is not null)
         {
-            Close(surplus, $"more than {HandshakesMax} connections had not finished their handshake");
+            Close(surplus, $"more than {HandshakesMax} connections were waiting to finish their handshake");
         }
 
         return handshake;

@@ -20,7 +20,9 @@ internal readonly record struct LinkAddress(string Host, int Port)
         return Uri.CheckHostName(host) != UriHostNameType.Unknown
             && int.TryParse(text.AsSpan(colon + 1), NumberStyles.None, CultureInfo.InvariantCulture, out var port) && port is > 0 and <= IPEndPoint.MaxPort
             ? new LinkAddress(host, port)
-            : throw new LinkException($"'{text}' is no address of a node's links, which is host:port. Look at public-host and public-port in the {LinkSettings.Section} of that node.");
+            : throw new LinkException(
+                $"'{text}' is not a valid link address (host:port). "
+                + $"Check public-host and public-port in that node's {LinkSettings.Section}.");
     }
 
     public override string ToString() =>

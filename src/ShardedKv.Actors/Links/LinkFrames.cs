@@ -42,7 +42,7 @@ internal static class LinkFrames
         buffer.Slice(0, there).CopyTo(bytes);
         if (!bytes[..Math.Min(there, Letters.Length)].SequenceEqual(Letters[..Math.Min(there, Letters.Length)]))
         {
-            throw new PeerProtocolException("it does not begin as a node's does");
+            throw new PeerProtocolException("it does not speak the node link protocol");
         }
 
         if (there < OpeningBytes)
@@ -52,7 +52,9 @@ internal static class LinkFrames
 
         if (bytes[4] > Newest || bytes[5] < Oldest)
         {
-            throw new PeerProtocolException($"it speaks the versions {bytes[4]} to {bytes[5]} of the links' protocol, this node {Oldest} to {Newest}");
+            throw new PeerProtocolException(
+                $"it supports link protocol versions {bytes[4]} to {bytes[5]}, "
+                + $"but this node supports {Oldest} to {Newest}");
         }
 
         buffer = buffer.Slice(OpeningBytes);
@@ -87,7 +89,7 @@ internal static class LinkFrames
         var length = BinaryPrimitives.ReadUInt32LittleEndian(header);
         if (length > bytesMax)
         {
-            throw new PeerProtocolException($"it sent a frame of {length} bytes, and the most is {bytesMax}");
+            throw new PeerProtocolException($"it sent a frame of {length} bytes, but the limit is {bytesMax}");
         }
 
         if (buffer.Length < HeaderBytes + length)

@@ -88,7 +88,9 @@ public sealed class LinkNetwork
         {
             if (!_listening.TryAdd(links.Node, links))
             {
-                throw new LinkException($"A node of this network is called {links.Node} already. Give each a name of its own, and end a node before it starts again.");
+                throw new LinkException(
+                    $"This network already has a node named {links.Node}. Give each node its own name, "
+                    + "and stop a node before you start it again.");
             }
         }
     }
@@ -132,7 +134,10 @@ public sealed class LinkNetwork
             }
             catch (TimeoutException silence)
             {
-                throw new LinkException($"No node takes links at {address}: no answer within {TcpLinks.ConnectTime.TotalSeconds:0} s. The network is cut there.", silence);
+                throw new LinkException(
+                    $"Cannot connect to a node at {address}: no answer within {TcpLinks.ConnectTime.TotalSeconds:0} s. "
+                    + "The network is partitioned.",
+                    silence);
             }
         }
     }
@@ -146,7 +151,7 @@ public sealed class LinkNetwork
         {
             if (from.IsKilled)
             {
-                throw new LinkException($"{from.Node} was killed, and connects to nobody.");
+                throw new LinkException($"{from.Node} was killed and cannot open connections.");
             }
 
             var name = address.StartsWith(Scheme, StringComparison.Ordinal) ? address[Scheme.Length..] : "";
@@ -156,7 +161,9 @@ public sealed class LinkNetwork
             }
 
             var to = _listening.GetValueOrDefault(name)
-                ?? throw new LinkException($"No node takes links at '{address}' in this network in memory. All nodes of a cluster have to be in the same one.");
+                ?? throw new LinkException(
+                    $"Cannot connect to a node at '{address}' in this in-memory network. "
+                    + "All nodes of a cluster must use the same network.");
             var connection = new MemoryConnection(from, to, Forget);
             _connections.Add(connection);
             return (connection, null);

@@ -56,7 +56,8 @@ internal sealed record LinkSettings
     {
         "" => null,
         var text when Uri.CheckHostName(text) != UriHostNameType.Unknown => text,
-        var text => throw new SettingsException(read.Path(key), $"'{text}' is no IP address and no host name; the port stands in a setting of its own"),
+        var text => throw new SettingsException(
+            read.Path(key), $"'{text}' is not an IP address or a host name; the port has a separate setting"),
     };
 
     private static int? PortOf(SettingsReader read, string key, int min) => read.Text(key) == "auto" ? null : read.Int(key, min, IPEndPoint.MaxPort);

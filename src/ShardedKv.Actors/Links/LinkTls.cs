@@ -55,7 +55,7 @@ internal sealed class LinkTls(CertificateFiles files, bool checksHostNames, bool
             cancellation).ConfigureAwait(false);
         if (welcomes && !await IsWelcomeAsync(tls, cancellation).ConfigureAwait(false))
         {
-            throw new AuthenticationException("it does not let this node in, and its log says why");
+            throw new AuthenticationException("it rejected this node; see its log for the reason");
         }
     });
 

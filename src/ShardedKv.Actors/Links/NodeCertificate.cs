@@ -42,7 +42,7 @@ internal sealed class NodeCertificate
         trusted.ImportFromPem(Encoding.UTF8.GetString(authority));
         if (trusted.Count == 0)
         {
-            throw new CryptographicException("The authority's file has no certificate in PEM.");
+            throw new CryptographicException("The authority file contains no PEM certificate.");
         }
 
         var authorities = new Authorities(trusted, between);
@@ -92,7 +92,8 @@ internal sealed class NodeCertificate
     private static (X509Certificate2 Own, X509Certificate2Collection Between) FromPfx(byte[] file, string password)
     {
         var all = X509CertificateLoader.LoadPkcs12Collection(file, password);
-        var own = all.FirstOrDefault(certificate => certificate.HasPrivateKey) ?? throw new CryptographicException("The certificate's file has no private key.");
+        var own = all.FirstOrDefault(certificate => certificate.HasPrivateKey)
+            ?? throw new CryptographicException("The certificate file contains no private key.");
         return (own, all);
     }
 
@@ -102,14 +103,16 @@ internal sealed class NodeCertificate
         if (now > own.NotAfter || now < own.NotBefore)
         {
             throw new CryptographicException(
-                $"The certificate is valid from {own.NotBefore.ToUniversalTime():u} "
-                + $"to {own.NotAfter.ToUniversalTime():u}, and it is {now:u}.");
+                $"The certificate is valid from {own.NotBefore.ToUniversalTime():u} to "
+                + $"{own.NotAfter.ToUniversalTime():u}, but the time is now {now:u}.");
         }
 
         var uses = own.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault()?.EnhancedKeyUsages.Cast<Oid>().Select(use => use.Value).ToArray();
         if (uses is not null && !(uses.Contains(Authorities.ServerUse) && uses.Contains(Authorities.ClientUse)))
         {
-            throw new CryptographicException("The certificate has to allow server and client authentication: nodes connect to each other both ways.");
+            throw new CryptographicException(
+                "The certificate must allow both server and client authentication, "
+                + "because nodes connect to each other in both directions.");
         }
     }
 }

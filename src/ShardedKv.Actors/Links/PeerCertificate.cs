@@ -15,7 +15,7 @@ internal static class PeerCertificate
     {
         if (certificate is not X509Certificate2 shown || errors.HasFlag(SslPolicyErrors.RemoteCertificateNotAvailable))
         {
-            return "it shows no certificate";
+            return "it presented no certificate";
         }
 
         using var chain = new X509Chain { ChainPolicy = trust.Policy() };
@@ -23,12 +23,12 @@ internal static class PeerCertificate
         chain.Build(shown);
         if (trust.Fault(chain) is { } fault)
         {
-            return $"its certificate, of {Shown(shown.Subject)}, is not trusted: {fault}";
+            return $"its certificate ({Shown(shown.Subject)}) is not trusted: {fault}";
         }
 
         return checksHostNames && errors.HasFlag(SslPolicyErrors.RemoteCertificateNameMismatch)
-            ? $"its certificate, of {Shown(shown.Subject)}, does not name the host that it was reached by, "
-                + $"as {TlsSettings.Section}.check-host-names asks for"
+            ? $"its certificate ({Shown(shown.Subject)}) does not match the host name used to reach it, "
+                + $"which {TlsSettings.Section}.check-host-names requires"
             : null;
     }
 

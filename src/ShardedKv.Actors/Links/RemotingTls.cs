@@ -72,7 +72,7 @@ public static class RemotingTls
                 var refusal = PeerCertificate.Refusal(certificate, chain, errors, checksHostNames, trust);
                 if (refusal is not null)
                 {
-                    log.Warning("Akka.Remote does not speak with {0}: {1}.", peer, refusal);
+                    log.Warning("Akka.Remote rejected the connection with {0}: {1}.", peer, refusal);
                 }
 
                 return refusal is null;

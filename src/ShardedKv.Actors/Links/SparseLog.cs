@@ -27,6 +27,6 @@ internal sealed class SparseLog(ILoggingAdapter log, TimeProvider? clock = null)
             (unsaid, _unsaid, _last) = (_unsaid, 0, now);
         }
 
-        log.Warning("{0}{1}", text, unsaid == 0 ? "" : $" (and {unsaid} more like it since the last line)");
+        log.Warning("{0}{1}", text, unsaid == 0 ? "" : $" ({unsaid} similar messages were suppressed)");
     }
 }

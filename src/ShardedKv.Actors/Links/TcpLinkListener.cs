@@ -53,17 +53,18 @@ internal sealed class TcpLinkListener : IAsyncDisposable
         {
             var socket = Bind(address, port: 0);
             log.Warning(
-                "The other nodes' links come in at port {0}, until this node ends: port {1} of {2} cannot be had ({3}). For one that stays, name a free one in {4}.port.",
+                "Listening for node links on port {0} until this node stops, "
+                + "because port {1} on {2} is not available ({3}). To use a fixed port, set {4}.port to a free one.",
                 ((IPEndPoint)socket.LocalEndPoint!).Port, settings.Port, address, taken.Message, LinkSettings.Section);
             return socket;
         }
         catch (SocketException failure)
         {
             throw new LinkException(
-                $"Port {settings.Port} of {address}, wanted for the other nodes' links, cannot be listened on: {failure.Message}. "
+                $"Cannot listen for node links on port {settings.Port} of {address}: {failure.Message}. "
                 + (failure.SocketErrorCode == SocketError.AddressNotAvailable
-                    ? $"Name an address of this machine in {LinkSettings.Section}.host."
-                    : $"Stop what listens there, or name another one in {LinkSettings.Section}.port."),
+                    ? $"Set {LinkSettings.Section}.host to an address of this machine."
+                    : $"Stop the program that uses the port, or set {LinkSettings.Section}.port to another one."),
                 failure);
         }
     }
@@ -98,7 +99,10 @@ internal sealed class TcpLinkListener : IAsyncDisposable
         }
         catch (SocketException failure)
         {
-            throw new LinkException($"'{host}', where the other nodes' links are to come in, has no address: {failure.Message}. Name one of this machine in {LinkSettings.Section}.host.", failure);
+            throw new LinkException(
+                $"Cannot resolve '{host}', the host to listen on for node links: {failure.Message}. "
+                + $"Set {LinkSettings.Section}.host to an address of this machine.",
+                failure);
         }
     }
 
@@ -118,7 +122,7 @@ internal sealed class TcpLinkListener : IAsyncDisposable
             }
             catch (Exception failure)
             {
-                _log.Warning($"A node's connection could not be taken: {failure.Message}. Others are, as soon as that is over.");
+                _log.Warning($"Cannot accept a connection from a node: {failure.Message}. The node keeps trying.");
                 await Task.Delay(Pause, _end.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
@@ -134,7 +138,7 @@ internal sealed class TcpLinkListener : IAsyncDisposable
         {
             // Mostly it has ended already. A thread that cannot start must not end the listener either.
             socket.Dispose();
-            _log.Warning($"A connection to the nodes' links ended before it was one: {failure.Message}");
+            _log.Warning($"A connection to the link port ended before it was set up: {failure.Message}");
         }
     }
 }

@@ -110,21 +110,35 @@ internal sealed class TcpLinks : ILinkTransport
         }
     }
 
-    private LinkException NoLink(string address, Exception failure) => failure is SocketException or OperationCanceledException
-        ? new LinkException(
-            $"No node takes links at {address}: {(failure is SocketException ? failure.Message : $"no answer within {ConnectTimeMax.TotalSeconds:0} s")}. "
-            + $"If that node runs, let the port through the firewalls, or set public-host and public-port in its {LinkSettings.Section}.", failure)
-        : new LinkException(
+    private LinkException NoLink(string address, Exception failure)
+    {
+        if (failure is SocketException or OperationCanceledException)
+        {
+            var cause = failure is SocketException
+                ? failure.Message
+                : $"no answer within {ConnectTimeMax.TotalSeconds:0} s";
+            return new LinkException(
+                $"Cannot connect to a node at {address}: {cause}. If that node is running, open the port in the "
+                + $"firewall, or set public-host and public-port in its {LinkSettings.Section}.",
+                failure);
+        }
+
+        return new LinkException(
             _tls is null
-                ? $"The connection to the node at {address} ended at once: {failure.Message}"
-                : $"The node at {address} and this one do not trust each other: {failure.Message}. {TlsSettings.Section} has to be set on all nodes, with certificates of one authority.", failure);
+                ? $"The connection to the node at {address} closed immediately: {failure.Message}"
+                : $"The TLS handshake with the node at {address} failed: {failure.Message}. "
+                    + $"Set {TlsSettings.Section} on all nodes, with certificates from the same authority.",
+            failure);
+    }
 
     private void Take(Socket socket, Action<LinkPipe> accept)
     {
         var peer = $"{socket.RemoteEndPoint}";
         if (_open.Count >= ConnectionsMax)
         {
-            _strangers.Warning($"{ConnectionsMax} connections between nodes are open, and one more, from {peer}, was closed. Let nobody but nodes reach this port.");
+            _strangers.Warning(
+                $"Closed a connection from {peer}, because the limit of {ConnectionsMax} connections between nodes is "
+                + "reached. Only nodes should be able to reach this port.");
             socket.Dispose();
             return;
         }
@@ -155,8 +169,10 @@ internal sealed class TcpLinks : ILinkTransport
             End(stream.Socket);
             if (Volatile.Read(ref _isOver) == 0)
             {
-                var cause = failure is OperationCanceledException ? $"it did not speak TLS within {ConnectTimeMax.TotalSeconds:0} s" : failure.Message;
-                _strangers.Warning($"{peer} was not let in as a node: {cause}");
+                var cause = failure is OperationCanceledException
+                    ? $"it did not complete the TLS handshake within {ConnectTimeMax.TotalSeconds:0} s"
+                    : failure.Message;
+                _strangers.Warning($"Rejected a connection from {peer} on the link port: {cause}");
             }
         }
     }

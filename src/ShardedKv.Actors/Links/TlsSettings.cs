@@ -31,13 +31,16 @@ internal sealed record TlsSettings(string Certificate, string Key, string Passwo
         if (settings.Certificate.Length > 0)
         {
             return settings.Authority.Length > 0 ? settings : throw new SettingsException(
-                read.Path("authority"), "must be set: name the PEM file of the authority that your nodes' certificates come from. Only nodes with one of its certificates are let in");
+                read.Path("authority"),
+                "must be set to the PEM file of the certificate authority that issues your nodes' certificates. "
+                + "Only nodes with a certificate from that authority are accepted");
         }
 
         return settings.Key.Length + settings.Password.Length + settings.Authority.Length == 0 ? null : throw new SettingsException(
-            read.Path("certificate"), "must be set where other settings of TLS are: without it the nodes' traffic is not encrypted");
+            read.Path("certificate"),
+            "must be set when any other TLS setting is set; without it, traffic between nodes is not encrypted");
     }
 
     /// <summary>Without the password.</summary>
-    public override string ToString() => $"{Certificate}, let in: {Authority}";
+    public override string ToString() => $"{Certificate}, trusted authority: {Authority}";
 }

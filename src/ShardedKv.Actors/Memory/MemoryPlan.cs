@@ -39,6 +39,7 @@ internal sealed record MemoryPlan(long Budget)
         return int.TryParse(text[..^1].TrimEnd(), CultureInfo.InvariantCulture, out var percent)
             && percent is >= 1 and <= 100
             ? new(Math.Max(BudgetMin, available * percent / 100))
-            : throw new SettingsException(read.Path(Setting), $"must be 1% to 100%, or a size; it is '{text}'");
+            : throw new SettingsException(
+                read.Path(Setting), $"must be a percentage from 1% to 100%, or a size, but is '{text}'");
     }
 }

@@ -37,18 +37,18 @@ internal sealed class NodeMemory
             () => Enum.GetValues<MemoryUse>().Select(use =>
                 new Measurement<long>(Clients.Held(use), new("use", use.ToString().ToLowerInvariant()), node)),
             "By",
-            "Memory that is held for clients, by its use");
+            "Memory held for clients, by purpose");
         meter.CreateObservableGauge(
             "shardedkv.memory.clients.limit", () => new Measurement<long>(Clients.BytesMax, node), "By",
-            "The clients' part of the memory budget; beyond it they wait or are answered busy");
+            "The part of the memory budget for clients; above it, requests wait or are answered Busy");
         meter.CreateObservableGauge(
             "shardedkv.memory.logs", () => new Measurement<long>(Logs.Held, node), "By",
-            "Memory that the replicas' logs take");
+            "Memory used by the replicas' Raft logs");
         meter.CreateObservableGauge(
             "shardedkv.memory.heap", () => new Measurement<long>(GC.GetTotalMemory(forceFullCollection: false), node),
-            "By", "The process's managed heap, with its garbage");
+            "By", "Size of the process's managed heap, including uncollected garbage");
         meter.CreateObservableCounter(
             "shardedkv.memory.pause_time", () => new Measurement<double>(GC.GetTotalPauseDuration().TotalSeconds, node),
-            "s", "Time for which the garbage collector has stopped the process");
+            "s", "Total time that the garbage collector has paused the process");
     }
 }

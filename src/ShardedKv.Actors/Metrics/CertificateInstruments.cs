@@ -15,7 +15,7 @@ internal static class CertificateInstruments
                 "shardedkv.certificate.expiry.timestamp",
                 () => new Measurement<long>(files.Current.Expiry.At.ToUnixTimeSeconds(), NodeMeter.TagOf(meter)),
                 "s",
-                "When the node's certificate, or one in its chain, expires first; in seconds since 1970");
+                "Earliest expiry time of the node's certificate or a certificate in its chain, as Unix time");
         }
     }
 }

@@ -10,28 +10,50 @@ internal static class GroupInstruments
     public static void Create(Meter meter, Func<IEnumerable<(GroupId Group, GroupCounters Counters)>> groups)
     {
         var node = NodeMeter.TagOf(meter);
-        Measure("shardedkv.group.has.leader", "{group}", "1 while the replica here knows a leader of its group, itself or another; else 0", t => Flag(t.Leader, LeaderSeen.Other));
-        Measure("shardedkv.group.leads", "{group}", "1 while the replica here leads its group; else 0", t => Flag(t.Leader, LeaderSeen.Here));
-        Count("shardedkv.group.leader.changes", "{change}", "Times that the replica here saw another replica lead its group than before", t => t.LeaderChanges);
-        Count("shardedkv.replica.restarts", "{restart}", "Lives of the replica after its first", t => t.Restarts);
-        Count("shardedkv.stores.withdrawn", "{store}", "Stores of the replica that were damaged or altered, and fetched anew", t => t.StoresWithdrawn);
-        Count("shardedkv.snapshots.made", "{snapshot}", "Snapshots made here for other replicas", t => t.SnapshotsMade);
-        Count("shardedkv.snapshots.fetched", "{snapshot}", "Snapshots that became the replica's store", t => t.SnapshotsFetched);
-        Count("shardedkv.scrub.passes", "{pass}", "Complete passes of the scrub", t => t.ScrubPasses);
-        Count("shardedkv.scrub.read", "By", "Keys and values that the scrub has read", t => t.ScrubBytes);
-        Count("shardedkv.scrub.findings", "{finding}", "Passes of the scrub that found damage or altered rows", t => t.ScrubFindings);
-        Measure("shardedkv.scrub.progress", "1", "Of the pass under way, or of the last one", t => t.ScrubFraction);
         Measure(
-            "shardedkv.scrub.last.pass.timestamp", "s", "When the last complete pass ended, since 1970",
+            "shardedkv.group.has.leader", "{group}",
+            "1 if this node's replica knows the leader of its group, otherwise 0",
+            t => Flag(t.Leader, LeaderSeen.Other));
+        Measure(
+            "shardedkv.group.leads", "{group}",
+            "1 if this node's replica is the leader of its group, otherwise 0", t => Flag(t.Leader, LeaderSeen.Here));
+        Count(
+            "shardedkv.group.leader.changes", "{change}",
+            "Number of leader changes seen by this node's replica", t => t.LeaderChanges);
+        Count("shardedkv.replica.restarts", "{restart}", "Number of times the replica was restarted", t => t.Restarts);
+        Count(
+            "shardedkv.stores.withdrawn", "{store}",
+            "Number of times the replica's store was found damaged or altered and was withdrawn to be fetched again",
+            t => t.StoresWithdrawn);
+        Count(
+            "shardedkv.snapshots.made", "{snapshot}",
+            "Number of snapshots that this replica created for other replicas", t => t.SnapshotsMade);
+        Count(
+            "shardedkv.snapshots.fetched", "{snapshot}",
+            "Number of snapshots that this replica fetched and installed", t => t.SnapshotsFetched);
+        Count("shardedkv.scrub.passes", "{pass}", "Number of completed scrub passes", t => t.ScrubPasses);
+        Count("shardedkv.scrub.read", "By", "Bytes of keys and values read by the scrub", t => t.ScrubBytes);
+        Count(
+            "shardedkv.scrub.findings", "{finding}",
+            "Number of scrub passes that found damaged or altered rows", t => t.ScrubFindings);
+        Measure(
+            "shardedkv.scrub.progress", "1",
+            "Progress of the current or last scrub pass, from 0 to 1", t => t.ScrubFraction);
+        Measure(
+            "shardedkv.scrub.last.pass.timestamp", "s", "End of the last completed scrub pass, as Unix time",
             t => t.ScrubbedAt is > 0 and var at ? at / 1000.0 : null);
-        Measure("shardedkv.shards.arriving", "{shard}", "Shards that are being copied to the group that the replica here leads", t => t.Copies.Length);
-        Measure("shardedkv.shards.arriving.copied", "By", "What has been copied of them", t => t.Copies.Sum(copy => copy.Bytes));
-        Measure("shardedkv.store.size", "By", "The store's file", t => Of(t)?.FileBytes);
-        Measure("shardedkv.store.wal.size", "By", "The write-ahead log of the store's file", t => Of(t)?.WalBytes);
+        Measure(
+            "shardedkv.shards.arriving", "{shard}",
+            "Number of shards being copied to the group that this replica leads", t => t.Copies.Length);
+        Measure(
+            "shardedkv.shards.arriving.copied", "By",
+            "Bytes copied so far of the shards that are moving to the group", t => t.Copies.Sum(copy => copy.Bytes));
+        Measure("shardedkv.store.size", "By", "Size of the store's database file", t => Of(t)?.FileBytes);
+        Measure("shardedkv.store.wal.size", "By", "Size of the store's write-ahead log", t => Of(t)?.WalBytes);
         meter.CreateObservableCounter(
             "shardedkv.store.flushes", () => groups().Select(g => (g.Group, Status: Of(g.Counters))).Where(g => g.Status is not null)
                 .Select(g => new Measurement<long>(g.Status!.Flushes, Tag(g.Group), node)),
-            "{flush}", "Memtables written to the store's file since the store was opened");
+            "{flush}", "Number of memtables flushed to disk since the store was opened");
 
         void Count(string name, string unit, string description, Func<GroupCounters, GroupCounter> tally) => meter.CreateObservableCounter(
             name, () => groups().Select(g => new Measurement<long>(tally(g.Counters).Value, Tag(g.Group), node)), unit, description);

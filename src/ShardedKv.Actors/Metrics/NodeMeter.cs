@@ -25,14 +25,16 @@ internal sealed class NodeMeter : IDisposable
         var tag = TagOf(Meter);
         Meter.CreateObservableGauge(
             "shardedkv.writes.refused", () => new Measurement<int>(Volatile.Read(ref _refused), tag), "{node}",
-            "1 while the node's disk has no room for writes; its groups are led elsewhere as long as a majority has some");
+            "1 if the node's disk has too little free space for writes, otherwise 0");
         Meter.CreateObservableGauge(
             "shardedkv.replicas.down",
             () => _down.Select(end => new Measurement<int>(end.Value, new("reason", end.Key.ToString()), tag)),
             "{replica}",
-            "Replicas of this node that are not running, by what ended them");
-        Meter.CreateObservableGauge("shardedkv.disk.free", FreeBytes, "By", "Room on the data directory's disk");
-        Meter.CreateObservableGauge("shardedkv.store.memtables", () => new Measurement<long>(memory.MemtableBytes, tag), "By", "Held by the memtables of all stores");
+            "Number of this node's replicas that are not running, by cause");
+        Meter.CreateObservableGauge("shardedkv.disk.free", FreeBytes, "By", "Free space on the data directory's disk");
+        Meter.CreateObservableGauge(
+            "shardedkv.store.memtables", () => new Measurement<long>(memory.MemtableBytes, tag), "By",
+            "Memory used by the memtables of all stores");
         Requests = new RequestInstruments(Meter);
         LogInstruments.Create(Meter, log);
         GroupInstruments.Create(Meter, () => _groups.OrderBy(group => group.Key).Select(group => (group.Key, group.Value)));

@@ -22,10 +22,12 @@ internal sealed class RequestInstruments
     {
         _node = [.. meter.Tags ?? []];
         _duration = meter.CreateHistogram(
-            "shardedkv.request.duration", "s", "From a request's arrival at this node to its answer", null, new InstrumentAdvice<double> { HistogramBucketBoundaries = _bounds });
+            "shardedkv.request.duration", "s",
+            "Time from a request's arrival at this node until its reply",
+            null, new InstrumentAdvice<double> { HistogramBucketBoundaries = _bounds });
         meter.CreateObservableGauge(
             "shardedkv.requests.waiting", () => new Measurement<int>(Volatile.Read(ref _waiting), _node), "{request}",
-            "Requests that came to this node and have no answer yet, watches included");
+            "Number of requests on this node that are waiting for a reply, including watches");
     }
 
     /// <summary>How many have no answer yet.</summary>

@@ -32,7 +32,7 @@ internal sealed class ClusterLog
             "shardedkv.peer.missing",
             () => _isUp.Select(peer => new Measurement<int>(peer.Value ? 0 : 1, new("peer", peer.Key.Value), node)),
             "{node}",
-            "1 while this node is not connected to that other node of the cluster; else 0");
+            "1 if this node is not connected to the given peer, otherwise 0");
     }
 
     public void Hear(PeerSeen seen) => _changes.Hear(seen.Peer.Node, seen.Disk.IsStopping);

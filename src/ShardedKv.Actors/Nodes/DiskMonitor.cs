@@ -53,11 +53,14 @@ internal sealed class DiskMonitor(
             meter.Refused(_watch.Shortage is not null);
             if (_watch.Shortage is { } shortage)
             {
-                log.Error("{0}. Until then other nodes lead its groups, and a group refuses writes when a majority of its nodes has no room", shortage);
+                log.Error(
+                    "{0}. Until then, other nodes lead this node's groups. "
+                    + "A group refuses writes unless a majority of its nodes has free space",
+                    shortage);
             }
             else
             {
-                log.Warning("The disk of this node has room again");
+                log.Warning("The disk of this node has enough free space again");
             }
         }
 
@@ -100,7 +103,7 @@ internal sealed class DiskMonitor(
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            log.Warning("The room on the disk of {0} cannot be found out: {1}", path, failure.Message);
+            log.Warning("Cannot determine the free space on the disk of {0}: {1}", path, failure.Message);
             return null;
         }
     }

@@ -68,7 +68,8 @@ internal sealed class EntryWork(ClusterEntry entry, DataDirectory directory, Pee
         catch (Exception failure) when (ResourceShortage.IsCauseOf(failure))
         {
             _unsaved = record;
-            log.Error("The cluster's record is not saved yet, and is tried again: {0}", ResourceShortage.Describe(failure));
+            log.Error(
+                "Cannot save the bootstrap record; the node will try again: {0}", ResourceShortage.Describe(failure));
             return;
         }
 
@@ -89,17 +90,23 @@ internal sealed class EntryWork(ClusterEntry entry, DataDirectory directory, Pee
                     peers.Tell(send.To, new PeerMessage(send.To, PeerMessageKind.Bootstrap, BootstrapCodec.Encode(send.Record)));
                     break;
                 case Bootstrapped { Record: var record }:
-                    log.Info("Cluster {0} with the meta group on {1}", record.Cluster, string.Join(", ", record.Members.Select(m => m.Name)));
+                    log.Info(
+                        "This node belongs to cluster {0}, whose meta group started on {1}",
+                        record.Cluster, string.Join(", ", record.Members.Select(m => m.Name)));
                     entered(record);
                     break;
                 case ClusterIsThere there:
-                    log.Info("{0} is of cluster {1}, and the data directory here is empty: this node waits to be taken in as a new one", there.Member, there.Cluster);
+                    log.Info(
+                        "{0} already belongs to cluster {1}, and this node's data directory is empty: "
+                        + "waiting to be admitted as a new node",
+                        there.Member, there.Cluster);
                     break;
                 case RefuseBootstrap refuse:
-                    log.Error("This node cannot go on as it is set up: {0}", refuse.Reason);
+                    log.Error("This node cannot continue with its current setup: {0}", refuse.Reason);
                     break;
                 case DistrustPeer distrust:
-                    log.Warning("A node that says it is one of the cluster's first nodes is not taken for it: {0}", distrust.Reason);
+                    log.Warning(
+                        "Ignoring a node that claims to be one of the cluster's bootstrap nodes: {0}", distrust.Reason);
                     break;
                 case NodeIsCopied copy:
                     log.Error("{0}", copy.Reason);

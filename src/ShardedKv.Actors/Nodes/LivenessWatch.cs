@@ -32,7 +32,7 @@ internal sealed class LivenessWatch(LivenessSettings settings, NodeCondition con
         }
         else if (now.Milliseconds - since.Milliseconds >= settings.ExitAfter?.TotalMilliseconds)
         {
-            condition.GiveUp($"the node ends so that it is started again: {reason}");
+            condition.GiveUp($"the node is exiting so that it can be restarted: {reason}");
         }
     }
 }

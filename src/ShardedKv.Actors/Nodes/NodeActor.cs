@@ -53,7 +53,8 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
         }
         catch (Exception failure) when (ChangesNothing(message) && ResourceShortage.IsCauseOf(failure))
         {
-            _log.Warning("A {0} was not answered: {1}", message.GetType().Name, ResourceShortage.Describe(failure));
+            _log.Warning(
+                "A {0} message was not answered: {1}", message.GetType().Name, ResourceShortage.Describe(failure));
             return true;
         }
         catch (Exception failure)

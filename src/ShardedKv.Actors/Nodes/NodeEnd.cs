@@ -8,7 +8,8 @@ internal sealed class NodeEnd(CoordinatedShutdown? shutdown = null)
 {
     private string? _reason;
 
-    public string Reason => Volatile.Read(ref _reason) ?? "the node ended with its actor system, or never began; the log says why";
+    public string Reason => Volatile.Read(ref _reason)
+        ?? "the node stopped with its actor system, or never started; see the log for the reason";
 
     public void Stopped()
     {
@@ -27,5 +28,7 @@ internal sealed class NodeEnd(CoordinatedShutdown? shutdown = null)
     };
 
     public void Failed(Exception failure) =>
-        Volatile.Write(ref _reason, $"the node has failed and serves nothing until its process starts again: {failure.Message}");
+        Volatile.Write(
+            ref _reason,
+            $"the node has failed and cannot serve requests until its process is restarted: {failure.Message}");
 }

@@ -222,7 +222,7 @@ internal sealed class NodeParts : IDisposable
         }
 
         var reason = ResourceShortage.Describe(failed.Failure);
-        _log.Error("The link to {0} has failed and is made anew: {1}", peer, reason);
+        _log.Error("The link to {0} failed and is being restarted: {1}", peer, reason);
         if (ResourceShortage.IsCauseOf(failed.Failure))
         {
             Replicas.Liveness.LinkMetShortage(peer, reason, _spec.Clock.Now);

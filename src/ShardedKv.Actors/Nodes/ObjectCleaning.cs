@@ -28,7 +28,7 @@ internal sealed class ObjectCleaning(IKvStore store, NodeCondition condition, No
                 failure is LockException or OperationCanceledException or ObjectDisposedException
                 || ResourceShortage.IsCauseOf(failure))
             {
-                log.Debug("Parts of large values are not looked after now: {0}", failure.Message);
+                log.Debug("Skipping the clean-up of unused parts of large values for now: {0}", failure.Message);
             }
         }
     }
@@ -47,7 +47,7 @@ internal sealed class ObjectCleaning(IKvStore store, NodeCondition condition, No
         {
             if (await ObjectCleaner.RunAsync(store, held.Lost, pace).ConfigureAwait(false) is > 0 and var deleted)
             {
-                log.Info("The parts of {0} large values that no key has any more are deleted", deleted);
+                log.Info("Deleted the parts of {0} large values that no key refers to any more", deleted);
             }
         }
     }

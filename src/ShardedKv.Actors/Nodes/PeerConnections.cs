@@ -73,7 +73,7 @@ internal sealed class PeerConnections(
 
         foreach (var node in PeerRules.Over(meta, peers.All, peers.Silent(settings.Peer.SilenceMax), isDrained))
         {
-            log.Info("{0} is no node of the cluster, and silent; its link ends", node);
+            log.Info("Closing the link to {0}, which is not a member of the cluster and has stopped responding", node);
             _addresses.Forget(node);
             End(node);
         }
@@ -148,13 +148,13 @@ internal sealed class PeerConnections(
         }
         catch (SettingsException broken)
         {
-            log.Warning("A hello is refused: {0}", broken.Message);
+            log.Warning("Rejected a node's handshake: {0}", broken.Message);
             return;
         }
 
         if (PeerRules.Refusal(settings.Node, node.Name, peers.Count) is { } refusal)
         {
-            log.Warning("Node {0} at {1} is not let in: {2}", node.Name, node.Address, refusal);
+            log.Warning("Rejected node {0} at {1}: {2}", node.Name, node.Address, refusal);
             return;
         }
 
@@ -228,14 +228,19 @@ internal sealed class PeerConnections(
             var provider = ((ExtendedActorSystem)context.System).Provider;
             var remote = new Address(provider.DefaultAddress.Protocol, context.System.Name, address[..colon], int.Parse(address.AsSpan(colon + 1)));
             provider.RootGuardianAt(remote);
-            return ActorPath.TryParse(PathAt(remote), out _) ? remote : throw new FormatException("this is no host and port");
+            return ActorPath.TryParse(PathAt(remote), out _)
+                ? remote
+                : throw new FormatException("this is not a valid host and port");
         }
         catch (Exception refused) when (refused is ArgumentException or FormatException or OverflowException or RemoteTransportException)
         {
             if (!_unusable.TryGetValue(node, out var known) || known != address)
             {
                 _unusable[node] = address;
-                log.Error("Node {0} cannot be reached at '{1}': {2}. Correct akka.remote.dot-netty.tcp there and start it again", node, address, refused.Message);
+                log.Error(
+                    "Node {0} cannot be reached at '{1}': {2}. "
+                    + "Correct akka.remote.dot-netty.tcp on that node and restart it",
+                    node, address, refused.Message);
             }
 
             return null;

@@ -24,7 +24,9 @@ internal sealed class PeerTable(NodeClock clock)
     public ImmutableArray<HeardRow> Heard => [.. Nodes.Where(p => p.Value.IsThere).Select(p => new HeardRow(p.Key.Value, p.Value.SpeaksFrom!))];
 
     /// <summary>Which nodes cannot be connected with, so that Akka.Remote carries their traffic, and why; null: none.</summary>
-    public string? Detour => string.Join("; ", _peers.Where(p => p.Value is { IsThere: true, Detour: not null }).Select(p => $"speaks with {p.Key} through Akka.Remote, which is slower: {p.Value.Detour}"))
+    public string? Detour => string.Join("; ", _peers
+        .Where(p => p.Value is { IsThere: true, Detour: not null })
+        .Select(p => $"communicates with {p.Key} through Akka.Remote, which is slower: {p.Value.Detour}"))
         is { Length: > 0 } detour ? detour : null;
 
     /// <summary>From any thread.</summary>

@@ -48,7 +48,9 @@ internal sealed class Rehearsal(ShardedKvSettings settings, ILoggingAdapter log)
         catch (Exception failure)
         {
             // The node does not need it to work.
-            log.Warning("What a new leader does could not be rehearsed, and will be slower the first time: {0}", failure);
+            log.Warning(
+                "The warm-up of the leader code failed, so this node's first takeover as leader will be slower: {0}",
+                failure);
         }
     }
 }

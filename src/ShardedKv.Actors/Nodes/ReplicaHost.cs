@@ -115,7 +115,9 @@ internal sealed class ReplicaHost : IDisposable
     {
         if (removed.Failure is { } failure)
         {
-            _log.Warning("Group {0}: the journal of {1}, which is not needed any more, is not deleted yet: {2}", removed.Group, removed.Replica, failure);
+            _log.Warning(
+                "Group {0}: cannot yet delete the journal of {1}, which is no longer needed: {2}",
+                removed.Group, removed.Replica, failure);
         }
 
         _node.JournalRemoved(removed.Group, removed.Replica, isGone: removed.Failure is null);
@@ -219,7 +221,9 @@ internal sealed class ReplicaHost : IDisposable
                 case HostingEffect.BeginLater later:
                     if (later.Reason is { } reason)
                     {
-                        _log.Error("Group {0}: {1} is down and begins anew from its disk in {2}: {3}", later.Group, later.Replica, later.Pause, reason);
+                        _log.Error(
+                            "Group {0}: {1} is down and will restart from its disk in {2}: {3}",
+                            later.Group, later.Replica, later.Pause, reason);
                     }
 
                     _timers.StartSingleTimer($"restart-{later.Group}", new RestartDue(later.Group), later.Pause);
@@ -244,7 +248,7 @@ internal sealed class ReplicaHost : IDisposable
                     {
                         _meter.Forget(remove.Group);
                         _liveness.Rules.Forget(remove.Group);
-                        _log.Info("Group {0}: {1} is removed from this node", remove.Group, remove.Replica);
+                        _log.Info("Group {0}: {1} was removed from this node", remove.Group, remove.Replica);
                         _node.Removed();
                     }
 
@@ -261,7 +265,9 @@ internal sealed class ReplicaHost : IDisposable
     private void Withdraw(HostingEffect.WithdrawStore withdraw)
     {
         var (hosted, reason) = withdraw;
-        _log.Error("Group {0}: the store of {1} is withdrawn and fetched from its group: {2}", hosted.Group, hosted.Replica, reason);
+        _log.Error(
+            "Group {0}: the store of {1} is withdrawn and will be fetched again from another replica: {2}",
+            hosted.Group, hosted.Replica, reason);
         var isMarked = _records.TryWithdraw(hosted, reason);
         if (isMarked)
         {

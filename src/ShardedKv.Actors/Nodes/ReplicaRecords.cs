@@ -30,7 +30,9 @@ internal sealed class ReplicaRecords(DataDirectory directory, JournalKind journa
         }
         catch (DataDirectoryException refused) when (record.MayWait || ResourceShortage.IsCauseOf(refused))
         {
-            log.Error("Group {0}: {1} cannot begin on this node yet, and is tried again: {2}", record.Hosted.Group, record.Hosted.Replica, refused.Message);
+            log.Error(
+                "Group {0}: cannot start {1} on this node yet, and will try again: {2}",
+                record.Hosted.Group, record.Hosted.Replica, refused.Message);
             return false;
         }
     }
@@ -44,7 +46,9 @@ internal sealed class ReplicaRecords(DataDirectory directory, JournalKind journa
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            log.Warning("Group {0}: {1} cannot be marked as removed and stays until it can: {2}", hosted.Group, hosted.Replica, failure.Message);
+            log.Warning(
+                "Group {0}: cannot mark {1} as removed, so it stays on this node for now: {2}",
+                hosted.Group, hosted.Replica, failure.Message);
             return false;
         }
     }
@@ -58,7 +62,7 @@ internal sealed class ReplicaRecords(DataDirectory directory, JournalKind journa
         }
         catch (DataDirectoryException refused)
         {
-            log.Error("Group {0}: {1} is not removed from this node yet: {2}", group, replica, refused.Message);
+            log.Error("Group {0}: cannot remove {1} from this node yet: {2}", group, replica, refused.Message);
             return false;
         }
     }
@@ -72,7 +76,9 @@ internal sealed class ReplicaRecords(DataDirectory directory, JournalKind journa
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            log.Error("Group {0}: the store of {1} could not be marked: {2}", hosted.Group, hosted.Replica, failure.Message);
+            log.Error(
+                "Group {0}: cannot mark the store of {1} as withdrawn: {2}",
+                hosted.Group, hosted.Replica, failure.Message);
             return false;
         }
     }
@@ -89,7 +95,9 @@ internal sealed class ReplicaRecords(DataDirectory directory, JournalKind journa
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            log.Error("The failed sync could not be noted in {0}; do not start this node again before skv repair: {1}", directory.Path, failure.Message);
+            log.Error(
+                "Cannot record the failed sync in {0}; run skv repair before you start this node again: {1}",
+                directory.Path, failure.Message);
         }
     }
 }

@@ -53,6 +53,6 @@ internal static class ReplicaRows
         ReplicaRole.Leader => "leader",
         ReplicaRole.Follower => "follower",
         ReplicaRole.Candidate or ReplicaRole.PreCandidate => "candidate",
-        _ => throw new InvalidOperationException($"no word for {role}"),
+        _ => throw new InvalidOperationException($"unknown role {role}"),
     };
 }

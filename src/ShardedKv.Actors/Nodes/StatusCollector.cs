@@ -46,7 +46,7 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
         }
         catch (JsonException broken)
         {
-            log.Warning("The report of {0} cannot be read: {1}", peerMessage.Peer, broken.Message);
+            log.Warning("Cannot read the status report from {0}: {1}", peerMessage.Peer, broken.Message);
             _round?.Lost(peerMessage.Peer);
         }
 

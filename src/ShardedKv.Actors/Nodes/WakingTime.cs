@@ -20,7 +20,9 @@ internal sealed class WakingTime : TimeProvider
     public override long TimestampFrequency => 1_000_000_000;
 
     public override long GetTimestamp() =>
-        Read(out var now) ? (now.Seconds * TimestampFrequency) + now.Nanoseconds : throw new InvalidOperationException("the system's clock cannot be read any more");
+        Read(out var now)
+            ? (now.Seconds * TimestampFrequency) + now.Nanoseconds
+            : throw new InvalidOperationException("the system clock can no longer be read");
 
     private static bool Read(out TimeSpec now) => ReadClock(BootTime, out now) == 0;
 

@@ -42,7 +42,8 @@ internal static class HelloCodec
     {
         if (hello.Protocol != Protocol)
         {
-            throw new PeerProtocolException($"the peer speaks protocol {hello.Protocol}, this version speaks {Protocol}");
+            throw new PeerProtocolException(
+                $"the peer uses protocol version {hello.Protocol}, but this node uses version {Protocol}");
         }
 
         return new PeerWire.Hello(

@@ -220,7 +220,7 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
                 batch.HandOffs.Add(handOff);
                 break;
             default:
-                throw new InvalidOperationException($"a batch has no place for {waiting.GetType().Name}");
+                throw new InvalidOperationException($"a batch cannot contain a {waiting.GetType().Name}");
         }
     }
 

@@ -43,13 +43,13 @@ internal sealed class PeerAtLink(TimeSpan proof, ILoggingAdapter log)
         {
             _second = claim;
             log.Error(
-                "A second process calls itself {0}, at {1}, while the first runs at {2}; it is refused. {3}",
+                "Rejected a second process named {0} at {1}, because the first one is running at {2}. {3}",
                 peer.Node,
                 peer.Address,
                 Holder!.Address,
                 peer.Incarnation == Holder.Incarnation
-                    ? "Both have a copy of one data directory: stop the one that is not to go on, and delete its copy."
-                    : "Give it a name of its own.");
+                    ? "Both use copies of the same data directory: stop one of them and delete its copy."
+                    : "Give the second process a different node name.");
         }
 
         return verdict;
@@ -68,7 +68,9 @@ internal sealed class PeerAtLink(TimeSpan proof, ILoggingAdapter log)
         Trust = PeerTrusts.Judge(self, peer, _known);
         if (Trust == PeerTrust.None && before != Trust)
         {
-            log.Error("Node {0} belongs to cluster {1}, this node to {2}; nothing is taken from it", peer.Node, peer.Cluster, self.Cluster);
+            log.Error(
+                "Node {0} belongs to cluster {1}, but this node belongs to cluster {2}; its messages are ignored",
+                peer.Node, peer.Cluster, self.Cluster);
         }
         else if (Trust == PeerTrust.NodeMessages && before != Trust)
         {
@@ -76,7 +78,8 @@ internal sealed class PeerAtLink(TimeSpan proof, ILoggingAdapter log)
                 _known!.Incarnation == peer.Incarnation
                     ? "Node {0} has moved to {1}; its replicas take part again once the meta group has the new address. "
                         + "If the others have no majority without it, restart them with that address in sharded-kv.bootstrap.nodes"
-                    : "Node {0} has come back at {1} with a new data directory; it waits for the meta group to take it in as a new node",
+                    : "Node {0} has come back at {1} with a new data directory; "
+                        + "it is waiting for the meta group to admit it as a new node",
                 peer.Node,
                 peer.Address);
         }

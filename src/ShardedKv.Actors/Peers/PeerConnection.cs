@@ -217,7 +217,9 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
                 }
                 else
                 {
-                    throw new PeerProtocolException(delivery is null ? "it did not say hello first" : $"it sent a frame of kind {(int)kind}, which this version does not know");
+                    throw new PeerProtocolException(delivery is null
+                        ? "it did not start with a handshake"
+                        : $"it sent a frame of kind {(int)kind}, which this version does not know");
                 }
             }
 

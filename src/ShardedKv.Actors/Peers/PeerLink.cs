@@ -211,7 +211,9 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
 
         if (_oneWay.IsFoundBy(isHeard, now))
         {
-            _log.Warning("Node {0} is heard and does not hear this node; the connection is made anew", _options.Peer);
+            _log.Warning(
+                "This node receives messages from node {0}, but that node receives none from this one; reconnecting",
+                _options.Peer);
             _options.Reconnect();
         }
 
@@ -265,7 +267,8 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     {
         if (hello.Identity.Node != _options.Peer)
         {
-            _log.Warning("A node that calls itself {0} speaks at the link of {1}; its hello is refused", hello.Identity.Node, _options.Peer);
+            _log.Warning(
+                "Rejected a handshake from a node named {0} on the link to {1}", hello.Identity.Node, _options.Peer);
             return null;
         }
 
@@ -310,7 +313,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     {
         if (over.Reason is { } reason)
         {
-            _log.Error("The connection with node {0} at {1} ends: {2}", _options.Peer, over.Connection.Peer, reason);
+            _log.Error("Closing the connection to node {0} at {1}: {2}", _options.Peer, over.Connection.Peer, reason);
         }
 
         if (_ways.Has(over.Connection))
@@ -334,7 +337,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         }
         catch (Exception broken) when (broken is PeerProtocolException or InvalidProtocolBufferException or MessageFormatException)
         {
-            _log.Error(broken, "Node {0} sent a broken batch; the link starts anew", _options.Peer);
+            _log.Error(broken, "Node {0} sent a malformed batch; restarting the link", _options.Peer);
             Lose();
         }
     }

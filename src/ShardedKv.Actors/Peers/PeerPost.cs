@@ -100,7 +100,10 @@ internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef
         {
             if (!_outbox.TryAdd(reply))
             {
-                log.Warning("The queue to {0} is full (peer.queue-bytes-max); an answer is dropped and will be asked for again", options.Peer);
+                log.Warning(
+                    "The queue to {0} is full (sharded-kv.peer.queue-bytes-max); a reply was dropped, "
+                    + "and its request will be retried",
+                    options.Peer);
             }
         }
 

@@ -23,7 +23,8 @@ internal sealed class Reassembler(PeerSettings settings)
             || (long)fragment.Count * settings.FragmentBytesMax > settings.BatchBytesMax + settings.FragmentBytesMax)
         {
             throw new PeerProtocolException(
-                $"fragment {fragment.Index} of {fragment.Count} is out of bounds; a batch may have {settings.BatchBytesMax} bytes");
+                $"fragment {fragment.Index} of {fragment.Count} is out of bounds; "
+                + $"the limit for a batch is {settings.BatchBytesMax} bytes");
         }
 
         if (fragment.Number < _number)

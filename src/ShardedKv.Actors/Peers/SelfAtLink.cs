@@ -32,7 +32,7 @@ internal sealed class SelfAtLink(PeerIdentity identity, ulong link)
                 _leads = leads.Leads;
                 return areOthers;
             default:
-                throw new ArgumentException($"{message.GetType().Name} says nothing of this node", nameof(message));
+                throw new ArgumentException($"{message.GetType().Name} does not describe this node", nameof(message));
         }
     }
 

@@ -166,7 +166,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         _fence.Now = fence;
         if (fence.Refusal is { } refusal)
         {
-            _log.Error("Requests of this process are refused: {0}", refusal);
+            _log.Error("Requests from this process are refused: {0}", refusal);
             Close(refusal);
         }
         else

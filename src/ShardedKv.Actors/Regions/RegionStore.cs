@@ -20,7 +20,8 @@ internal sealed class RegionStore(IActorRef region, ActorSystem system, TimeSpan
         ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(within, TimeSpan.Zero, nameof(deadline));
         ArgumentOutOfRangeException.ThrowIfGreaterThan(within, DeadlineMax, nameof(deadline));
         return cancellation.IsCancellationRequested ? Task.FromCanceled<KvReply>(cancellation)
-            : system.WhenTerminated.IsCompleted ? Task.FromResult<KvReply>(new Unavailable("the actor system of this store has ended"))
+            : system.WhenTerminated.IsCompleted
+                ? Task.FromResult<KvReply>(new Unavailable("the actor system of this store has terminated"))
             : AnsweredAsync(request, within, cancellation);
     }
 
@@ -40,7 +41,8 @@ internal sealed class RegionStore(IActorRef region, ActorSystem system, TimeSpan
         catch (TimeoutException)
         {
             return request.IsWrite
-                ? new OutcomeUnknown("the region did not answer; the write may have been done").FinalFor(request)
+                ? new OutcomeUnknown(
+                    "the region did not answer; the write may or may not have been applied").FinalFor(request)
                 : new Unavailable("the region did not answer");
         }
     }

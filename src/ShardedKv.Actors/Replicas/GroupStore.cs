@@ -91,7 +91,7 @@ internal sealed class GroupStore : IDisposable
         for (var bytes = 0L; replies.Count < reads.Length && bytes < bytesMax; bytes += PayloadSize.Of(replies[^1]))
         {
             replies.Add(held.Generation.Shards?.Read(reads[replies.Count].Request, held.Snapshot, asked.Now)
-                ?? new Rejected(RejectReason.Malformed, "the request is not a read of a data group"));
+                ?? new Rejected(RejectReason.Malformed, "the request is not a valid read for a data group"));
         }
 
         return replies;
@@ -150,7 +150,9 @@ internal sealed class GroupStore : IDisposable
             next?.Dispose();
             if (Files.IsUncertain)
             {
-                return new StoreEvent.Failed(LifeEnd.StoreRefused, $"the disk refused to make {snapshot} its store: {failure.Message}");
+                return new StoreEvent.Failed(
+                    LifeEnd.StoreRefused,
+                    $"a disk error prevented installing {snapshot} as the replica's store: {failure.Message}");
             }
 
             Files.Delete(staged);
@@ -211,7 +213,9 @@ internal sealed class GroupStore : IDisposable
             var state = StateOf(held);
             return state.Applied == snapshot.Position && (state.Membership is null || state.Membership == snapshot.Membership)
                 ? opened
-                : throw new StoreException(StoreFailure.Corrupt, staged, $"{snapshot} is at {state.Applied} with members {state.Membership}");
+                : throw new StoreException(
+                    StoreFailure.Corrupt, staged,
+                    $"{snapshot} does not match its data, which is at {state.Applied} with members {state.Membership}");
         }
         catch
         {

@@ -21,7 +21,8 @@ internal sealed class MembershipLog(ReplicaSpec spec, ILoggingAdapter log)
         {
             foreach (var learner in status.Membership.Learners.Except(_seen.Learners).Where(learner => !_seen.HasVoter(learner)))
             {
-                log.Info("Group {0}: {1} on {2} catches up", spec.Group, learner, spec.ReplicaLocations.NodeOf(learner));
+                log.Info(
+                    "Group {0}: {1} on {2} is catching up", spec.Group, learner, spec.ReplicaLocations.NodeOf(learner));
             }
 
             if (!status.Membership.IsJoint && status.Membership.Learners.IsEmpty)
@@ -37,7 +38,9 @@ internal sealed class MembershipLog(ReplicaSpec spec, ILoggingAdapter log)
     {
         if (answer is MembershipAnswer.Refused { Why: MembershipResult.Impossible })
         {
-            log.Error("Group {0}: a change of its members to version {1} of its placement is impossible", spec.Group, placementVersion);
+            log.Error(
+                "Group {0}: cannot change the group's members to match version {1} of its placement",
+                spec.Group, placementVersion);
         }
     }
 }

@@ -299,7 +299,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         {
             _work.Traces.Written(write);
             _replica!.TimeIs(_spec.Clock.Now);
-            Invariant.Holds(LastSequenceNr == write.Sequence.Value, "the journal numbers events as the life does");
+            Invariant.Holds(
+                LastSequenceNr == write.Sequence.Value, "the journal and the replica agree on the sequence number");
             _replica.JournalWritten(write.Token);
             CarryOut();
         });
@@ -315,7 +316,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private void Stop(LifeEnd end, string reason)
     {
         _stopping = true;
-        _log.Error("Replica {0} of group {1} stops: {2}", _spec.Replica, _spec.Group, reason);
+        _log.Error("Replica {0} of group {1} is stopping: {2}", _spec.Replica, _spec.Group, reason);
         Context.Parent.Tell(new ReplicaStopped(_spec.Group, _spec.Replica, end, reason));
         Context.Stop(Self);
     }

@@ -130,7 +130,8 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
                 _handOffs.Send(read);
                 break;
             case CopyDiffers copy:
-                log.Error("Group {0}: what was copied of {1} is not what its source has; it is copied anew", spec.Group, copy.Shard);
+                log.Error(
+                    "Group {0}: the copy of {1} does not match its source; copying it again", spec.Group, copy.Shard);
                 break;
             case AnswerMembership answered:
                 _members.Answered(answered.Answer, replica.PlacementVersion);

@@ -94,7 +94,9 @@ internal sealed class SnapshotTransfers
                 replica.SnapshotNotMade(notMade.Id);
                 break;
             case StoreEvent.SnapshotNotMade notMade:
-                _log.Warning("Group {0}: {1} was not made, and is tried again while a replica wants it: {2}", _spec.Group, notMade.Id, notMade.Reason);
+                _log.Warning(
+                    "Group {0}: could not create {1}, and will try again while a replica needs it: {2}",
+                    _spec.Group, notMade.Id, notMade.Reason);
                 replica.SnapshotNotMade(notMade.Id);
                 break;
             case StoreEvent.Staged staged:
@@ -107,13 +109,15 @@ internal sealed class SnapshotTransfers
                 replica.SnapshotFailed(failed.Id);
                 break;
             case StoreEvent.NotInstalled failed:
-                _log.Error("Replica {0} of {1} could not take {2}; its store is as before: {3}", _spec.Replica, _spec.Group, failed.Id, failed.Reason);
+                _log.Error(
+                    "Replica {0} of {1} could not install {2}; its store is unchanged: {3}",
+                    _spec.Replica, _spec.Group, failed.Id, failed.Reason);
                 EndFetch(null);
                 replica.SnapshotFailed(failed.Id);
                 break;
             case StoreEvent.Swapped swapped:
                 _spec.Counters.SnapshotsFetched.Add();
-                _log.Info("Replica {0} of {1} has {2} for its store", _spec.Replica, _spec.Group, swapped.Id);
+                _log.Info("Replica {0} of {1} has installed {2}", _spec.Replica, _spec.Group, swapped.Id);
                 EndFetch(null);
                 replica.StoreSwapped(swapped.Id, _store.Shards?.HandOffs);
                 break;
@@ -142,7 +146,7 @@ internal sealed class SnapshotTransfers
         {
             _noRoomLoggedAt = Stopwatch.GetTimestamp();
             var pause = _spec.Settings.Snapshot.NoRoomPause.TotalSeconds;
-            _log.Warning("{0} Make room there; the node tries again every {1} s.", reason, pause);
+            _log.Warning("{0} Free up space on that disk; the node tries again every {1} s.", reason, pause);
         }
     }
 

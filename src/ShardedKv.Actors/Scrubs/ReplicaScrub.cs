@@ -66,7 +66,7 @@ internal sealed class ReplicaScrub(ReplicaSpec spec, GroupStore store, IActorRef
         }
         catch (StoreException failure)
         {
-            _log.Error("Group {0}: the scrub of {1} ends: {2}", spec.Group, spec.Replica, failure.Message);
+            _log.Error("Group {0}: the scrub of {1} failed: {2}", spec.Group, spec.Replica, failure.Message);
             spec.Counters.ScrubFindings.Add(failure.Failure == StoreFailure.Corrupt ? 1 : 0);
             End(isComplete: false);
         }
@@ -134,11 +134,14 @@ internal sealed class ReplicaScrub(ReplicaSpec spec, GroupStore store, IActorRef
         if (altered.Count == 0)
         {
             _log.Error(
-                "Group {0}: the scrub of {1} counted {2} otherwise than its hash, and a second count did not; report it with this node's log",
+                "Group {0}: the scrub of {1} found a hash mismatch in {2} that a second check did not confirm; "
+                + "report this as a bug and include this node's log",
                 spec.Group, spec.Replica, string.Join(", ", differing));
         }
 
-        End(isComplete: true, altered.Count == 0 ? null : $"the scrub found that the rows of {string.Join(", ", altered)} do not add up to their hash");
+        End(isComplete: true, altered.Count == 0
+            ? null
+            : $"the scrub found that the rows of {string.Join(", ", altered)} do not match their hash");
     }
 
     private void End(bool isComplete, string? altered = null)

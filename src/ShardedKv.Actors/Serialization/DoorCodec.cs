@@ -13,7 +13,8 @@ internal sealed record OversizedRequest(long Bytes, long Room)
 {
     public Rejected Answer => new(
         RejectReason.ValueBounds,
-        $"the request has {Bytes} bytes, and a message between these actor systems {Room} at most: {DoorCodec.Remedy}");
+        $"the request has {Bytes} bytes, but a message between these actor systems is limited to {Room}: "
+        + $"{DoorCodec.Remedy}");
 }
 
 /// <summary>Requests and answers as they go between an application's own actor systems (door.proto). What is too long for a message is replaced by what says so: Akka.Remote would drop
@@ -21,7 +22,8 @@ internal sealed record OversizedRequest(long Bytes, long Room)
 internal static class DoorCodec
 {
     public const string Remedy =
-        "ask the region of this actor system's own node or client, whose links take any value, or raise akka.remote.dot-netty.tcp.maximum-frame-size on both sides";
+        "send the request to the region of this actor system's own node or client, "
+        + "whose links carry values of any size, or raise akka.remote.dot-netty.tcp.maximum-frame-size on both sides";
 
     /// <param name="room">Bytes that the message may have.</param>
     /// <exception cref="ArgumentOutOfRangeException">A restore, which goes to a region of this actor system only.</exception>
@@ -60,7 +62,8 @@ internal static class DoorCodec
             return bytes;
         }
 
-        var why = $"and its answer has {bytes.Length} bytes; a message between these actor systems has {room} at most: {Remedy}";
+        var why = $"but the reply has {bytes.Length} bytes, and a message between these actor systems is limited "
+            + $"to {room}: {Remedy}";
         return Encode(reply switch
         {
             Scanned scanned => (KvReply?)Beginning(scanned, bytes.Length - room) ?? new Rejected(RejectReason.ValueBounds, $"the next key was found, {why}"),

@@ -76,7 +76,8 @@ public sealed class ShardedKvSerializer(ExtendedActorSystem system) : Serializer
         }
         catch (Exception broken) when (broken is ArgumentException or InvalidProtocolBufferException or PeerProtocolException or CoreFormatException)
         {
-            throw new System.Runtime.Serialization.SerializationException($"broken bytes under manifest '{manifest}'", broken);
+            throw new System.Runtime.Serialization.SerializationException(
+                $"cannot deserialize a message with manifest '{manifest}'", broken);
         }
     }
 

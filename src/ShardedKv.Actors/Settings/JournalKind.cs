@@ -34,14 +34,17 @@ internal sealed record JournalKind
         JournalKind[] all = [SegmentedLog, Sqlite, PostgreSql, Application];
         var name = read.Text("journal.kind");
         var kind = Array.Find(all, candidate => candidate.Name == name)
-            ?? throw new SettingsException(Key, $"must be one of {string.Join(", ", all.Select(candidate => candidate.Name))}, is '{name}'");
+            ?? throw new SettingsException(
+                Key, $"must be one of {string.Join(", ", all.Select(candidate => candidate.Name))}, but is '{name}'");
         if (kind == SegmentedLog)
         {
             CheckLog(new SettingsReader(config, SegmentedLogSettings.Section));
         }
         else if (kind == PostgreSql && read.Text("journal.postgresql.connection-string").Length == 0)
         {
-            throw new SettingsException(read.Path("journal.postgresql.connection-string"), "must be set when the journal's kind is postgresql");
+            throw new SettingsException(
+                read.Path("journal.postgresql.connection-string"),
+                "must be set when sharded-kv.journal.kind is postgresql");
         }
         else if (kind == Application)
         {
@@ -57,7 +60,9 @@ internal sealed record JournalKind
     {
         if (SegmentedLogSettings.ReadOptions(read).WriteBytesMax < WriteBytesMin)
         {
-            throw new SettingsException(read.Path("write-bytes-max"), "must be at least 4MiB for a node's replicas, which write that much at once");
+            throw new SettingsException(
+                read.Path("write-bytes-max"),
+                "must be at least 4MiB, because a node's replicas write that much at once");
         }
     }
 
@@ -68,7 +73,9 @@ internal sealed record JournalKind
         if (id is "" or "akka.persistence.journal.inmem")
         {
             throw new SettingsException(
-                Key, $"is 'application', but {plugin} is '{id}', which keeps nothing; name a journal plugin there, or take segmented-log here");
+                Key,
+                $"is 'application', but {plugin} is '{id}', which does not persist events; "
+                + "set a durable journal plugin there, or set this to segmented-log");
         }
     }
 }

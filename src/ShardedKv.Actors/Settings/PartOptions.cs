@@ -76,7 +76,8 @@ internal static class PartOptions
     {
         "tag" => KeyHashing.Tag,
         "whole-key" => KeyHashing.WholeKey,
-        var other => throw new SettingsException(read.Path("limits.hashing"), $"must be tag or whole-key, is '{other}'"),
+        var other => throw new SettingsException(
+            read.Path("limits.hashing"), $"must be tag or whole-key, but is '{other}'"),
     };
 
     /// <summary>A promise is as long as the shortest election timeout.</summary>

@@ -22,7 +22,8 @@ internal sealed class SettingsReader(Config config, string section, bool isSecti
     public TimeSpan Duration(string key)
     {
         var value = Read(key, c => HoconUnits.Duration(c.GetString(Place(key), null), allowInfinite: false));
-        return value > TimeSpan.Zero ? value : throw new SettingsException(Path(key), $"must be more than 0, is {value}");
+        return value > TimeSpan.Zero ? value : throw new SettingsException(
+            Path(key), $"must be more than 0, but is {value}");
     }
 
     public string Text(string key) => Read(key, c => c.GetString(Place(key), string.Empty)).Trim();
@@ -32,7 +33,7 @@ internal sealed class SettingsReader(Config config, string section, bool isSecti
     {
         "on" or "true" => true,
         "off" or "false" => false,
-        var other => throw new SettingsException(Path(key), $"must be on or off, is '{other}'"),
+        var other => throw new SettingsException(Path(key), $"must be on or off, but is '{other}'"),
     };
 
     public IReadOnlyList<string> List(string key) => Read(key, c => c.GetStringList(Place(key))).ToArray();
@@ -40,13 +41,15 @@ internal sealed class SettingsReader(Config config, string section, bool isSecti
     public static NodeName Name(string path, string text) =>
         text.Length is >= 1 and <= 64 && text.All(IsOfName)
             ? new NodeName(text)
-            : throw new SettingsException(path, $"'{text}' is no node name: 1 to 64 letters, digits, '-' or '_'");
+            : throw new SettingsException(
+                path, $"'{text}' is not a valid node name: use 1 to 64 letters, digits, '-' or '_'");
 
     /// <returns>Empty when none is named.</returns>
     public static string Zone(string path, string text) =>
         text.Length <= 64 && text.All(IsOfName)
             ? text
-            : throw new SettingsException(path, $"'{text}' is no zone: up to 64 letters, digits, '-' or '_'");
+            : throw new SettingsException(
+                path, $"'{text}' is not a valid zone: use up to 64 letters, digits, '-' or '_'");
 
     private static bool IsOfName(char character) => char.IsAsciiLetterOrDigit(character) || character is '-' or '_';
 
@@ -57,7 +60,7 @@ internal sealed class SettingsReader(Config config, string section, bool isSecti
         var value = Read(key, c => read(c.GetString(Place(key), null)));
         return value >= min && value <= max
             ? value
-            : throw new SettingsException(Path(key), $"must be {min} to {max}, is {value}");
+            : throw new SettingsException(Path(key), $"must be {min} to {max}, but is {value}");
     }
 
     private T Read<T>(string key, Func<Config, T> read)

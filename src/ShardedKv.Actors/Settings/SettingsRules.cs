@@ -10,7 +10,8 @@ internal static class SettingsRules
     {
         if (settings.BootstrapNodes.IsEmpty && !mayNameNoNode)
         {
-            throw new SettingsException(read.Path("bootstrap.nodes"), "names no node; give \"name@host:port\" of each first node");
+            throw new SettingsException(
+                read.Path("bootstrap.nodes"), "is empty; list each bootstrap node as \"name@host:port\"");
         }
 
         if (settings.BootstrapNodes.Select(n => n.Name).Distinct().Count() != settings.BootstrapNodes.Length)
@@ -21,7 +22,9 @@ internal static class SettingsRules
         if (settings.ReplaceAfter < settings.Peer.SilenceMax)
         {
             throw new SettingsException(
-                read.Path("replace-after"), $"({settings.ReplaceAfter}) must not be below peer.silence-max ({settings.Peer.SilenceMax}), after which a node counts as away");
+                read.Path("replace-after"),
+                $"({settings.ReplaceAfter}) must not be below peer.silence-max ({settings.Peer.SilenceMax}), "
+                + "the time after which a node counts as unreachable");
         }
 
         if (settings.Raft.ElectionTicksMin <= settings.Raft.HeartbeatTicks || settings.Raft.ElectionTicksMax < settings.Raft.ElectionTicksMin)

@@ -149,7 +149,8 @@ internal sealed record ShardedKvSettings
     /// <exception cref="SettingsException">One of them has no usable name or address.</exception>
     public ShardedKvSettings With(ImmutableArray<FirstNode> first) => this with
     {
-        BootstrapNodes = [.. first.Select(node => BootstrapNode.Parse("a node that was found", $"{node.Name}@{node.Address}"))],
+        BootstrapNodes = [.. first.Select(node => BootstrapNode.Parse(
+            "a discovered node", $"{node.Name}@{node.Address}"))],
         Groups = GroupsAuto ? first.Length : Groups,
     };
 

@@ -111,12 +111,14 @@ internal sealed class SnapshotFetcher(
 
         if (manifest.Id != snapshot.Id || manifest.Group != group || (snapshot.Position ?? manifest.Position) != manifest.Position)
         {
-            return new FetchEffect.Fail($"its source calls {manifest} by that name");
+            return new FetchEffect.Fail($"the source replica sent a different snapshot, {manifest}");
         }
 
         _claim = room.Claim(stagedPath, manifest.Bytes, $"receive a copy of group {group}");
         _staging = new SnapshotStaging(manifest, stagedPath, mayUpgrade);
-        _log.Info("Replica {0} of {1} fetches {2}: {3} bytes in {4} chunks", self, group, snapshot, manifest.Bytes, manifest.Chunks);
+        _log.Info(
+            "Replica {0} of {1} is fetching {2}: {3} bytes in {4} chunks",
+            self, group, snapshot, manifest.Bytes, manifest.Chunks);
         return _fetch.Begun(manifest.Chunks);
     }
 

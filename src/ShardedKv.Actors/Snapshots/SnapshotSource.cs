@@ -121,7 +121,7 @@ internal sealed class SnapshotSource(
         var isAsked = AskedSnapshot.Is(written.Id);
         if (written.File is { } file)
         {
-            _log.Info("Replica {0} of {1} has made {2}", self, group, file.Manifest);
+            _log.Info("Replica {0} of {1} has created {2}", self, group, file.Manifest);
             _made.Add(written.Id, file);
             _questions.Made(written.Id, file.Manifest.Chunks);
             if (isAsked && !_asked.Made(written.Id))
@@ -131,7 +131,7 @@ internal sealed class SnapshotSource(
         }
         else if (isAsked)
         {
-            _log.Warning("Group {0}: {1} could not make the snapshot that it was asked for: {2}", group, self, written.Reason!);
+            _log.Warning("Group {0}: {1} could not create the requested snapshot: {2}", group, self, written.Reason!);
             _asked.NotMade(written.Id);
         }
 

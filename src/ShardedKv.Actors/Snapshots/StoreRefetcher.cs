@@ -53,7 +53,7 @@ internal sealed class StoreRefetcher(ReplicaSpec spec, NodeName? first) : Untype
                 Later(failed.Reason);
                 break;
             case Terminated:
-                Later("the fetch ended");
+                Later("the fetch stopped unexpectedly");
                 break;
             case Requests requests:
                 requests.Origin.Tell(new Replies([.. requests.Items.Select(r => new RequestReply(r.Correlation, new NotLeader(null) { NothingDone = true }))]));
@@ -94,12 +94,13 @@ internal sealed class StoreRefetcher(ReplicaSpec spec, NodeName? first) : Untype
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
-            Later($"the disk refused: {failure.Message}");
+            Later($"disk error: {failure.Message}");
             return;
         }
 
         spec.Counters.SnapshotsFetched.Add();
-        _log.Warning("Group {0}: {1} has another store from its group", spec.Group, spec.Replica);
+        _log.Warning(
+            "Group {0}: {1} has replaced its store with a copy from another replica", spec.Group, spec.Replica);
         Context.Stop(Self);
     }
 
@@ -111,7 +112,9 @@ internal sealed class StoreRefetcher(ReplicaSpec spec, NodeName? first) : Untype
             _fetcher = ActorRefs.Nobody;
         }
 
-        _log.Warning("Group {0}: {1} could not fetch another store and tries again in {2}: {3}", spec.Group, spec.Replica, Pause, reason);
+        _log.Warning(
+            "Group {0}: {1} could not fetch a replacement store and will try again in {2}: {3}",
+            spec.Group, spec.Replica, Pause, reason);
         Timers.StartSingleTimer(nameof(TryDue), TryDue.Instance, Pause);
     }
 

@@ -30,7 +30,7 @@ internal sealed class DiskExecutor(Config config, IDispatcherPrerequisites prere
             {
                 if (_isOver)
                 {
-                    throw new RejectedExecutionException("The threads of this dispatcher have ended.");
+                    throw new RejectedExecutionException("The threads of this dispatcher have stopped.");
                 }
 
                 _work.Enqueue(run);

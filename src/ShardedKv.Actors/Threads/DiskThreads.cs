@@ -32,7 +32,7 @@ internal static class DiskThreads
         }
         catch (Exception failure)
         {
-            log.Error(failure, "Work beside a replica failed: {0}", failure.Message);
+            log.Error(failure, "A replica's background disk task failed: {0}", failure.Message);
         }
     }
 }

@@ -76,7 +76,9 @@ internal sealed class ObjectParts(ObjectRequests store, Guid id)
 
     private async Task<ReadOnlyMemory<byte>> ReadAsync(int number, CancellationToken cancellation)
     {
-        var found = await FindAsync(number, cancellation).ConfigureAwait(false) ?? throw new ObjectException("The object was replaced or deleted while it was read. Read the key again.");
+        var found = await FindAsync(number, cancellation).ConfigureAwait(false)
+            ?? throw new ObjectException(
+                "The object was replaced or deleted while it was being read. Read the key again.");
         return ObjectPart.Open(found.Value) ?? throw new ObjectException($"Part {number} of the object is damaged in the store. Restore the key from a backup.", found);
     }
 
@@ -89,6 +91,8 @@ internal sealed class ObjectParts(ObjectRequests store, Guid id)
         reply = reply is NotFound
             ? await store.AskAsync(part with { Tier = ReadTier.Linearizable }, cancellation).ConfigureAwait(false)
             : reply;
-        return reply is Found or NotFound ? reply as Found : throw new ObjectException($"The store does not answer for part {number} of the object: {reply}. Try again later.", reply);
+        return reply is Found or NotFound
+            ? reply as Found
+            : throw new ObjectException($"Cannot read part {number} of the object: {reply}. Try again later.", reply);
     }
 }

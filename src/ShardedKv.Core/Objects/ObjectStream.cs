@@ -60,7 +60,9 @@ internal sealed class ObjectStream(ObjectParts parts, ObjectHead head) : Stream
         _position += read;
         if (_position == head.Length && _hash is { } whole && !whole.GetHashAndReset().AsSpan().SequenceEqual(head.Sha256.Span))
         {
-            throw new ObjectException("The object is damaged: its parts have another SHA-256 than the whole had. Restore the key from a backup, or write it anew.");
+            throw new ObjectException(
+                "The object is damaged: its parts do not match its SHA-256. Restore the key from a backup, "
+                + "or write it again.");
         }
 
         return read;
@@ -82,9 +84,11 @@ internal sealed class ObjectStream(ObjectParts parts, ObjectHead head) : Stream
     {
     }
 
-    public override void SetLength(long value) => throw new NotSupportedException("an object is written by PutObjectAsync");
+    public override void SetLength(long value) => throw new NotSupportedException(
+        "The stream is read-only. Use PutObjectAsync to write an object.");
 
-    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException("an object is written by PutObjectAsync");
+    public override void Write(byte[] buffer, int offset, int count) => throw new NotSupportedException(
+        "The stream is read-only. Use PutObjectAsync to write an object.");
 
     public override async ValueTask DisposeAsync()
     {
@@ -113,7 +117,8 @@ internal sealed class ObjectStream(ObjectParts parts, ObjectHead head) : Stream
         _next = null;
         if (!hasPart || _ahead.Current.Length != Math.Min(head.PartBytes, head.Length - (number * (long)head.PartBytes)))
         {
-            throw new ObjectException($"Part {number} of the object has another length than it should. Restore the key from a backup, or write it anew.");
+            throw new ObjectException(
+                $"Part {number} of the object has the wrong length. Restore the key from a backup, or write it again.");
         }
 
         _left = _ahead.Current[(int)(_position % head.PartBytes)..];

@@ -96,7 +96,9 @@ internal sealed class ObjectUpload(ObjectRequests store, Key key, ObjectPut with
     {
         if (with.Offset % KvStoreObjects.PartBytes != 0 || with.Offset / KvStoreObjects.PartBytes > there)
         {
-            throw new ObjectException($"The upload cannot go on at byte {with.Offset}: {KvStoreObjects.ResumesAt(there)} bytes of it are there. Go on behind them.");
+            throw new ObjectException(
+                $"The upload cannot resume at byte {with.Offset}: {KvStoreObjects.ResumesAt(there)} bytes are stored. "
+                + "Resume at that offset.");
         }
 
         await foreach (var part in parts.ReadAsync(0, (int)(with.Offset / KvStoreObjects.PartBytes), cancellation).ConfigureAwait(false))
@@ -168,9 +170,14 @@ internal sealed class ObjectUpload(ObjectRequests store, Key key, ObjectPut with
     {
         if (with.Sha256 is { } expected && !expected.Span.SequenceEqual(sum))
         {
-            throw new ObjectException($"What has arrived has the SHA-256 {Convert.ToHexStringLower(sum)} instead of {Convert.ToHexStringLower(expected.Span)}. The key is as before; upload it anew under another name.");
+            throw new ObjectException(
+                $"The uploaded data has the SHA-256 {Convert.ToHexStringLower(sum)} instead of "
+                + $"{Convert.ToHexStringLower(expected.Span)}. The key is unchanged; "
+                + "upload the data again under a new upload name.");
         }
     }
 
-    private static ObjectException GivenUp => new("Nothing was heard of the upload for more than a day, and its parts are being deleted. Begin anew, under another name.");
+    private static ObjectException GivenUp => new(
+        "The upload was inactive for more than a day, and its parts are being deleted. "
+        + "Start again under a new upload name.");
 }

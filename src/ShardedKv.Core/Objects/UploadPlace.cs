@@ -127,7 +127,7 @@ internal sealed class UploadPlace
     }
 
     private static Revision RevisionOf(KvReply reply) =>
-        reply is Done done ? done.Revision : throw ObjectException.Stuck("The upload cannot go on", reply);
+        reply is Done done ? done.Revision : throw ObjectException.Stuck("The upload cannot continue", reply);
 
     private static bool IsLive(ReadOnlyMemory<byte> record) => ObjectRecord.Decode(record) is { IsGivenUp: false };
 

@@ -5,60 +5,85 @@ namespace ShardedKv.Core.Requests;
 /// <summary>The words that go with a reason. They depend on nothing else, so that a reply given again is the same reply.</summary>
 internal static class Rejections
 {
-    private static readonly Rejected Malformed = new(RejectReason.Malformed, "the bytes are not a command, or its stamp contradicts itself");
+    private static readonly Rejected Malformed = new(
+        RejectReason.Malformed, "the command is malformed, or its session stamp is inconsistent");
     /// <summary>Of what was sent as a read.</summary>
-    public static readonly Rejected NoRead = new(RejectReason.Malformed, "the bytes are no read that this version knows");
+    public static readonly Rejected NoRead = new(
+        RejectReason.Malformed, "the read request is malformed or unknown to this version");
 
     private static readonly Rejected KeyBounds = new(RejectReason.KeyBounds, "the key is empty or longer than this cluster allows");
     private static readonly Rejected ValueBounds = new(RejectReason.ValueBounds, "the value is, or would become, longer than this cluster allows");
-    private static readonly Rejected Expired = new(RejectReason.SessionExpired, "the session's lifetime is over; open a new one");
-    private static readonly Rejected Window = new(RejectReason.SessionWindow, "the sequence is at or below the session's low-water mark");
-    private static readonly Rejected Future = new(RejectReason.SessionInFuture, "the session's opening time is more than a lifetime ahead");
+    private static readonly Rejected Expired = new(
+        RejectReason.SessionExpired, "the session has expired; open a new one");
+    private static readonly Rejected Window = new(
+        RejectReason.SessionWindow,
+        "the sequence number is at or below the session's low-water mark, so its reply is no longer kept");
+    private static readonly Rejected Future = new(
+        RejectReason.SessionInFuture,
+        "the session's start time is more than one session lifetime in the future; check the nodes' clocks");
 
     private static readonly Rejected Level = new(
-        RejectReason.FeatureLevel, "the cluster's feature level is below what the request needs: not every node of it knows the request yet");
+        RejectReason.FeatureLevel,
+        "the request needs a higher feature level than the cluster has; "
+        + "it is unsupported until all nodes are upgraded");
 
     private static readonly Rejected Written = new(
-        RejectReason.ShardWritten, "the shard was written to before the restore began, and the restore may not overwrite");
+        RejectReason.ShardWritten,
+        "the shard was written to before the restore began, and the restore is not allowed to overwrite it");
 
     private static readonly Rejected Cluster = new(
         RejectReason.OtherCluster,
-        "the session's token is of another cluster, whose data this one may have been restored from; begin a new session without a token");
+        "the session token belongs to another cluster, possibly the one that this cluster was restored from; "
+        + "start a new session without a token");
 
     private static readonly Rejected Reused = new(
-        RejectReason.RequestIdReused, "another write of this key was asked for under the same id; a new one needs a new id");
+        RejectReason.RequestIdReused,
+        "this request id was already used for a different write to this key; use a new id for each new write");
 
     private static readonly Rejected Expiry = new(
-        RejectReason.ExpiryBounds, "a key expires after a positive time of at most 36525 days, and so does a lock; a key without one stays for ever");
+        RejectReason.ExpiryBounds,
+        "the TTL of a key or lock must be positive and at most 36525 days; a key without a TTL never expires");
 
     /// <summary>Of a value that stood in the way.</summary>
     /// <param name="value">Its beginning.</param>
     /// <param name="isCut">It goes on.</param>
     public static Rejected Of(RejectReason reason, ReadOnlySpan<byte> value, bool isCut) => reason switch
     {
-        RejectReason.NotANumber => new(reason, $"the key's value is {Excerpt(value, isCut)}, which is no decimal text of a signed 64-bit number; nothing was changed"),
-        RejectReason.NumberRange => new(reason, $"the key's value is {Excerpt(value, isCut)}, and the sum lies beyond a signed 64-bit number; nothing was changed"),
+        RejectReason.NotANumber => new(
+            reason,
+            $"the key's value is {Excerpt(value, isCut)}, which is not a signed 64-bit decimal integer; "
+            + "nothing was changed"),
+        RejectReason.NumberRange => new(
+            reason,
+            $"the key's value is {Excerpt(value, isCut)}, and the sum would overflow a signed 64-bit integer; "
+            + "nothing was changed"),
         _ => Of(reason),
     };
 
-    private static readonly Rejected Shards = new(RejectReason.SeveralShards, "the batch has keys of several shards, and a batch takes keys of one; nothing was done");
+    private static readonly Rejected Shards = new(
+        RejectReason.SeveralShards,
+        "the batch has keys in several shards, but all keys of a batch must be in one shard; nothing was done");
 
     /// <summary>Of an operation in a batch: a batch itself is held against its bounds at the door.</summary>
     private static readonly Rejected Room = new(
         RejectReason.BatchBounds,
-        $"a batch or transaction can return {Batch.ReadBytesMax} bytes of values, and its appends and expiry changes can "
-        + $"rewrite {Batch.RewrittenBytesMax} bytes of stored values. This operation is beyond that and was not done; a "
-        + "transaction then does nothing at all. Use fewer large values in one request");
+        $"a batch or transaction can return at most {Batch.ReadBytesMax} bytes of values, and its appends and expiry "
+        + $"changes can rewrite at most {Batch.RewrittenBytesMax} bytes of stored values. This operation would exceed "
+        + "a limit and was not applied; in a transaction, no operation is applied. "
+        + "Use fewer large values in one request");
 
     private static readonly Rejected Late = new(
         RejectReason.LockLost, "the request's lock token is not valid: the lock has expired or was released, or this "
         + "cluster never issued the token; nothing was done. Acquire the lock again and use the new token");
 
     private static readonly Rejected Object = new(
-        RejectReason.IsObject, "the key's value is so large that it is stored in parts, and nothing can be added to it; nothing was changed. Write the key anew");
+        RejectReason.IsObject,
+        "the key holds a large value that is stored in parts, so it cannot be appended to; nothing was changed. "
+        + "Write the whole value again");
 
     private static readonly Rejected Line = new(
-        RejectReason.LockLine, $"{AcquireLock.WaitersMax} wait for the lock already, and no more can; try again later");
+        RejectReason.LockLine,
+        $"the limit of {AcquireLock.WaitersMax} clients waiting for this lock is reached; try again later");
 
     public static Rejected Of(RejectReason reason) => reason switch
     {
@@ -78,7 +103,7 @@ internal static class Rejections
         RejectReason.LockLost => Late,
         RejectReason.LockLine => Line,
         RejectReason.IsObject => Object,
-        _ => throw new Formats.CoreFormatException($"a rejection for the reason {reason}"),
+        _ => throw new Formats.CoreFormatException($"unknown rejection reason {reason}"),
     };
 
     private static string Excerpt(ReadOnlySpan<byte> value, bool isCut)

@@ -27,7 +27,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
         type = (WireType)(tag & 7);
         if (field == 0 || tag > uint.MaxValue)
         {
-            throw new CoreFormatException("a field has the number 0 or one beyond 29 bits");
+            throw new CoreFormatException("a field number is 0 or exceeds 29 bits");
         }
 
         return true;
@@ -51,18 +51,18 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
             }
         }
 
-        throw new CoreFormatException("a number does not end");
+        throw new CoreFormatException("a varint is truncated or too long");
     }
 
     public long ReadNumber(WireType type) => type == WireType.Varint
         ? (long)ReadVarint()
-        : throw new CoreFormatException($"a number has the wire type {type}");
+        : throw new CoreFormatException($"expected a varint, but found the wire type {type}");
 
     public ulong ReadFixed64(WireType type)
     {
         if (type != WireType.Fixed64)
         {
-            throw new CoreFormatException($"a fixed number has the wire type {type}");
+            throw new CoreFormatException($"expected a fixed-size number, but found the wire type {type}");
         }
 
         SkipFixed(8);
@@ -73,13 +73,13 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
     {
         if (type != WireType.Bytes)
         {
-            throw new CoreFormatException($"bytes have the wire type {type}");
+            throw new CoreFormatException($"expected bytes, but found the wire type {type}");
         }
 
         var length = ReadVarint();
         if (length > (ulong)(span.Length - at))
         {
-            throw new CoreFormatException($"{length} bytes are announced and {span.Length - at} are left");
+            throw new CoreFormatException($"a field declares {length} bytes, but only {span.Length - at} are left");
         }
 
         var slice = memory.Slice(at, (int)length);
@@ -93,7 +93,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
     /// <summary>Ids have 16 bytes, big-endian: the order of their text.</summary>
     public static Guid IdOf(ReadOnlySpan<byte> bytes) => bytes.Length == 16
         ? new Guid(bytes, bigEndian: true)
-        : throw new CoreFormatException($"an id has 16 bytes; this one has {bytes.Length}");
+        : throw new CoreFormatException($"an id must have 16 bytes, but this one has {bytes.Length}");
 
     /// <summary>Formats count from 1; one beyond those known must not be half understood.</summary>
     public long ReadFormat(WireType type, long newest = 1)
@@ -101,7 +101,8 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
         var format = ReadNumber(type);
         return format >= 1 && format <= newest
             ? format
-            : throw new CoreFormatException($"format {format} is not known here; this program reads format {newest} and older");
+            : throw new CoreFormatException(
+                $"format {format} is not supported; this version reads format {newest} and older");
     }
 
     public void Skip(WireType type)
@@ -121,7 +122,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
                 SkipFixed(4);
                 break;
             default:
-                throw new CoreFormatException($"the wire type {(int)type} is not protobuf's");
+                throw new CoreFormatException($"unknown protobuf wire type {(int)type}");
         }
     }
 
@@ -129,7 +130,7 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
     {
         if (span.Length - at < bytes)
         {
-            throw new CoreFormatException("a fixed number does not end");
+            throw new CoreFormatException("a fixed-size number is truncated");
         }
 
         at += bytes;

@@ -38,7 +38,7 @@ public readonly record struct BackupBlock(BackupBlockKind Kind, ReadOnlyMemory<b
         var length = BinaryPrimitives.ReadInt32LittleEndian(frame[5..]);
         return length is >= 0 and <= PayloadBytesMax
             ? length
-            : throw new CoreFormatException($"a block announces {length} bytes; it has at most {PayloadBytesMax}");
+            : throw new CoreFormatException($"a block declares {length} bytes, but the limit is {PayloadBytesMax}");
     }
 
     /// <param name="bytes">Frame and payload, whole. The payload of the result is a slice of it.</param>
@@ -48,11 +48,11 @@ public readonly record struct BackupBlock(BackupBlockKind Kind, ReadOnlyMemory<b
         var span = bytes.Span;
         if (BinaryPrimitives.ReadUInt32LittleEndian(span) != Crc32C.Of(span[4..]))
         {
-            throw new CoreFormatException("a block's checksum does not fit its bytes");
+            throw new CoreFormatException("a block fails its checksum");
         }
 
         return span[4] is >= (byte)BackupBlockKind.Header and <= (byte)BackupBlockKind.Trailer
             ? new BackupBlock((BackupBlockKind)span[4], bytes[FrameBytes..])
-            : throw new CoreFormatException($"a block of kind {span[4]} is not known here");
+            : throw new CoreFormatException($"a block has the unknown kind {span[4]}");
     }
 }

@@ -97,7 +97,7 @@ public sealed record BackupHeader(
         if (numbers[1] == 0 || numbers.Any(number => number < 0) || numbers[3] > int.MaxValue || numbers[4] > int.MaxValue
             || hashing is < (long)KeyHashing.WholeKey or > (long)KeyHashing.Tag || range.First >= range.End || range.End > RoutingRange.EndMax)
         {
-            throw new CoreFormatException("a header that names no state of a shard");
+            throw new CoreFormatException("the header does not describe a valid shard");
         }
 
         return new BackupHeader(

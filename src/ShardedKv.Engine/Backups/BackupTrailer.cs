@@ -41,6 +41,6 @@ internal static class BackupTrailer
             }
         }
 
-        return new BackupSum(rows, hash ?? throw new CoreFormatException("a trailer without a hash"));
+        return new BackupSum(rows, hash ?? throw new CoreFormatException("the trailer has no hash"));
     }
 }

@@ -27,12 +27,12 @@ public sealed class ExportCheck
         var block = BackupBlock.Decode(bytes);
         if (IsComplete)
         {
-            throw new CoreFormatException("bytes after the trailer");
+            throw new CoreFormatException("there is data after the trailer");
         }
 
         if ((block.Kind == BackupBlockKind.Header) != (Header is null))
         {
-            throw new CoreFormatException("a header that is missing, or not the first block");
+            throw new CoreFormatException("the header is missing or is not the first block");
         }
 
         switch (block.Kind)
@@ -45,7 +45,10 @@ public sealed class ExportCheck
             default:
                 var sum = BackupTrailer.Decode(block.Payload);
                 IsComplete = sum == Sum;
-                return IsComplete ? [] : throw new CoreFormatException($"the rows add up to ({Sum}); the trailer says ({sum})");
+                return IsComplete
+                    ? []
+                    : throw new CoreFormatException(
+                        $"the rows do not match the trailer: found ({Sum}), expected ({sum})");
         }
     }
 
@@ -75,17 +78,19 @@ public sealed class ExportCheck
     {
         if (last is { } before && row.Key <= before)
         {
-            throw new CoreFormatException($"the key {row.Key} does not follow the one before it");
+            throw new CoreFormatException($"the key {row.Key} is out of order");
         }
 
         if (!Header!.Range.Contains(RoutingKey.Of(row.Key.Span, Header.Hashing)))
         {
-            throw new CoreFormatException($"the key {row.Key} is not of the range {Header.Range}");
+            throw new CoreFormatException($"the key {row.Key} is outside the shard's range {Header.Range}");
         }
 
         if (row.Revision > Header.Revision)
         {
-            throw new CoreFormatException($"the key {row.Key} is at {row.Revision}, and its shard at {Header.Revision}");
+            throw new CoreFormatException(
+                $"the key {row.Key} has revision {row.Revision}, "
+                + $"which is newer than its shard's revision {Header.Revision}");
         }
 
         // Its own bytes: a key that slices a block would keep the block.

@@ -28,7 +28,8 @@ public sealed class Bootstrapper
     {
         if (named.IsDefaultOrEmpty || named.Distinct().Count() != named.Length)
         {
-            throw new ArgumentException("The nodes of the bootstrap are named once each, one at least.", nameof(named));
+            throw new ArgumentException(
+                "Name at least one bootstrap node, and name each node only once.", nameof(named));
         }
 
         this.self = self;
@@ -77,7 +78,10 @@ public sealed class Bootstrapper
         {
             if (!here.Equals(record))
             {
-                Refuse(from, $"{from} sends the record of cluster {record.Cluster}; this node is of cluster {here.Cluster}");
+                Refuse(
+                    from,
+                    $"{from} sent a different bootstrap record, for cluster {record.Cluster}; "
+                    + $"this node belongs to cluster {here.Cluster}");
             }
 
             return;
@@ -85,11 +89,16 @@ public sealed class Bootstrapper
 
         if (IsFirst || from != named[0])
         {
-            Refuse(from, $"{from} sends a cluster's record; it is {named[0]} who makes the cluster");
+            Refuse(
+                from,
+                $"{from} sent a bootstrap record, but only the first bootstrap node, {named[0]}, creates the cluster");
         }
         else if (record.Find(self.Name) is not { } member)
         {
-            Refuse(from, $"the record of {from} does not name {self.Name}; the settings of the two differ");
+            Refuse(
+                from,
+                $"the bootstrap record from {from} does not list {self.Name}; "
+                + "use the same sharded-kv.bootstrap.nodes on all nodes");
         }
         else if (member.Incarnation != self.Incarnation)
         {
@@ -97,7 +106,10 @@ public sealed class Bootstrapper
         }
         else if (!record.Members.Select(each => each.Name).SequenceEqual(named))
         {
-            Refuse(from, $"the record of {from} names other nodes than the settings here");
+            Refuse(
+                from,
+                $"the bootstrap record from {from} lists different nodes than this node's settings; "
+                + "use the same sharded-kv.bootstrap.nodes on all nodes");
         }
         else
         {
@@ -108,7 +120,8 @@ public sealed class Bootstrapper
     /// <summary>The record of the last PersistBootstrap is durable.</summary>
     public void Persisted()
     {
-        Invariant.Holds(persisting is not null && Record is null, "a record is persisted once, and after it was asked for");
+        Invariant.Holds(
+            persisting is not null && Record is null, "a bootstrap record is persisted once, and only on request");
         Record = persisting;
         persisting = null;
         effects.Enqueue(new Bootstrapped(Record));
@@ -123,14 +136,14 @@ public sealed class Bootstrapper
     public bool TryNextEffect([NotNullWhen(true)] out BootstrapEffect? effect) => effects.TryDequeue(out effect);
 
     private static string Wiped(NodeName node) =>
-        $"{node} comes as another incarnation than the cluster's record has: its data directory was lost, and as the old "
-        + "voter it could vote twice; remove it from the cluster, then let it join as a new node";
+        $"{node} has a different data directory than when the cluster was created, "
+        + "so it has lost its votes and could vote twice; remove it from the cluster, then let it join as a new node";
 
     private void Restart(BootstrapRecord kept)
     {
         if (kept.Find(self.Name) is not { } member)
         {
-            Refuse(self.Name, $"the record in the data directory does not name {self.Name}");
+            Refuse(self.Name, $"the bootstrap record in the data directory does not list {self.Name}");
         }
         else if (member.Incarnation != self.Incarnation)
         {
@@ -202,7 +215,10 @@ public sealed class Bootstrapper
         }
         else if (hello.Cluster != record.Cluster)
         {
-            Refuse(hello.Node.Name, $"{hello.Node.Name} is of cluster {hello.Cluster}; this node is of cluster {record.Cluster}");
+            Refuse(
+                hello.Node.Name,
+                $"{hello.Node.Name} belongs to cluster {hello.Cluster}, "
+                + $"but this node belongs to cluster {record.Cluster}");
         }
     }
 

@@ -25,7 +25,9 @@ internal sealed class ClusterEntry
         this.self = self;
         this.directory = directory;
         var isNamed = first.Contains(self.Name);
-        WaitingFor = isNamed ? "the other bootstrap nodes" : $"the cluster of {string.Join(", ", first)} to take this node in";
+        WaitingFor = isNamed
+            ? "the other bootstrap nodes"
+            : $"the cluster of {string.Join(", ", first)} to admit this node";
 
         // One that lost its data directory and came as a new node has the record of a cluster that others founded.
         if (isNamed && (kept is null || kept.Find(self.Name)?.Incarnation == self.Incarnation))
@@ -109,18 +111,20 @@ internal sealed class ClusterEntry
             return;
         }
 
-        var other = $"{peer} speaks with another process that runs as {self.Name}, at {first.Address}";
+        var other = $"{peer} is connected to another process that runs as {self.Name}, at {first.Address}";
         if (first.Incarnation == self.Incarnation)
         {
             // Which of the two is the original nobody can tell.
-            Copied = $"{other} with a copy of the same data directory. Stop this process and delete {directory}; or, if this is the one to keep, stop the other and start this one "
-                + "again. Another node needs a name and an empty directory of its own";
+            Copied =
+                $"{other} with a copy of the same data directory. Stop this process and delete {directory}. To keep "
+                + "this process instead, stop the other one and restart this one. "
+                + "An additional node needs its own name and an empty data directory";
             effects.Enqueue(new NodeIsCopied(Copied));
         }
         else
         {
             // It is only in the way of this one, until it ends.
-            Refuse($"{other}: stop that one, or give this one a name of its own");
+            Refuse($"{other}: stop that process, or give this node a different name");
         }
     }
 
@@ -137,7 +141,9 @@ internal sealed class ClusterEntry
         {
             if (Outdated is null)
             {
-                Outdated = $"the cluster is at feature level {meta.FeatureLevel}, and this program knows {FeatureLevels.Known} at most: start {self.Name} with the program that the other nodes run";
+                Outdated =
+                    $"the cluster is at feature level {meta.FeatureLevel}, but this version supports only levels up to "
+                    + $"{FeatureLevels.Known}: start {self.Name} with the version that the other nodes run";
                 effects.Enqueue(new ProgramIsOutdated(Outdated));
             }
 
@@ -160,7 +166,9 @@ internal sealed class ClusterEntry
         {
             // The cluster is there, and not with this data directory: the one that it was founded with is lost. It comes as a new node.
             (bootstrapper, joiner) = (null, new Joiner(self, null));
-            WaitingFor = "the cluster to take this node in as a new one, since its data directory is empty: that needs a leader of the meta group";
+            WaitingFor =
+                "the cluster to admit this node as a new node, because its data directory is empty; "
+                + "the meta group needs a leader for that";
         }
 
         return joiner is null || Join(joiner, meta);
@@ -211,7 +219,9 @@ internal sealed class ClusterEntry
                     Enter(bootstrapped.Record);
                     break;
                 case ClusterIsThere there:
-                    WaitingFor = $"cluster {there.Cluster} to take this node in as a new one, since its data directory is empty";
+                    WaitingFor =
+                        $"cluster {there.Cluster} to admit this node as a new node, "
+                        + "because its data directory is empty";
                     effects.Enqueue(there);
                     break;
                 case RefuseBootstrap refuse when Record is null:

@@ -39,7 +39,9 @@ internal sealed class Gathering
     /// <param name="isMember">This node's data directory is a cluster's already, whose first nodes <paramref name="kept"/> has as decided.</param>
     public Gathering(FirstNode self, int total, GatheringRecord kept, bool isMember, MonotonicTime now)
     {
-        Invariant.Holds(total > 0 && !(isMember && kept.Decided.IsEmpty), "a gathering has a total, and a member knows the cluster's nodes");
+        Invariant.Holds(
+            total > 0 && !(isMember && kept.Decided.IsEmpty),
+            "the expected node count is positive, and a member knows the cluster's nodes");
         (_self, _total, _record, _isMember, _began) = (self, total, kept, isMember, now);
         _sight = new GatheringSight(self, total, now);
     }
@@ -140,7 +142,7 @@ internal sealed class Gathering
             TellAll(fresh, new GatheringMessage.Prepare(_attempt.Ballot), now);
         }
 
-        WaitingFor ??= $"{fresh[0].Name} to propose the first nodes";
+        WaitingFor ??= $"{fresh[0].Name} to propose the bootstrap nodes";
     }
 
     private void Vote(FirstNode from, GatheringMessage message, MonotonicTime now)
@@ -196,7 +198,9 @@ internal sealed class Gathering
         var there = _record.Decided.Count(node => node.Name == _self.Name || _sight.Find(node.Name) is not null);
         if (there <= _record.Decided.Length / 2 && now.Milliseconds - _began.Milliseconds < ReturnMax.TotalMilliseconds)
         {
-            WaitingFor = $"the nodes of its cluster, {string.Join(", ", _record.Decided.Select(node => node.Name))}, to be found";
+            WaitingFor =
+                "discovery to find the nodes of "
+                + $"this cluster ({string.Join(", ", _record.Decided.Select(node => node.Name))})";
             return;
         }
 

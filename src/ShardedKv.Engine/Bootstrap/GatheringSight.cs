@@ -8,7 +8,7 @@ namespace ShardedKv.Core.Bootstrap;
 /// <param name="total">As for a <see cref="Gathering"/>.</param>
 internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime now)
 {
-    public const string FirstLook = "a first look at where nodes are";
+    public const string FirstLook = "the first result of node discovery";
 
     // More are not remembered: whoever answers is enough.
     private const int HeardMax = 1_024;
@@ -74,10 +74,11 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
 
         var nodes = Nodes;
         var found = $"found {string.Join(", ", nodes.Select(node => node.Name))}";
-        return nodes.Length < Majority ? $"more nodes: {found}, and a cluster of {total} begins with {Majority} at least"
+        return nodes.Length < Majority
+            ? $"more nodes: {found}, but a cluster of {total} needs at least {Majority} to start"
             : IsQuiet(now) ? null
             : Silent() is { } silent ? $"an answer from {silent} for up to {Gathering.Margin.TotalSeconds:0} s: {found}"
-            : nodes.Length < total ? $"the last of {total} nodes for up to {Gathering.Margin.TotalSeconds:0} s: {found}"
+            : nodes.Length < total ? $"all {total} nodes for up to {Gathering.Margin.TotalSeconds:0} s: {found}"
             : null;
     }
 
@@ -85,9 +86,11 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
 
     private string? Mistake(MonotonicTime now) =>
         _namesake is { } other && !IsSilent(other, now)
-            ? $"an operator: another node is called {self.Name}, too, at {other.Node.Address}; give each a name and a data directory of its own"
+            ? $"an operator: another node at {other.Node.Address} is also named {self.Name}; "
+                + "give each node its own name and data directory"
         : _heard.Values.FirstOrDefault(heard => heard.Total != total) is { } odd
-            ? $"an operator: the settings of {odd.Node.Name} state {odd.Total} nodes, and those here {total}; state the same on all"
+            ? $"an operator: {odd.Node.Name} is set to expect {odd.Total} nodes, but this node expects {total}; "
+                + "set the same number on all nodes"
         : null;
 
     private bool IsQuiet(MonotonicTime now) => now.Milliseconds - _changed.Milliseconds >= Gathering.Margin.TotalMilliseconds;

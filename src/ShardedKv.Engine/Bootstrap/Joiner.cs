@@ -29,7 +29,8 @@ public sealed class Joiner
     {
         if (Record is { } here && here.Cluster != state.Cluster)
         {
-            Refusal = $"a peer tells the state of cluster {state.Cluster}; this node is of cluster {here.Cluster}";
+            Refusal =
+                $"a peer sent the state of cluster {state.Cluster}, but this node belongs to cluster {here.Cluster}";
             return null;
         }
 

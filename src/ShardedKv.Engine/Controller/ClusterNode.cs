@@ -124,7 +124,7 @@ internal sealed class ClusterNode<TAsker>
                 LookAtAskers();
                 break;
             default:
-                throw new ArgumentOutOfRangeException(nameof(kind), kind, "not a message about g0");
+                throw new ArgumentOutOfRangeException(nameof(kind), kind, "unknown kind of meta group message");
         }
     }
 

@@ -37,7 +37,8 @@ internal sealed class MetaConfirmations(Queue<ClusterEffect> effects, long first
     {
         if (waiting.Count >= WaitingMax)
         {
-            answer(new MetaConfirmation.NotConfirmed($"{WaitingMax} callers wait at this node for the state of the meta group, which is the most"));
+            answer(new MetaConfirmation.NotConfirmed(
+                $"the limit of {WaitingMax} callers waiting for the meta group's state on this node is reached"));
             return;
         }
 
@@ -48,7 +49,8 @@ internal sealed class MetaConfirmations(Queue<ClusterEffect> effects, long first
     /// <summary>Somebody has asked, or some time has passed.</summary>
     public void Look(MetaState? known, ClusterView view)
     {
-        End(waiting => view.Now >= waiting.Until, new MetaConfirmation.NotConfirmed("no leader of the meta group g0 has confirmed its state in time"));
+        End(waiting => view.Now >= waiting.Until, new MetaConfirmation.NotConfirmed(
+            "no leader of the meta group (g0) confirmed the cluster's state in time"));
         if (waiting.Count == 0 || (isOut && view.Now.Milliseconds - askedAt.Milliseconds < AskAgain.TotalMilliseconds))
         {
             return;

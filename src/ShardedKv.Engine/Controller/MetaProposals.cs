@@ -35,7 +35,7 @@ internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<NodeRecor
         var command = MetaCommandCodec.Decode(bytes);
         if (command is not (RegisterNode or SubmitOperation))
         {
-            throw new CoreFormatException("a command that only who directs the cluster proposes");
+            throw new CoreFormatException("only the meta group's leader may propose this command");
         }
 
         if (local is { Leads: not null })

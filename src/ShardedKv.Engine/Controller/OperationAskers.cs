@@ -27,7 +27,8 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         if (waiting.Count >= WaitingMax)
         {
             effects.Enqueue(new ClusterEffect.AnswerOperation<TAsker>(
-                asker, new OperationAnswer.Unknown($"{WaitingMax} callers wait at this node for operations, which is the most")));
+                asker, new OperationAnswer.Unknown(
+                    $"the limit of {WaitingMax} callers waiting for operations on this node is reached")));
             return;
         }
 
@@ -60,7 +61,9 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         // The first configuration comes by itself. Proposed before it, the operation would be refused, and g0 remembers what it has answered to an id.
         if (state is not { Configurations.IsEmpty: false })
         {
-            return isOver ? new OperationAnswer.Unknown("this node knows no configuration of its cluster yet") : null;
+            return isOver
+                ? new OperationAnswer.Unknown("the node has not received the cluster's configuration yet")
+                : null;
         }
 
         // Judged here too: a refused submission leaves no trace in g0. But this node's copy may lack what would make room for it.
@@ -75,7 +78,10 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         if (isOver)
         {
             return new OperationAnswer.Unknown(
-                fault is null ? "no leader of g0 has taken it in time" : $"as far as this node knows {fault}, and no leader of g0 has confirmed that in time");
+                fault is null
+                    ? "no leader of the meta group (g0) accepted the operation in time"
+                    : $"the node's copy of the cluster's state says that {fault}, "
+                        + "but no leader of the meta group (g0) confirmed this in time");
         }
 
         if (fault is not null)

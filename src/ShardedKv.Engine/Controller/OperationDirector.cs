@@ -50,7 +50,8 @@ internal static class OperationDirector
         {
             Join join => join.Groups[ordinal],
             JoinAuto join => GroupPlanner.NodesOf(new NodeLoads(state, settings, facts), join.Replicas),
-            _ => throw new ArgumentOutOfRangeException(nameof(operation), operation, "not an operation that forms groups"),
+            _ => throw new ArgumentOutOfRangeException(
+                nameof(operation), operation, "this operation does not create groups"),
         };
         if (chosen is not { } nodes)
         {

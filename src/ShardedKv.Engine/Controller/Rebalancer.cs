@@ -24,7 +24,7 @@ public static class Rebalancer
     {
         if (groups.Count == 0)
         {
-            throw new ArgumentException("There is no group to give shards to.", nameof(groups));
+            throw new ArgumentException("There is no group to assign shards to.", nameof(groups));
         }
 
         var loads = groups.Distinct().Order().ToDictionary(group => group, group => new GroupLoad(group));

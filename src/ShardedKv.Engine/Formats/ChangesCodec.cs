@@ -71,7 +71,9 @@ internal static class ChangesCodec
             }
         }
 
-        return first > 0 ? (new Revision(first), changes) : throw new CoreFormatException("a row of changes without a revision");
+        return first > 0
+            ? (new Revision(first), changes)
+            : throw new CoreFormatException("a stored row of changes has no revision");
     }
 
     /// <summary>As a <see cref="Watched"/> has them.</summary>
@@ -113,7 +115,8 @@ internal static class ChangesCodec
             var change = Read(reader.ReadBytes(type), out var revision, out var shard);
             changes.Add(Key.TryOf(change.Key, out var key) && revision > 0 && shard is >= 0 and <= int.MaxValue
                 ? new KeyChange(change.Kind, key, change.Value, new ShardMark(new ShardId((int)shard), new Revision(revision)))
-                : throw new CoreFormatException($"a change of a key of {change.Key.Length} bytes at revision {revision} of shard {shard}"));
+                : throw new CoreFormatException(
+                    $"a change is invalid: key of {change.Key.Length} bytes, revision {revision}, shard {shard}"));
         }
 
         return changes.DrainToImmutable();
@@ -172,7 +175,7 @@ internal static class ChangesCodec
             (long)ChangeKind.Put => new(ChangeKind.Put, key, value),
             (long)ChangeKind.Deleted or (long)ChangeKind.Expired or (long)LockGiven => new((ChangeKind)kind, key, null),
             PutWithoutValue => new(ChangeKind.Put, key, null),
-            _ => throw new CoreFormatException($"a change of kind {kind}"),
+            _ => throw new CoreFormatException($"unknown change kind {kind}"),
         };
     }
 }

@@ -36,7 +36,7 @@ internal readonly record struct ConditionView(ConditionKind Kind, long Revision,
         IfValue value => new ConditionView(ConditionKind.Value, 0, value.Value),
         IfAbsent => new ConditionView(ConditionKind.Absent, 0, default),
         IfPresent => new ConditionView(ConditionKind.Present, 0, default),
-        _ => throw new ArgumentOutOfRangeException(nameof(request), request, "not a condition of the family"),
+        _ => throw new ArgumentOutOfRangeException(nameof(request), request, "unknown condition type"),
     };
 
     public void Write(ref WireWriter writer)
@@ -52,6 +52,6 @@ internal readonly record struct ConditionView(ConditionKind Kind, long Revision,
         ConditionKind.Value => new IfValue(Value),
         ConditionKind.Absent => new IfAbsent(),
         ConditionKind.Present => new IfPresent(),
-        _ => throw new CoreFormatException($"a condition of kind {Kind}"),
+        _ => throw new CoreFormatException($"unknown condition kind {Kind}"),
     };
 }

@@ -24,7 +24,7 @@ internal static class ExpiryField
     /// <exception cref="CoreFormatException">Beyond the bounds, which are judged before a request is encoded.</exception>
     public static long Checked(long milliseconds) => milliseconds >= 0 && milliseconds <= ExpiryBounds.Max.TotalMilliseconds
         ? milliseconds
-        : throw new CoreFormatException($"a key that expires after {milliseconds}ms");
+        : throw new CoreFormatException($"the TTL of {milliseconds} ms is out of range");
 
     public static TimeSpan? ToTime(long milliseconds) => milliseconds == 0 ? null : TimeSpan.FromMilliseconds(milliseconds);
 }

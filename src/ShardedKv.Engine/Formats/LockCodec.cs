@@ -17,7 +17,7 @@ internal static class LockCodec
     /// <exception cref="CoreFormatException">Not the bytes of a holder.</exception>
     public static LockHolder ReadHolder(ReadOnlyMemory<byte> value) => value.Length == HolderBytes
         ? new LockHolder(new Guid(value.Span, bigEndian: true))
-        : throw new CoreFormatException($"a lock's holder has {value.Length} bytes");
+        : throw new CoreFormatException($"a lock's holder has an invalid length of {value.Length} bytes");
 
     /// <summary>Reads a <see cref="GetLock"/>, which is never in a log.</summary>
     /// <returns>Null: a request of another kind.</returns>
@@ -49,7 +49,7 @@ internal static class LockCodec
 
         return Key.TryOf(name, out var key)
             ? new GetLock(key) { Turn = holder.IsEmpty ? null : ReadHolder(holder) }
-            : throw new CoreFormatException($"a lock's name has {name.Length} bytes");
+            : throw new CoreFormatException($"a lock's name has an invalid length of {name.Length} bytes");
     }
 
     public static int SizeOf(LockToken? holding) => holding is { } token ? WireWriter.SizeOfMessage(InnerSize(token)) : 0;
@@ -75,7 +75,9 @@ internal static class LockCodec
         }
 
         var (name, number, _, _) = Read(bytes, 0);
-        return number > 0 ? new LockToken(name, number) : throw new CoreFormatException($"a lock's token with the number {number}");
+        return number > 0
+            ? new LockToken(name, number)
+            : throw new CoreFormatException($"a lock token has the invalid number {number}");
     }
 
     /// <summary>In the place of a reply's value; the token's number is the reply's.</summary>
@@ -131,6 +133,6 @@ internal static class LockCodec
 
         return Key.TryOf(name, out var key) && ahead is >= 0 and <= int.MaxValue
             ? (key, number, milliseconds, ahead)
-            : throw new CoreFormatException($"a lock's name has {name.Length} bytes");
+            : throw new CoreFormatException($"a lock's name has an invalid length of {name.Length} bytes");
     }
 }

@@ -46,7 +46,7 @@ internal static class ManyCodec
 
         return kind == RequestKind.GetMany ? ReadKeys(value) with { Tier = ReadTierView.Of(request).ToTier() }
             : BatchCodec.TryRead(value, out var puts) && puts.TrueForAll(put => put.Kind == RequestKind.Put) ? new PutMany([.. puts.Select(put => (Put)put.ToRequest())])
-            : throw new CoreFormatException("a request to put many keys without them");
+            : throw new CoreFormatException("a PutMany request does not contain a valid list of puts");
     }
 
     private static byte[] Encode(GetMany get)
@@ -94,7 +94,8 @@ internal static class ManyCodec
             {
                 case KeyField:
                     var length = reader.ReadBytes(type);
-                    keys.Add(Key.TryOf(length, out var key) ? key : throw new CoreFormatException($"one of many keys has {length.Length} bytes"));
+                    keys.Add(Key.TryOf(length, out var key) ? key : throw new CoreFormatException(
+                        $"a key in a multi-key request has an invalid length of {length.Length} bytes"));
                     break;
                 case BytesMaxField:
                     bytesMax = reader.ReadNumber(type);
@@ -107,6 +108,7 @@ internal static class ManyCodec
 
         return keys.Count > 0 && bytesMax is >= 0 and <= GetMany.ReadBytesMax
             ? new GetMany(keys.DrainToImmutable()) { ShardBytesMax = (int)bytesMax }
-            : throw new CoreFormatException($"a request for {keys.Count} keys with {bytesMax} bytes at most");
+            : throw new CoreFormatException(
+                $"a GetMany request is invalid: {keys.Count} keys, limit of {bytesMax} bytes");
     }
 }

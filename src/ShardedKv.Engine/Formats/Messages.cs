@@ -103,7 +103,7 @@ internal static class Messages
         }
         catch (InvalidProtocolBufferException e)
         {
-            throw new CoreFormatException($"not a {typeof(T).Name}: {e.Message}", e);
+            throw new CoreFormatException($"the bytes are not a valid {typeof(T).Name}: {e.Message}", e);
         }
     }
 
@@ -111,7 +111,7 @@ internal static class Messages
     {
         if (format != 1)
         {
-            throw new CoreFormatException($"{what} has format {format}; this program reads format 1");
+            throw new CoreFormatException($"{what} has format {format}, but this version reads only format 1");
         }
     }
 }

@@ -32,7 +32,7 @@ internal readonly record struct ReadTierView(ReadTierKind Kind, long StalenessMi
         ReadTier.SessionTier session => new ReadTierView(ReadTierKind.Session, 0, session.Token.Encode()),
         ReadTier.BoundedTier bounded => new ReadTierView(ReadTierKind.Bounded, (long)bounded.StalenessMax.TotalMilliseconds, default),
         ReadTier.EventualTier => new ReadTierView(ReadTierKind.Eventual, 0, default),
-        _ => throw new ArgumentOutOfRangeException(nameof(request), request, "not a tier of the family"),
+        _ => throw new ArgumentOutOfRangeException(nameof(request), request, "unknown read tier"),
     };
 
     /// <summary>Apart from the request's other fields, which the apply path reads without these.</summary>
@@ -62,7 +62,7 @@ internal readonly record struct ReadTierView(ReadTierKind Kind, long StalenessMi
 
         return kind is >= (long)ReadTierKind.Linearizable and <= (long)ReadTierKind.Eventual
             ? new ReadTierView((ReadTierKind)kind, staleness, token)
-            : throw new CoreFormatException($"a read of tier {kind}");
+            : throw new CoreFormatException($"unknown read tier {kind}");
     }
 
     public void Write(ref WireWriter writer)
@@ -79,11 +79,11 @@ internal readonly record struct ReadTierView(ReadTierKind Kind, long StalenessMi
         ReadTierKind.Session => ReadTier.Session(SessionToken.Decode(Token)),
         ReadTierKind.Bounded => ReadTier.Bounded(Bound(StalenessMilliseconds)),
         ReadTierKind.Eventual => ReadTier.Eventual,
-        _ => throw new CoreFormatException($"a read of tier {Kind}"),
+        _ => throw new CoreFormatException($"unknown read tier {Kind}"),
     };
 
     private static TimeSpan Bound(long milliseconds) =>
         milliseconds >= 1 && milliseconds <= ReadTier.BoundedTier.StalenessBoundMax.TotalMilliseconds
             ? TimeSpan.FromMilliseconds(milliseconds)
-            : throw new CoreFormatException($"a read bounded to {milliseconds} ms");
+            : throw new CoreFormatException($"the staleness bound of {milliseconds} ms is out of range");
 }

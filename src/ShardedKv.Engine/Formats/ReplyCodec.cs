@@ -151,7 +151,8 @@ public static class ReplyCodec
 
         if (shard is < 0 or > int.MaxValue || revision < 0 || time < 0)
         {
-            throw new CoreFormatException($"a reply is marked with shard {shard} at revision {revision} and time {time}");
+            throw new CoreFormatException(
+                $"a reply has an invalid mark: shard {shard}, revision {revision}, time {time}");
         }
 
         KvReply reply = (ReplyKind)kind switch
@@ -183,7 +184,7 @@ public static class ReplyCodec
             ReplyKind.LockLost => new LockLost(),
             ReplyKind.LockReleased => new LockReleased(),
             ReplyKind.TokenUnknown => new TokenUnknown(),
-            _ => throw new CoreFormatException($"a reply of kind {kind} with {number}"),
+            _ => throw new CoreFormatException($"a reply is invalid: kind {kind}, number {number}"),
         };
         return reply.At(new ShardId((int)shard), new Revision(revision), time == 0 ? null : new LogTime(time - 1));
     }
@@ -197,7 +198,7 @@ public static class ReplyCodec
     /// <param name="sum">As a <see cref="CounterText"/>.</param>
     internal static Counted ReadCounted(long revision, ReadOnlyMemory<byte> sum) => CounterText.TryRead(sum.Span, out var number)
         ? new Counted(new Revision(revision), number)
-        : throw new CoreFormatException("a counter's reply has no number");
+        : throw new CoreFormatException("the reply to an increment has no number");
 
     private static ReadOnlyMemory<byte> ValueOf(KvReply reply) => reply switch
     {
@@ -247,7 +248,7 @@ public static class ReplyCodec
         LockReleased => (ReplyKind.LockReleased, 0, null),
         TokenUnknown => (ReplyKind.TokenUnknown, 0, null),
         Rejected rejected => (ReplyKind.Rejected, (long)rejected.Reason, rejected.Detail),
-        _ => throw new ArgumentOutOfRangeException(nameof(reply), reply, "not a reply of the family"),
+        _ => throw new ArgumentOutOfRangeException(nameof(reply), reply, "unknown reply type"),
     };
 
     private static SessionToken SeenOf(ReadOnlyMemory<byte> seen) => seen.IsEmpty ? SessionToken.Empty : SessionToken.Decode(seen);

@@ -105,7 +105,7 @@ public static class RequestCodec
         RenewLock => RequestKind.RenewLock,
         ReleaseLock => RequestKind.ReleaseLock,
         GetLock => RequestKind.GetLock,
-        _ => throw new ArgumentOutOfRangeException(nameof(request), request, "not a request of the family"),
+        _ => throw new ArgumentOutOfRangeException(nameof(request), request, "unknown request type"),
     };
 
     private static ReadOnlyMemory<byte> ValueOf(KvRequest request) => request switch

@@ -98,7 +98,7 @@ internal readonly struct RequestView(
 
         if (kind is <= (long)RequestKind.None or > (long)RequestKind.Expire and < (long)RequestKind.Transaction or > (long)RequestKind.ReleaseLock)
         {
-            throw new CoreFormatException($"a request of kind {kind}");
+            throw new CoreFormatException($"unknown request kind {kind}");
         }
 
         if (IsOfLock((RequestKind)kind))
@@ -109,7 +109,7 @@ internal readonly struct RequestView(
         if (kind is (long)RequestKind.CompareAndSet or (long)RequestKind.CompareAndDelete
             && condition is <= (long)ConditionKind.None or > (long)ConditionKind.Present)
         {
-            throw new CoreFormatException($"a condition of kind {condition}");
+            throw new CoreFormatException($"unknown condition kind {condition}");
         }
 
         return new RequestView(
@@ -126,7 +126,7 @@ internal readonly struct RequestView(
     {
         if (!Keys.Key.TryOf(Key, out var key))
         {
-            throw new CoreFormatException($"a request's key has {Key.Length} bytes");
+            throw new CoreFormatException($"a request's key has an invalid length of {Key.Length} bytes");
         }
 
         return ToRequest(key) with { Holding = Holding };
@@ -151,7 +151,7 @@ internal readonly struct RequestView(
             RequestKind.Transaction => TransactionCodec.Decode(key, Value),
             RequestKind.Increment when CounterText.TryRead(Value.Span, out var by) => new Increment(key, by),
             RequestKind.Expire => new Expire(key, ExpiryField.ToTime(ExpiresAfter)),
-            _ => throw new CoreFormatException($"a request of kind {Kind}"),
+            _ => throw new CoreFormatException($"unknown request kind {Kind}"),
         };
     }
 }

@@ -31,7 +31,7 @@ internal static class ScanCodec
             reader.Skip(type);
         }
 
-        throw new CoreFormatException("a scan without its range");
+        throw new CoreFormatException("a scan has no key range");
     }
 
     public static int SizeOf(Scan scan) => WireWriter.SizeOfMessage(SizeOfFields(scan));
@@ -96,7 +96,7 @@ internal static class ScanCodec
     /// <returns>Null: the field is absent.</returns>
     public static Key? KeyOf(ReadOnlyMemory<byte> bytes) => bytes.IsEmpty ? null
         : Key.TryOf(bytes, out var key) ? key
-        : throw new CoreFormatException($"a scan's key has {bytes.Length} bytes");
+        : throw new CoreFormatException($"a scan's key has an invalid length of {bytes.Length} bytes");
 
     private static ReadOnlySpan<byte> Bytes(Key? key) => key is { } there ? there.Span : default;
 
@@ -165,7 +165,9 @@ internal static class ScanCodec
                 Shard = end == 0 ? null : new RoutingRange(first, end),
                 ShardBytesMax = (int)bytesMax,
             }
-            : throw new CoreFormatException($"a scan of {limit} rows and {bytesMax} bytes with content {content} in [{first}, {end})");
+            : throw new CoreFormatException(
+                $"a scan is invalid: limit of {limit} rows and {bytesMax} bytes, content {content}, range [{first}, "
+                + $"{end})");
     }
 
     private static ScannedRow ReadRow(ReadOnlyMemory<byte> bytes)
@@ -197,6 +199,7 @@ internal static class ScanCodec
 
         return KeyOf(key) is { } named && revision >= 1
             ? new ScannedRow(named, new Revision(revision), value) { ExpiresIn = ExpiryField.ToTime(left) }
-            : throw new CoreFormatException($"a scanned row with a key of {key.Length} bytes at revision {revision}");
+            : throw new CoreFormatException(
+                $"a scanned row is invalid: key of {key.Length} bytes, revision {revision}");
     }
 }

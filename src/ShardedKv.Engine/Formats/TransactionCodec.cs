@@ -119,7 +119,7 @@ internal static class TransactionCodec
     /// <exception cref="CoreFormatException">No step that this program knows.</exception>
     public static KvWrite Decode(Key key, ReadOnlyMemory<byte> value)
     {
-        var view = Read(value) ?? throw new CoreFormatException("not a transaction");
+        var view = Read(value) ?? throw new CoreFormatException("the bytes are not a valid transaction");
         var step = new TransactionStep(key, view.Kind, view.Transaction)
         {
             If = [.. view.If.Select(compare => new Compare(Key.Of(compare.Key), compare.Condition.ToCondition()))],

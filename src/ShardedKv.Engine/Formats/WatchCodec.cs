@@ -28,7 +28,7 @@ internal static class WatchCodec
             reader.Skip(type);
         }
 
-        throw new CoreFormatException("a watch without its range");
+        throw new CoreFormatException("a watch has no key range");
     }
 
     public static int SizeOf(Watch watch) => WireWriter.SizeOfMessage(SizeOfFields(watch, From(watch)));
@@ -88,6 +88,6 @@ internal static class WatchCodec
                 From = from.IsEmpty ? null : SessionToken.Decode(from),
                 Shard = end == 0 ? null : new RoutingRange(start, end),
             }
-            : throw new CoreFormatException($"a watch of shard [{start}, {end})");
+            : throw new CoreFormatException($"a watch has the invalid shard range [{start}, {end})");
     }
 }

@@ -27,7 +27,9 @@ internal static class ConfigurationStep
         foreach (var lost in moves.Lost)
         {
             var generation = state.ShardGenerations.Of(lost.Shard).Last(generation => generation.Generation <= current.Number);
-            Invariant.Holds(generation.LostAt is null, "what the configuration gives to a group has a generation there that goes on");
+            Invariant.Holds(
+                generation.LostAt is null,
+                "a shard that is assigned to a group has a current generation in that group");
             generation.Lose(number, lost.Group, index);
             state.ShardGenerations.Touch(generation);
         }

@@ -92,7 +92,9 @@ public static class EntryBatchCodec
 
         if (level is < FeatureLevels.First or > FeatureLevels.Known)
         {
-            throw new CoreFormatException($"an entry needs feature level {level}; this program knows {FeatureLevels.First} to {FeatureLevels.Known}");
+            throw new CoreFormatException(
+                $"a log entry needs feature level {level}, "
+                + $"but this version supports levels {FeatureLevels.First} to {FeatureLevels.Known}");
         }
 
         return new EntryBatch((int)level, new LogTime(logTime), commands);

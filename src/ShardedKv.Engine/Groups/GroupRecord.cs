@@ -33,7 +33,7 @@ internal static class GroupRecord
         Messages.CheckFormat(row.Format, "a group's record");
         return row.Group == group.Value
             ? new ApplyConfiguration(Messages.Read(row.Configuration), Messages.Read(row.Limits))
-            : throw new CoreFormatException($"the store is g{row.Group}'s, not {group}'s");
+            : throw new CoreFormatException($"the store belongs to g{row.Group}, not to {group}");
     }
 
     public static byte[] EncodeLogTime(LogTime logTime)

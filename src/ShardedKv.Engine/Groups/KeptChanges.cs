@@ -57,6 +57,7 @@ internal sealed record KeptChanges(Revision Newer, long Bytes, LogTime Until)
             {
                 OmitsParts = numbers[4] != 0,
             }
-            : throw new CoreFormatException($"{numbers[2]} bytes of changes are kept from revision {numbers[1]} on");
+            : throw new CoreFormatException(
+                $"the record of a shard's change history is invalid: {numbers[2]} bytes from revision {numbers[1]}");
     }
 }

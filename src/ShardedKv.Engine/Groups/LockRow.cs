@@ -58,7 +58,8 @@ internal sealed record LockRow(long Token, LogTime Due)
             }
         }
 
-        return new LockRow(ValueRow.RevisionOf(row).Value, ValueRow.ExpiryOf(row) ?? throw new CoreFormatException("a lock that lasts for ever")) { Holder = holder, Line = line.ToImmutable() };
+        var expiry = ValueRow.ExpiryOf(row) ?? throw new CoreFormatException("a stored lock has no expiry time");
+        return new LockRow(ValueRow.RevisionOf(row).Value, expiry) { Holder = holder, Line = line.ToImmutable() };
     }
 }
 

@@ -45,7 +45,8 @@ internal sealed record RemoveExpired(ImmutableArray<Key> Keys)
         {
             if (field == 1)
             {
-                keys.Add(Key.TryOf(reader.ReadBytes(type), out var key) ? key : throw new CoreFormatException("an expired key without bytes, or with too many"));
+                keys.Add(Key.TryOf(reader.ReadBytes(type), out var key) ? key : throw new CoreFormatException(
+                    "an expired key is empty or too long"));
             }
             else
             {

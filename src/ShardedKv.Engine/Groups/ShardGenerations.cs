@@ -113,7 +113,9 @@ internal sealed class ShardGenerations
             var record = ShardRecord.Decode(row);
             if (record.Generation != generation)
             {
-                throw new CoreFormatException($"the record of {shard} in generation {generation} says {record.Generation}");
+                throw new CoreFormatException(
+                    $"the record of {shard} is stored under generation {generation}, "
+                    + $"but names generation {record.Generation}");
             }
 
             yield return (shard, record);

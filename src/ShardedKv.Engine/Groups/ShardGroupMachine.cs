@@ -267,7 +267,7 @@ public sealed class ShardGroupMachine : IGroupMachine
         {
             PullRows rows => HandOffSource.Answer(rows, OwnershipAt(snapshot).Number, snapshot, hasLog: log is not null, bytesMax),
             PullChanges changes => HandOffSource.Answer(changes, OwnershipAt(snapshot), snapshot, log, bytesMax),
-            _ => throw new ArgumentException("rows and changes are pulled, nothing else", nameof(pull)),
+            _ => throw new ArgumentException("only rows and changes can be pulled", nameof(pull)),
         };
 
     private static (Revision Revision, bool HasLocks) StateOf(OwnedShard owned, IStoreSnapshot snapshot) =>
@@ -330,7 +330,7 @@ public sealed class ShardGroupMachine : IGroupMachine
             GroupCommandKind.RemoveExpired => ExpiryRules.Apply(command.Expired!, state, scope),
             GroupCommandKind.KeepChanges => ShardWatch.Keep(command.Keep!, state),
             GroupCommandKind.TrimChanges => TrimChanges.Apply(state),
-            _ => throw new InvariantException("the family of group commands is closed"),
+            _ => throw new InvariantException("every type of group command is handled"),
         };
     }
 

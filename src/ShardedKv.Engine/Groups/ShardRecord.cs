@@ -122,7 +122,8 @@ internal sealed record ShardRecord(
         // A shard that is served was not lost; a frozen one was.
         if (state is < ShardState.Serving or > ShardState.Frozen || (state != ShardState.Staging && lost != (state == ShardState.Frozen)))
         {
-            throw new CoreFormatException($"a shard's record says state {numbers[2]}{(lost ? $", lost at {numbers[8]}" : "")}");
+            throw new CoreFormatException(
+                $"a shard's record is invalid: state {numbers[2]}{(lost ? $", lost at {numbers[8]}" : "")}");
         }
 
         return new ShardRecord(

@@ -73,6 +73,6 @@ public sealed record CopyCursor(CopyPhase Phase, LogIndex Since, LogIndex Until,
         var isWhole = phase == (long)CopyPhase.Rows ? !after.IsEmpty && until == 0 : after.IsEmpty == (until == 0) && (until == 0 || until > since);
         return phase is (long)CopyPhase.Rows or (long)CopyPhase.Changes && since > 0 && changed >= 0 && isWhole
             ? new CopyCursor((CopyPhase)phase, new LogIndex(since), new LogIndex(until), after) { Changed = new Revision(changed) }
-            : throw new CoreFormatException("not a cursor of a copy");
+            : throw new CoreFormatException("the bytes are not a valid hand-off cursor");
     }
 }

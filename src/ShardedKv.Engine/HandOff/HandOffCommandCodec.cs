@@ -107,7 +107,7 @@ public static class HandOffCommandCodec
 
         if (shard is < 0 or > int.MaxValue || number < 1)
         {
-            throw new CoreFormatException($"a hand-off of shard {shard} by configuration {number}");
+            throw new CoreFormatException($"a hand-off command is invalid: shard {shard}, configuration {number}");
         }
 
         var (id, by) = (new ShardId((int)shard), new ConfigNumber(number));
@@ -119,7 +119,7 @@ public static class HandOffCommandCodec
             Kind.Install when manifest is not null => new Install(id, by, manifest),
             Kind.Collect => new Collect(id, by),
             Kind.Collected => new Collected(id, by),
-            _ => throw new CoreFormatException($"not a whole command of a hand-off, kind {kind}"),
+            _ => throw new CoreFormatException($"a hand-off command of kind {kind} is unknown or incomplete"),
         };
     }
 
@@ -141,7 +141,7 @@ public static class HandOffCommandCodec
         Install => Kind.Install,
         Collect => Kind.Collect,
         Collected => Kind.Collected,
-        _ => throw new InvariantException("the family of hand-off commands is closed"),
+        _ => throw new InvariantException("every type of hand-off command is handled"),
     };
 
     private static CopyCursor? ExpectedOf(HandOffCommand command) => command switch

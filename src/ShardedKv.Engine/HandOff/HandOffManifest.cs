@@ -89,7 +89,7 @@ public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time
                 ChangesUntil = numbers[8] > 0 ? new LogTime(numbers[8]) : null,
                 ChangesOmitParts = numbers[9] != 0,
             }
-            : throw new CoreFormatException("not a manifest of a hand-off");
+            : throw new CoreFormatException("the bytes are not a valid hand-off manifest");
     }
 }
 

@@ -168,7 +168,7 @@ public static class HandOffMessageCodec
                 },
                 CollectAnswer => new Fields { Kind = Kind.CollectAnswer },
                 PullRefused refused => new Fields { Kind = Kind.PullRefused, Since = refused.Since.Value, Refusal = (long)refused.Reason },
-                _ => throw new InvariantException("the family of hand-off messages is closed"),
+                _ => throw new InvariantException("every type of hand-off message is handled"),
             };
             fields.Shard = message.Shard.Value;
             fields.Number = message.Number.Value;
@@ -207,7 +207,7 @@ public static class HandOffMessageCodec
         {
             if (Shard is < 0 or > int.MaxValue || Number < 1 || Since < 0 || Until < 0 || At < 0 || Changed < 0)
             {
-                throw new CoreFormatException($"a message of a hand-off of shard {Shard} by configuration {Number}");
+                throw new CoreFormatException($"a hand-off message is invalid: shard {Shard}, configuration {Number}");
             }
 
             var (shard, number, since) = (new ShardId((int)Shard), new ConfigNumber(Number), new LogIndex(Since));
@@ -222,7 +222,7 @@ public static class HandOffMessageCodec
                 Kind.CollectAnswer => new CollectAnswer(shard, number),
                 Kind.PullRefused when Refusal is >= (long)PullRefusal.NotReady and <= (long)PullRefusal.NotLeader =>
                     new PullRefused(shard, number, since, (PullRefusal)Refusal),
-                _ => throw new CoreFormatException($"not a whole message of a hand-off, kind {(long)Kind}"),
+                _ => throw new CoreFormatException($"a hand-off message of kind {(long)Kind} is unknown or incomplete"),
             };
         }
     }

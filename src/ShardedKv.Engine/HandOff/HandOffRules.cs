@@ -17,7 +17,7 @@ internal static class HandOffRules
             Install install => Install(install, state, index, scope),
             Collect collect => Collect(collect, state, scope),
             Collected collected => Collected(collected, state, scope),
-            _ => throw new InvariantException("the family of hand-off commands is closed"),
+            _ => throw new InvariantException("every type of hand-off command is handled"),
         };
         return refusal is { } reason ? new HandOffRefused(reason) : new HandOffDone();
     }

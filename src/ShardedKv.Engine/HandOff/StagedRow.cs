@@ -56,6 +56,7 @@ public readonly record struct StagedRow(ReadOnlyMemory<byte> Key, ReadOnlyMemory
         // A stored row begins with its format and is never empty.
         return !key.IsEmpty && value.IsEmpty == (deleted != 0)
             ? new StagedRow(key, deleted != 0 ? (ReadOnlyMemory<byte>?)null : value)
-            : throw new CoreFormatException($"a staged row with a key of {key.Length} bytes and a value of {value.Length}");
+            : throw new CoreFormatException(
+                $"a hand-off row is invalid: key of {key.Length} bytes, value of {value.Length} bytes");
     }
 }

@@ -16,12 +16,13 @@ internal struct StagedRows()
         bytes += WireWriter.SizeOfMessage(encoded.Length);
         if (bytes > (rows.Count == 0 ? HandOffBounds.RowBytesMax : HandOffBounds.ChunkBytesMax))
         {
-            throw new CoreFormatException($"{rows.Count + 1} rows of a hand-off in {bytes} bytes");
+            throw new CoreFormatException(
+                $"a batch of hand-off rows is too large: {rows.Count + 1} rows, {bytes} bytes");
         }
 
         if (rows.Count > 0 && rows[^1].Key.Span.SequenceCompareTo(row.Key.Span) >= 0)
         {
-            throw new CoreFormatException("a hand-off's rows are not in the order of their keys");
+            throw new CoreFormatException("the rows of a hand-off are not in key order");
         }
 
         rows.Add(row);

@@ -21,7 +21,7 @@ public sealed class RunningRecount
     /// <summary>The rows from the end before (at first the first key) to this one are added next, as the store has them now.</summary>
     public void ExtendTo(byte[] newEnd)
     {
-        Invariant.Holds(newEnd.AsSpan().SequenceCompareTo(end) > 0, "a recount goes on in the order of the keys");
+        Invariant.Holds(newEnd.AsSpan().SequenceCompareTo(end) > 0, "a recount proceeds in key order");
         end = newEnd;
     }
 
@@ -38,7 +38,8 @@ public sealed class RunningRecount
     /// <returns>The sections whose rows are not what the hashes kept say.</returns>
     public ImmutableArray<StateSection> Differing()
     {
-        Invariant.Holds(end.AsSpan().SequenceEqual(StoreKeys.End), "a recount is judged once it has reached the end");
+        Invariant.Holds(
+            end.AsSpan().SequenceEqual(StoreKeys.End), "a recount is evaluated only after it has reached the last key");
         return
         [
             .. hashes.Sections.Union(counted.Keys)

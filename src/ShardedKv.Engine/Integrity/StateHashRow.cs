@@ -22,5 +22,5 @@ internal readonly record struct StateHashRow(LogIndex At, ulong Hash)
 
     public static StateHashRow Decode(ReadOnlySpan<byte> row) => row.Length == Bytes && row[0] == Format
         ? new StateHashRow(new LogIndex(BinaryPrimitives.ReadInt64BigEndian(row[1..])), BinaryPrimitives.ReadUInt64BigEndian(row[9..]))
-        : throw new CoreFormatException("a stored state hash is not of format 1");
+        : throw new CoreFormatException("a stored state hash is not in format 1");
 }

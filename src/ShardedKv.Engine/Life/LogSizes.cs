@@ -66,7 +66,7 @@ internal sealed class LogSizes
 
     public void CompactTo(LogIndex start)
     {
-        Invariant.Holds(start >= Start, "a log's start rises");
+        Invariant.Holds(start >= Start, "the start of the log only moves forward");
         var dropped = (int)Math.Min(start.Value - Start.Value, sums.Count);
         before = dropped == 0 ? before : sums[dropped - 1];
         sums.RemoveRange(0, dropped);

@@ -30,7 +30,8 @@ internal sealed class PendingMemberships(EffectQueue effects)
 
         Answer(change => change.Position.Index <= entry.Index, change =>
         {
-            Invariant.Holds(change.Target == membership, "a change of members that was accepted and not cut ends at its target");
+            Invariant.Holds(
+                change.Target == membership, "an accepted membership change that was not truncated ends at its target");
             return new MembershipAnswer.Done();
         });
     }

@@ -41,7 +41,7 @@ public abstract record ReadMode
         ReadTier.LeaseTier => Lease,
         ReadTier.BoundedTier bounded => Bounded(bounded.StalenessMax),
         ReadTier.SessionTier or ReadTier.EventualTier => Local,
-        _ => throw new InvariantException("the family of tiers is closed"),
+        _ => throw new InvariantException("every read tier is handled"),
     };
 
     internal sealed record LinearizableMode : ReadMode;

@@ -57,13 +57,13 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
 
                 break;
             default:
-                throw new InvariantException("the family of read modes is closed");
+                throw new InvariantException("every read mode is handled");
         }
     }
 
     public void Confirm(ReadState read)
     {
-        Invariant.Holds(unconfirmed.Remove(read.Token, out var asked), "a read that is confirmed was asked");
+        Invariant.Holds(unconfirmed.Remove(read.Token, out var asked), "a confirmed read was requested earlier");
         confirmed.Enqueue((read.Index, asked.Tag, asked.AskedAt));
     }
 
@@ -72,7 +72,7 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
         var failed = ImmutableArray.CreateBuilder<ReadTag>();
         foreach (var token in tokens)
         {
-            Invariant.Holds(unconfirmed.Remove(token, out var asked), "a read that fails was asked");
+            Invariant.Holds(unconfirmed.Remove(token, out var asked), "a failed read was requested earlier");
             if (asked.Tag is { } tag)
             {
                 failed.Add(tag);
@@ -143,7 +143,7 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
                 effects.Refuse([tag], RefusalKind.Busy, null);
                 break;
             default:
-                throw new InvariantException("the family of read results is closed");
+                throw new InvariantException("every type of read result is handled");
         }
     }
 
@@ -162,7 +162,7 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
                 effects.Refuse([tag], RefusalKind.NotLeader, notLeader.Hint);
                 break;
             default:
-                throw new InvariantException("the family of lease read results is closed");
+                throw new InvariantException("every type of lease read result is handled");
         }
     }
 

@@ -56,7 +56,9 @@ internal sealed class RecoveredLog(Membership initial)
 
     /// <summary>Once all events are read.</summary>
     public void CheckWhole() =>
-        Check(joined, $"its front is gone, and no event says where the log begins that goes on with {Last}");
+        Check(
+            joined,
+            $"its oldest events were deleted, and no remaining event records the start of the log that ends at {Last}");
 
     /// <summary>Before the start and after the end nothing is held.</summary>
     public bool Holds(LogPosition position)
@@ -101,14 +103,14 @@ internal sealed class RecoveredLog(Membership initial)
     {
         if (entry.Index <= Start.Index)
         {
-            throw Damaged($"an entry {entry.Index} lies at or before the log's start {Start}");
+            throw Damaged($"entry {entry.Index} is at or before the start of the log, {Start}");
         }
 
         CutFrom(entry.Index);
         var follows = entry.Term >= Last.Term && (entry.Index == Last.Index.Next() || (entries.Count == 0 && !joined));
         if (!follows || entry.Term > term)
         {
-            throw Damaged($"after {Last} in {term} comes {entry.Position}");
+            throw Damaged($"entry {entry.Position} cannot follow entry {Last} of term {term}");
         }
 
         joined |= entry.Index == Start.Index.Next();
@@ -118,7 +120,7 @@ internal sealed class RecoveredLog(Membership initial)
     private void CheckRises(LogPosition start) =>
         Check(
             start.Index > Start.Index || start == Start,
-            $"the log's start goes from {Start} to {start}");
+            $"the start of the log changes from {Start} to {start} instead of moving forward");
 
     /// <summary>What lies at the start in the journal is that, or was replaced in memory and never written; then what follows replaces
     /// what is left of it.</summary>
@@ -129,7 +131,8 @@ internal sealed class RecoveredLog(Membership initial)
         {
             Check(
                 !written.IsEmpty && written[0].Index == start.Index.Next(),
-                $"at {entries[(int)place].Position} it is compacted to {start}, and what follows stays");
+                $"the log is compacted to {start}, which conflicts with entry {entries[(int)place].Position}, "
+                + "but the later entries are kept");
         }
     }
 
@@ -150,5 +153,5 @@ internal sealed class RecoveredLog(Membership initial)
         }
     }
 
-    private static RecoveryException Damaged(string fault) => new($"The journal does not fit together: {fault}.");
+    private static RecoveryException Damaged(string fault) => new($"The journal is inconsistent: {fault}.");
 }

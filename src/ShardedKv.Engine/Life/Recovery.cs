@@ -32,14 +32,14 @@ public sealed class Recovery(ReplicaId self, Membership initial)
         }
         else
         {
-            Check(sequence == extent.Newest.Next(), $"after {extent.Newest} comes {sequence}");
+            Check(sequence == extent.Newest.Next(), $"event {extent.Newest} is followed by event {sequence}");
         }
 
         var next = replicaEvent.HardState;
-        Check(next.Term >= hardState.Term, "a term falls");
+        Check(next.Term >= hardState.Term, "the term decreases");
         Check(
             next.Term > hardState.Term || hardState.VotedFor is null || hardState.VotedFor == next.VotedFor,
-            "a vote is taken back within its term");
+            "a vote is changed within its term");
         hardState = next;
         log.Add(replicaEvent);
 
@@ -58,7 +58,10 @@ public sealed class Recovery(ReplicaId self, Membership initial)
         var applied = store.Applied;
         if (applied.Index < log.Start.Index)
         {
-            throw new RecoveryException($"The store is at {applied}, before the log's start {log.Start}.") { StoreIsBehind = true };
+            throw new RecoveryException($"The store is at {applied}, before the start of the log, {log.Start}.")
+            {
+                StoreIsBehind = true,
+            };
         }
 
         ReplicaEvent? reset = null;
@@ -66,7 +69,8 @@ public sealed class Recovery(ReplicaId self, Membership initial)
         {
             Check(
                 store.Membership is null || store.Membership == log.MembershipAt(applied.Index),
-                $"at {applied} the store's members are {store.Membership}, the log's {log.MembershipAt(applied.Index)}");
+                $"at {applied} the store has the members {store.Membership}, "
+                + $"but the log has {log.MembershipAt(applied.Index)}");
         }
         else
         {
@@ -92,7 +96,7 @@ public sealed class Recovery(ReplicaId self, Membership initial)
     {
         if (!condition)
         {
-            throw new RecoveryException($"The journal does not fit together: {fault}.");
+            throw new RecoveryException($"The journal is inconsistent: {fault}.");
         }
     }
 }

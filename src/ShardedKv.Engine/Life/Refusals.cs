@@ -16,6 +16,6 @@ public static class Refusals
         RefusalKind.TooStale => new TooStale(leader),
         RefusalKind.NotLeader => new NotLeader(leader) { NothingDone = true },
         RefusalKind.LeadershipLost => new NotLeader(leader),
-        _ => throw new InvariantException("the kinds of refusal are closed"),
+        _ => throw new InvariantException("every kind of refusal is handled"),
     };
 }

@@ -35,7 +35,7 @@ public static class ReplicaEventCodec
             null => (0, default, []),
             LogReset reset => (ResetField, reset.Position, reset.Membership is { } known ? MembershipCodec.Encode(known) : []),
             Compact compact => (CompactField, compact.Position, MembershipCodec.Encode(compact.Membership)),
-            _ => throw new InvariantException("the family of start changes is closed"),
+            _ => throw new InvariantException("every type of change to the log's start is handled"),
         };
         var format = startField == 0 ? PlainFormat : StartFormat;
         var startSize = SizeOf(position) + WireWriter.SizeOfBytes(membership.Length);
@@ -81,7 +81,7 @@ public static class ReplicaEventCodec
             WriteStart(ref writer);
         }
 
-        Invariant.Holds(writer.Written == bytes.Length, "an event's size is summed up before it is written");
+        Invariant.Holds(writer.Written == bytes.Length, "an event has the size that was computed for it");
         return bytes;
 
         void WriteStart(ref WireWriter to)
@@ -133,7 +133,7 @@ public static class ReplicaEventCodec
 
         if (format == 0)
         {
-            throw new CoreFormatException("a journal event names no format");
+            throw new CoreFormatException("a journal event has no format number");
         }
 
         var state = new HardState(new Term(term), voted == 0 ? null : new ReplicaId(votedFor));
@@ -167,7 +167,8 @@ public static class ReplicaEventCodec
         var position = new LogPosition(new LogIndex(index), new Term(term));
         return startField == ResetField
             ? new LogReset(position, membership)
-            : new Compact(position, membership ?? throw new CoreFormatException("a compaction names no members"));
+            : new Compact(position, membership
+                ?? throw new CoreFormatException("a compaction event has no membership"));
     }
 
     private static Membership DecodeMembership(ReadOnlyMemory<byte> bytes)
@@ -211,7 +212,7 @@ public static class ReplicaEventCodec
 
         return kind is >= (long)EntryKind.Noop and <= (long)EntryKind.Membership
             ? new Entry(new LogIndex(index), new Term(term), (EntryKind)kind, payload)
-            : throw new CoreFormatException($"an entry of kind {kind}");
+            : throw new CoreFormatException($"unknown log entry kind {kind}");
     }
 
     private static int SizeOf(LogPosition position) =>

@@ -247,7 +247,7 @@ public sealed class ReplicaLife
     {
         PullChanges changes => replica.AppliedAfter(changes.Since, HandOffBounds.LogBytesMax) is { } entries ? entries : null,
         PullRows rows => rows.Since == LogIndex.Zero || rows.Since >= Status.LogStart.Index ? [] : null,
-        _ => throw new ArgumentException("rows and changes are pulled, nothing else", nameof(pull)),
+        _ => throw new ArgumentException("only rows and changes can be pulled", nameof(pull)),
     };
 
     /// <summary>What lies after each of them in the log is needed yet. One whose log is longer than the bound that holds for snapshots has no effect, and takes

@@ -34,15 +34,19 @@ public abstract record Restart
 
         // Withdrawn, the store would be lost to its own node too.
         LifeEnd.StateDiffers or LifeEnd.StoreBehind or LifeEnd.StoreDamaged when isAlone =>
-            new Repair("no other member has the data: check the disk, and restore the group from a backup (`skv restore`)"),
+            new Repair(
+                "no other replica has the data: check the disk, and restore the group from a backup (`skv restore`)"),
         LifeEnd.StateDiffers or LifeEnd.StoreBehind or LifeEnd.StoreDamaged => new FetchStore(),
 
         // An older program finds so the stores of all members at once. Withdrawn, none would be left to fetch from.
-        LifeEnd.StoreUnknown => new Repair("run the version that wrote the store; if it was this one, stop the node and run `skv repair`"),
-        LifeEnd.JournalNotSynced => new Repair("stop the node, check its disk, and run `skv repair`, which writes anew what can be read"),
-        LifeEnd.JournalDamaged => new Repair("stop the node, check its disk, and run `skv repair`, which says what is lost"),
-        LifeEnd.Broken => new Repair("report it with this node's log; a restart of the node tries again"),
-        _ => throw new ArgumentOutOfRangeException(nameof(end), end, "no such end"),
+        LifeEnd.StoreUnknown => new Repair(
+            "run the version that wrote the store; if this version wrote it, stop the node and run `skv repair`"),
+        LifeEnd.JournalNotSynced => new Repair(
+            "stop the node, check its disk, and run `skv repair`, which rewrites the data that is still readable"),
+        LifeEnd.JournalDamaged => new Repair(
+            "stop the node, check its disk, and run `skv repair`, which reports what was lost"),
+        LifeEnd.Broken => new Repair("report this as a bug and include this node's log; restart the node to try again"),
+        _ => throw new ArgumentOutOfRangeException(nameof(end), end, "unknown reason for a replica to stop"),
     };
 
     [Obsolete("Use the overload with hasServer."), EditorBrowsable(EditorBrowsableState.Never)]

@@ -28,7 +28,8 @@ internal sealed class SnapshotInstall(Replica replica, EffectQueue effects)
 
     public void Staged(SnapshotId id, StoreProgress store)
     {
-        Invariant.Holds(phase == Phase.Fetching && snapshot!.Id == id, "a snapshot that is staged is being fetched");
+        Invariant.Holds(
+            phase == Phase.Fetching && snapshot!.Id == id, "only a snapshot that is being fetched is staged");
         phase = Phase.Staged;
         Swap(store);
     }
@@ -45,7 +46,9 @@ internal sealed class SnapshotInstall(Replica replica, EffectQueue effects)
 
     public void Failed(SnapshotId id)
     {
-        Invariant.Holds(phase is Phase.Fetching or Phase.Swapping && snapshot!.Id == id, "a snapshot that fails is being fetched or swapped in");
+        Invariant.Holds(
+            phase is Phase.Fetching or Phase.Swapping && snapshot!.Id == id,
+            "only a snapshot that is being fetched or installed can fail");
         phase = Phase.None;
         snapshot = null;
         replica.SnapshotFailed(id);
@@ -54,7 +57,7 @@ internal sealed class SnapshotInstall(Replica replica, EffectQueue effects)
     /// <returns>What the store is now.</returns>
     public SnapshotReference Swapped(SnapshotId id)
     {
-        Invariant.Holds(phase == Phase.Swapping && snapshot!.Id == id, "a store that is swapped was to be");
+        Invariant.Holds(phase == Phase.Swapping && snapshot!.Id == id, "a store is swapped only on request");
         var installed = snapshot;
         phase = Phase.None;
         snapshot = null;

@@ -32,7 +32,9 @@ internal sealed class SnapshotOffers(Replica replica, EffectQueue effects)
         }
 
         numbered++;
-        Invariant.Holds(numbered < 1L << IdsOfTermBits && term.Value < 1L << (63 - IdsOfTermBits), "a snapshot's number fits");
+        Invariant.Holds(
+            numbered < 1L << IdsOfTermBits && term.Value < 1L << (63 - IdsOfTermBits),
+            "a snapshot id fits into 63 bits");
         var id = new SnapshotId((term.Value << IdsOfTermBits) | numbered);
         making = (id, applied, null);
         effects.Emit(new MakeSnapshot(id));
@@ -40,15 +42,19 @@ internal sealed class SnapshotOffers(Replica replica, EffectQueue effects)
 
     public void Made(SnapshotId id, LogPosition position, LogIndex applied)
     {
-        Invariant.Holds(making is { Position: null } current && current.Id == id, "a snapshot that is made was asked for");
-        Invariant.Holds(position.Index >= making.Value.From, "a snapshot is of the store as it was when it was asked for, or later");
+        Invariant.Holds(
+            making is { Position: null } current && current.Id == id, "a created snapshot was requested earlier");
+        Invariant.Holds(
+            position.Index >= making.Value.From,
+            "a snapshot is at least as new as the store was when it was requested");
         making = making.Value with { Position = position };
         Offer(applied);
     }
 
     public void NotMade(SnapshotId id)
     {
-        Invariant.Holds(making is { Position: null } current && current.Id == id, "a snapshot that is not made was asked for");
+        Invariant.Holds(
+            making is { Position: null } current && current.Id == id, "a failed snapshot was requested earlier");
         making = null;
     }
 

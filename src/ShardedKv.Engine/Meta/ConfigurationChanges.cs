@@ -54,7 +54,9 @@ internal static class ConfigurationChanges
 
             if (at == shards.Length)
             {
-                throw new CoreFormatException($"configuration {message.Number} changes shard {changed.Shard}, which does not follow in {before.Number}");
+                throw new CoreFormatException(
+                    $"configuration {message.Number} changes shard {changed.Shard}, "
+                    + $"which is out of order or not in configuration {before.Number}");
             }
 
             shards[at] = shards[at] with { Group = new GroupId(changed.Group) };

@@ -20,7 +20,7 @@ public static class InitialPlan
 
         if (groups.Count == 0)
         {
-            throw new ArgumentException("There is no group to give shards to.", nameof(groups));
+            throw new ArgumentException("There is no group to assign shards to.", nameof(groups));
         }
 
         GroupId[] ordered = [.. groups.Order()];

@@ -83,7 +83,7 @@ public static class MetaCommandCodec
                 message.RaiseLevel = new RaiseLevelMessage { Epoch = raise.Epoch, FeatureLevel = Messages.WriteLevel(raise.FeatureLevel) };
                 break;
             default:
-                throw new ArgumentOutOfRangeException(nameof(command), command, "not a command of the family");
+                throw new ArgumentOutOfRangeException(nameof(command), command, "unknown meta command type");
         }
 
         return message.ToByteArray();

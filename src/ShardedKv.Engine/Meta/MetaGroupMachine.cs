@@ -34,7 +34,9 @@ public sealed class MetaGroupMachine : IGroupMachine
             if (state.FeatureLevel > FeatureLevels.Known)
             {
                 // What it does not know it would leave out of the next state that it writes.
-                throw new CoreFormatException($"the cluster is at feature level {state.FeatureLevel}; this program knows {FeatureLevels.First} to {FeatureLevels.Known}");
+                throw new CoreFormatException(
+                    $"the cluster is at feature level {state.FeatureLevel}, "
+                    + $"but this version supports levels {FeatureLevels.First} to {FeatureLevels.Known}");
             }
 
             requests = message.RequestsRemembered;

@@ -42,7 +42,7 @@ public static class MetaReplyCodec
                 message.Refused = new MetaRefusedMessage { Reason = refused.Reason };
                 break;
             default:
-                throw new ArgumentOutOfRangeException(nameof(reply), reply, "not a reply of the family");
+                throw new ArgumentOutOfRangeException(nameof(reply), reply, "unknown meta reply type");
         }
 
         return message;
@@ -64,7 +64,7 @@ public static class MetaReplyCodec
             MetaReplyMessage.ReplyOneofCase.Conflict =>
                 new MetaConflict(new ConfigNumber(message.Conflict.Last), message.Conflict.Epoch),
             MetaReplyMessage.ReplyOneofCase.Refused => new MetaRefused(message.Refused.Reason),
-            _ => throw new CoreFormatException("a meta reply of no known kind"),
+            _ => throw new CoreFormatException("unknown meta reply kind"),
         };
     }
 }

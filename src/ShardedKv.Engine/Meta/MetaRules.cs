@@ -38,7 +38,7 @@ internal static class MetaRules
             PlaceReplica place => PlacementSteps.Place(state, place),
             RemoveReplica remove => PlacementSteps.Remove(state, remove),
             RaiseLevel raise => Raise(state, raise),
-            _ => throw new InvariantException("the family of meta commands is closed"),
+            _ => throw new InvariantException("every type of meta command is handled"),
         };
         return (ReferenceEquals(next, state) ? state : next with { Version = index.Value }, reply);
     }

@@ -46,7 +46,7 @@ internal static class OperationCodec
                 message.Drain = Write(drain.Nodes);
                 break;
             default:
-                throw new ArgumentOutOfRangeException(nameof(body), body, "not an operation of the family");
+                throw new ArgumentOutOfRangeException(nameof(body), body, "unknown operation type");
         }
 
         return message;
@@ -69,7 +69,7 @@ internal static class OperationCodec
         OperationPending => null,
         OperationDone done => new OutcomeMessage { Done = done.Number.Value },
         OperationRefused refused => new OutcomeMessage { Refused = refused.Reason },
-        _ => throw new ArgumentOutOfRangeException(nameof(outcome), outcome, "not an outcome of the family"),
+        _ => throw new ArgumentOutOfRangeException(nameof(outcome), outcome, "unknown outcome type"),
     };
 
     public static OperationOutcome Read(OutcomeMessage? message) => message?.OutcomeCase switch
@@ -77,7 +77,7 @@ internal static class OperationCodec
         null => OperationPending.Instance,
         OutcomeMessage.OutcomeOneofCase.Done => new OperationDone(new ConfigNumber(message.Done)),
         OutcomeMessage.OutcomeOneofCase.Refused => new OperationRefused(message.Refused),
-        _ => throw new CoreFormatException("an outcome of no known kind"),
+        _ => throw new CoreFormatException("unknown outcome kind"),
     };
 
     private static NodesMessage Write(ImmutableArray<NodeName> nodes)

@@ -58,7 +58,7 @@ public static class OperationRules
         Drain drain => DrainRules.Fault(state, drain),
         Move move => Unknown(state, move.To)
             ?? (state.LastConfiguration().Shards.Any(shard => shard.Shard == move.Shard) ? null : $"there is no shard {move.Shard}"),
-        _ => throw new InvariantException("the family of operations is closed"),
+        _ => throw new InvariantException("every type of operation is handled"),
     };
 
     private static string? FaultInTurn(MetaState state, OperationBody body) => body switch
@@ -67,7 +67,7 @@ public static class OperationRules
         Leave leave => leave.Groups.Select(group => NoMember(state, group)).FirstOrDefault(fault => fault is not null)
             ?? (state.Members().All(leave.Groups.Contains) ? "the last group may not leave: its shards would be nowhere" : null),
         Move move => NoMember(state, move.To),
-        _ => throw new InvariantException("the family of operations is closed"),
+        _ => throw new InvariantException("every type of operation is handled"),
     };
 
     private static string? NumberFault(string operation, int groups) => groups switch

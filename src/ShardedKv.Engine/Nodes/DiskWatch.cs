@@ -39,7 +39,8 @@ internal sealed class DiskWatch(string node, string path, long freeBytesMin)
         // A quarter more than what began it: a disk that is being filled and tidied does not make leaders flicker.
         var isShort = free < (wasShort ? freeBytesMin + (freeBytesMin / 4) : freeBytesMin);
         Shortage = !isShort ? null : Shortage ??
-            $"The disk of node {node} has {free >> 20} MiB free at {path}, less than sharded-kv.disk.free-bytes-min ({freeBytesMin >> 20} MiB): make room there";
+            $"The disk of node {node} has {free >> 20} MiB free at {path}, "
+            + $"less than sharded-kv.disk.free-bytes-min ({freeBytesMin >> 20} MiB). Free up space on that disk";
         return wasShort != isShort;
     }
 }

@@ -25,8 +25,10 @@ internal static class HealthRules
             return new NodeHealth.NotServing($"waiting for {waitingFor}");
         }
 
-        return leaderless.Count > 0 ? new NodeHealth.NotServing($"no leader is known here for {string.Join(", ", leaderless)}")
-            : behind.Count > 0 ? new NodeHealth.NotServing($"the replicas here of {string.Join(", ", behind)} are catching up")
+        return leaderless.Count > 0
+            ? new NodeHealth.NotServing($"this node knows no leader for {string.Join(", ", leaderless)}")
+            : behind.Count > 0
+            ? new NodeHealth.NotServing($"this node's replicas of {string.Join(", ", behind)} are catching up")
             : new NodeHealth.Serving();
     }
 

@@ -76,7 +76,9 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         Replicas.Add(replica);
         if (isUnsynced)
         {
-            replica.Stopped = new ReplicaStopped(replica.Group, replica.Replica, LifeEnd.JournalNotSynced, "a sync of its journal failed in an earlier run of this node");
+            replica.Stopped = new ReplicaStopped(
+                replica.Group, replica.Replica, LifeEnd.JournalNotSynced,
+                "a sync of its journal failed before this node was last restarted");
             effects.Enqueue(new HostingEffect.TellHosted());
             GoOn(replica, replica.Stopped);
         }
@@ -138,7 +140,8 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
     /// <summary>A majority has another state than the replica here.</summary>
     public void Withdraw(GroupId group, StateVerdict.SelfDiffers differs) => Withdraw(
         group,
-        $"its state at {differs.At} is not that of {string.Join(", ", differs.Agreeing)}, a majority; it differs in {string.Join(", ", differs.Sections)}");
+        $"its state at {differs.At} differs from that of the majority "
+        + $"({string.Join(", ", differs.Agreeing)}) in {string.Join(", ", differs.Sections)}");
 
     /// <summary>The replica's store is not what its log made it, and must serve no more.</summary>
     public void Withdraw(GroupId group, string reason)
@@ -160,7 +163,8 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
         }
 
         ended.Actor = null;
-        ended.Stopped ??= new ReplicaStopped(ended.Group, ended.Replica, LifeEnd.Broken, "it failed; see the log");
+        ended.Stopped ??= new ReplicaStopped(
+            ended.Group, ended.Replica, LifeEnd.Broken, "it failed; see the node's log");
         if (ended.IsLeaving)
         {
             Replicas.Remove(ended.Group);
@@ -307,7 +311,7 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
             Restart.Later later => new HostingEffect.BeginLater(replica.Group, replica.Replica, later.Pause, stopped.Reason),
             Restart.Repair repair => new HostingEffect.StayDown(replica.Group, replica.Replica, stopped.Reason, repair.Remedy),
             Restart.FetchStore => new HostingEffect.WithdrawStore(replica.Hosted, stopped.Reason),
-            _ => throw new InvalidOperationException("no case for what follows"),
+            _ => throw new InvalidOperationException("unhandled kind of restart"),
         });
     }
 }

@@ -24,7 +24,7 @@ internal static class PeerRules
 
     /// <returns>Why a newcomer is not let in; null: it is.</returns>
     public static string? Refusal(NodeName self, NodeName newcomer, int peers) =>
-        newcomer == self ? "it has this node's name"
-        : peers >= PeersMax ? $"{PeersMax} nodes are known, the most"
+        newcomer == self ? "it has the same name as this node"
+        : peers >= PeersMax ? $"the limit of {PeersMax} known nodes is reached"
         : null;
 }

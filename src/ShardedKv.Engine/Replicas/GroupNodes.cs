@@ -28,7 +28,7 @@ internal sealed class GroupNodes(ReplicaLife life)
 
         return Disks.HaveReserve(life.Status.Membership, level)
             ? null
-            : new ReadOnly($"too little is left of the disks' reserve even for this request; {Refusal.Reason}");
+            : new ReadOnly($"the disk reserve is too low even for this request; {Refusal.Reason}");
     }
 
     /// <summary>Null: not known.</summary>
@@ -64,6 +64,8 @@ internal sealed class GroupNodes(ReplicaLife life)
     }
 
     private ReadOnly RefusalOf(ImmutableArray<ReplicaId> full, Membership members) => new(
-        $"no majority of the key's {members.Voters.Length} nodes has room on its disk: {string.Join(", ", full.Select(replica => NodeOf(replica)))} "
-        + $"{(full.Length == 1 ? "has" : "have")} less than sharded-kv.disk.free-bytes-min; make room there or delete keys; reads go on and nothing was done");
+        $"a majority of the key's {members.Voters.Length} nodes must have free disk space, but "
+        + $"{string.Join(", ", full.Select(replica => NodeOf(replica)))} {(full.Length == 1 ? "has" : "have")} less "
+        + "than sharded-kv.disk.free-bytes-min; free up space there or delete keys; reads still work, "
+        + "and nothing was done");
 }

@@ -90,7 +90,7 @@ internal sealed class PendingReads<TOrigin>(ReplicaLife life, Queue<LifeEffect> 
 
     private (KeyRead<TOrigin> Key, StateRead? State) Remove(ReadTag tag)
     {
-        Invariant.Holds(pending.Remove(tag, out var read), "a read's outcome comes once");
+        Invariant.Holds(pending.Remove(tag, out var read), "a read completes only once");
         return read;
     }
 }

@@ -68,7 +68,7 @@ internal sealed class WaitingProposals<TOrigin>
 
     private (TOrigin? Origin, bool IsClient) Remove(ProposalTag tag)
     {
-        Invariant.Holds(waiting.Remove(tag, out var proposal), "a proposal's outcome comes once");
+        Invariant.Holds(waiting.Remove(tag, out var proposal), "a proposal completes only once");
         return proposal;
     }
 }

@@ -73,6 +73,6 @@ public static class CommandCodec
             }
         }
 
-        throw new CoreFormatException("not a user's command");
+        throw new CoreFormatException("the bytes are not a client command");
     }
 }

@@ -67,6 +67,6 @@ internal sealed record KeepChanges(RoutingRange Shard) : KvRequest(default(Key))
 
         return first >= 0 && first < end && end <= RoutingRange.EndMax
             ? new KeepChanges(new RoutingRange(first, end)) { OmitsParts = omitsParts != 0 }
-            : throw new CoreFormatException($"changes are to be kept of a shard [{first}, {end})");
+            : throw new CoreFormatException($"a command to keep changes has the invalid shard range [{first}, {end})");
     }
 }

@@ -56,6 +56,6 @@ internal readonly record struct StoredReply(ReplyKind Kind, long Number, ReadOnl
         ReplyKind.Counted => ReplyCodec.ReadCounted(Number, Value),
         ReplyKind.Replaced => new Replaced(new Revision(Number), Value),
         ReplyKind.ConditionFailed => new ConditionFailed(ReplyCodec.Present(Number, Value, LeftOut)),
-        _ => throw new Formats.CoreFormatException($"a stored reply of kind {Kind}"),
+        _ => throw new Formats.CoreFormatException($"unknown stored reply kind {Kind}"),
     };
 }

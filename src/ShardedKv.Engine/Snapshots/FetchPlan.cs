@@ -87,7 +87,7 @@ internal sealed class FetchPlan(FetchOptions options)
             return SnapshotStep.AskManifest.Instance;
         }
 
-        Invariant.Holds(next < chunks, "a whole snapshot asks for nothing");
+        Invariant.Holds(next < chunks, "a complete snapshot requests no more chunks");
         asked = Wanted;
         return new SnapshotStep.AskChunks(next, asked - next);
     }

@@ -26,7 +26,7 @@ internal sealed class SnapshotFetch(FetchOptions options)
                 plan.NotYet();
                 return null;
             case SnapshotStep.Gone:
-                return new FetchEffect.Fail("its source has it no more");
+                return new FetchEffect.Fail("the source replica no longer has the snapshot");
             default:
                 return null;
         }
@@ -49,12 +49,13 @@ internal sealed class SnapshotFetch(FetchOptions options)
     /// <param name="what">In words, for the reason of a failure.</param>
     public FetchEffect Damaged(string what) => plan.Damaged(out var question)
         ? new FetchEffect.Ask(question!)
-        : new FetchEffect.Fail($"more than {options.DamagedMax} of its chunks failed their checksums, last {what}");
+        : new FetchEffect.Fail($"more than {options.DamagedMax} chunks failed their checksums, most recently {what}");
 
     /// <summary>Every <see cref="FetchOptions.Retry"/>.</summary>
     public FetchEffect? Due() => plan.Due(out var question)
         ? AskFor(question)
-        : new FetchEffect.Fail($"its source has been silent for {options.TriesMax} times {options.Retry}");
+        : new FetchEffect.Fail(
+            $"the source replica did not answer {options.TriesMax} requests, sent at intervals of {options.Retry}");
 
     private FetchEffect? GoOn(SnapshotStep? question) => next == chunks ? FetchEffect.Finish.Instance : AskFor(question);
 

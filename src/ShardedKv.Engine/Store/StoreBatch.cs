@@ -94,7 +94,9 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
     {
         if (range.Contains(key))
         {
-            throw new ArgumentException($"the batch writes {Convert.ToHexString(key)} and deletes a range around it", nameof(key));
+            throw new ArgumentException(
+                $"the batch writes the key {Convert.ToHexString(key)} and also deletes a range that contains it",
+                nameof(key));
         }
     }
 }

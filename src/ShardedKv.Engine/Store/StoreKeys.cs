@@ -100,7 +100,8 @@ public static class StoreKeys
     internal static (ShardId Shard, ConfigNumber Generation) ShardOf(ReadOnlySpan<byte> shardKey) => shardKey.Length == RecordBytes
         ? (new ShardId(BinaryPrimitives.ReadInt32BigEndian(shardKey[6..])), new ConfigNumber(BinaryPrimitives.ReadInt64BigEndian(shardKey[10..])))
         : throw new CoreFormatException(
-            "the store's records of shards have no generation in their keys: it was written by a build before the first release, which this program does not read");
+            "the store was written by a pre-release build, "
+            + "whose format this version cannot read (its shard records have no generation in their keys)");
 
     internal static byte[] Duty(KeyspaceId keyspace, ShardId shard, ConfigNumber number) => RecordOf(DutiesFirst, keyspace, shard, number);
 

@@ -56,6 +56,8 @@ internal static class ValueRow
             ExpiringFormat => ExpiringHeaderBytes,
             _ => 0,
         };
-        return header > 0 && row.Length >= header ? header : throw new CoreFormatException("a stored value is not of format 1 or 2");
+        return header > 0 && row.Length >= header
+            ? header
+            : throw new CoreFormatException("a stored value is not in format 1 or 2");
     }
 }

@@ -16,14 +16,19 @@ internal static class ClusterContacts
     {
         if (!system.Settings.HasCluster)
         {
-            throw new SettingsException("ShardedKvOptions.Bootstrap", "finds nodes by Akka.Cluster, which does not run here: call WithClustering, or name the nodes with KvBootstrap.Nodes");
+            throw new SettingsException(
+                "ShardedKvOptions.Bootstrap",
+                "uses Akka.Cluster to find nodes, but Akka.Cluster is not running here: call WithClustering, "
+                + "or list the nodes with KvBootstrap.Nodes");
         }
 
         var cluster = Akka.Cluster.Cluster.Get(system);
         if (!isClient && role is not null && !cluster.SelfRoles.Contains(role))
         {
             throw new SettingsException(
-                "ShardedKvOptions.Bootstrap", $"looks for members with the role '{role}', which this node does not have: add it to ClusterOptions.Roles (akka.cluster.roles), or the others never find it");
+                "ShardedKvOptions.Bootstrap",
+                $"looks for members with the role '{role}', but this node does not have that role: "
+                + "add it to ClusterOptions.Roles (akka.cluster.roles), or the other nodes will never find this one");
         }
 
         IEnumerable<Address> seeds = role is null && !isClient ? cluster.Settings.SeedNodes : [];

@@ -17,7 +17,10 @@ internal static class ServiceContacts
     {
         if (((ExtendedActorSystem)system).Provider.DefaultAddress.Port is not { } ownPort)
         {
-            throw new SettingsException("ShardedKvOptions.Bootstrap", "finds nodes that this one cannot speak with: call WithRemoting or WithClustering");
+            throw new SettingsException(
+                "ShardedKvOptions.Bootstrap",
+                "uses discovery to find nodes, but this node cannot connect to them without remoting: "
+                + "call WithRemoting or WithClustering");
         }
 
         var discovery = Open(system, method);

@@ -107,7 +107,9 @@ public sealed class KvTestCluster : IAsyncDisposable
         var groups = state.Members();
         if (group is null && groups.Length == 1)
         {
-            throw new InvalidOperationException($"This cluster has one group, so {held.Shard} cannot move. Start it with more: options.Groups.");
+            throw new InvalidOperationException(
+                $"This cluster has only one group, so {held.Shard} cannot move. "
+                + "Set options.Groups to start it with more.");
         }
 
         var to = group is { } named ? new GroupId(named) : groups[(groups.IndexOf(held.Group) + 1) % groups.Length];
@@ -154,7 +156,9 @@ public sealed class KvTestCluster : IAsyncDisposable
 
             if (TimeProvider.System.GetElapsedTime(began) >= patience)
             {
-                throw new KvTestTimeoutException($"Waited {patience.TotalSeconds:0.#} s until {condition}. Seen last: {missing}", thrown);
+                throw new KvTestTimeoutException(
+                    $"Timed out after {patience.TotalSeconds:0.#} s waiting until {condition}. Last seen: {missing}",
+                    thrown);
             }
 
             await Task.Delay(LookInterval).ConfigureAwait(false);
@@ -187,7 +191,8 @@ public sealed class KvTestCluster : IAsyncDisposable
         var leader = _nodes.FirstOrDefault(node => node.Name == row.LeaderNode);
         return leader is not null && Reaches(leader, row)
             ? (leader, $"{leader} leads {group} in term {row.Term}")
-            : (null, row.LeaderNode is null ? $"{group} has no leader" : $"{group} follows {row.LeaderNode}, which does not run or is cut off");
+            : (null, row.LeaderNode is null ? $"{group} has no leader"
+                : $"{group} follows {row.LeaderNode}, which is not running or is cut off");
     }
 
     /// <summary>Itself and others: a majority of the group's replicas.</summary>
@@ -199,5 +204,5 @@ public sealed class KvTestCluster : IAsyncDisposable
     /// <summary>The first node of the largest side.</summary>
     private KvTestNode Door() =>
         _nodes.Where(IsThere).GroupBy(node => _sides.Of(node.Index)).MaxBy(side => side.Count())?.First()
-        ?? throw new InvalidOperationException("No node of this cluster runs, or all are paused.");
+        ?? throw new InvalidOperationException("Every node of this cluster is stopped or paused.");
 }

@@ -59,6 +59,6 @@ public sealed class KvTestCondition
     internal Task<string?> MissingAsync(KvTestCluster cluster) => _missing(cluster);
 
     private static async Task<string?> HealthAsync(KvTestNode node) =>
-        !node.IsRunning ? $"{node} does not run"
+        !node.IsRunning ? $"{node} is not running"
         : await node.Extension.HealthAsync().ConfigureAwait(false) is NodeHealth.NotServing { Reason: var reason } ? $"{node}: {reason}" : null;
 }

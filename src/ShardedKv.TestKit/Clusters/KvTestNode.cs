@@ -27,7 +27,9 @@ public sealed class KvTestNode
     public string Name { get; }
 
     /// <exception cref="InvalidOperationException">The node does not run.</exception>
-    public ActorSystem System => _system ?? throw new InvalidOperationException($"{Name} does not run. RestartAsync starts it on the data that it has.");
+    public ActorSystem System => _system
+        ?? throw new InvalidOperationException(
+            $"{Name} is not running. Call RestartAsync to start it with its existing data.");
 
     /// <summary>The store in <see cref="System"/>, as the application gets it.</summary>
     /// <exception cref="InvalidOperationException">The node does not run.</exception>

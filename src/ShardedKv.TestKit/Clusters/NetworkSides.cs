@@ -21,7 +21,10 @@ internal sealed class NetworkSides(LinkNetwork network, int nodes)
             {
                 if (node < 0 || node >= next.Length || next[node] != 0)
                 {
-                    throw new ArgumentException($"Node {node} is on two sides or not in the cluster, which has the nodes 0 to {next.Length - 1}.", nameof(sides));
+                    throw new ArgumentException(
+                        $"Node {node} is listed on two sides of the partition, "
+                        + $"or is not in the cluster (nodes 0 to {next.Length - 1}).",
+                        nameof(sides));
                 }
 
                 next[node] = side + 1;

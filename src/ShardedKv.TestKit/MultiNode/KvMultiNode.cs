@@ -20,7 +20,8 @@ public sealed class KvMultiNode : IDisposable
         ArgumentNullException.ThrowIfNull(nodes);
         if (!nodes.ContainsKey(name))
         {
-            throw new ArgumentException($"{name} is none of the nodes {string.Join(", ", nodes.Keys)}.", nameof(name));
+            throw new ArgumentException(
+                $"{name} is not one of the nodes {string.Join(", ", nodes.Keys)}.", nameof(name));
         }
 
         // The store reads its settings when it starts.

@@ -55,7 +55,10 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
             OutcomeUnknown or ReadOnly => static request => request.IsWrite,
             TooStale => static request => !request.IsWrite,
             Compacted => static request => request is Watch { From: not null },
-            _ => throw new ArgumentException($"{reply} is no failure that a region answers by itself. What requests find is what was written before: Put it.", nameof(reply)),
+            _ => throw new ArgumentException(
+                $"{reply} is not a failure that can be injected. To control what a request finds, "
+                + "write the data with Put first.",
+                nameof(reply)),
         };
         Plan(new PlannedAnswer(request => fits(request) && to?.Invoke(request) != false, reply, IsDone: false));
     }
@@ -63,7 +66,8 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
     /// <summary>The next write is done, and answered <see cref="OutcomeUnknown"/>, as when its leader dies in between.</summary>
     /// <param name="to">Which write; null: any.</param>
     public void LoseNextAnswer(Predicate<KvRequest>? to = null) => Plan(new PlannedAnswer(
-        request => request.IsWrite && to?.Invoke(request) != false, new OutcomeUnknown("the answer was lost, as the test asks for"), IsDone: true));
+        request => request.IsWrite && to?.Invoke(request) != false, new OutcomeUnknown(
+            "the test dropped the reply (LoseNextAnswer)"), IsDone: true));
 
     /// <inheritdoc />
     public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)

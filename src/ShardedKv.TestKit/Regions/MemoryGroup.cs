@@ -60,7 +60,9 @@ internal sealed class MemoryGroup
         var mayWait = request is Watch or AcquireLock;
         _router.Accept(answer, request, mayWait ? deadline : Never, Now);
         Go();
-        return answer.Task.IsCompleted || mayWait ? answer.Task : throw new InvalidOperationException($"The store in memory has no answer to {request}.");
+        return answer.Task.IsCompleted || mayWait
+            ? answer.Task
+            : throw new InvalidOperationException($"The in-memory store has no reply to {request}.");
     }
 
     /// <summary>Does what time has brought: keys that have expired, and watches past their deadline.</summary>

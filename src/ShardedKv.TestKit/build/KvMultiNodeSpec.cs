@@ -35,7 +35,7 @@ public abstract class KvMultiNodeSpec : MultiNodeSpec
         {
             if (await Extension.HealthAsync() is NodeHealth.NotServing missing)
             {
-                throw new InvalidOperationException($"{Myself.Name} does not serve: {missing.Reason}");
+                throw new InvalidOperationException($"{Myself.Name} is not serving: {missing.Reason}");
             }
         },
         patience ?? TimeSpan.FromSeconds(60));

@@ -81,7 +81,7 @@ public sealed class NodeJournalTests : IAsyncDisposable
         var refused = Assert.Throws<SettingsException>(() => Start(""));
 
         Assert.Equal("sharded-kv.journal.kind", refused.Path);
-        Assert.Contains("events elsewhere", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("use another journal", refused.Message, StringComparison.Ordinal);
         Assert.False(SegmentedLog.Exists(Path.Combine(Data, "journal")));
     }
 

@@ -25,7 +25,7 @@ public sealed class CertificateFilesTests : IDisposable
         files.Refresh();
 
         Assert.Equal(first, files.Current.Own.Thumbprint);
-        Assert.Contains("the one before stays in use", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        Assert.Matches("the previous one, valid until .*, stays in use", Assert.Single(_log.Lines));
 
         _authority.Issue();
         files.Refresh();

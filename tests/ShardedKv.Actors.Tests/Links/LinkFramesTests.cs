@@ -55,16 +55,16 @@ public sealed class LinkFramesTests
     }
 
     [Theory]
-    [InlineData("474554202F20485454502F312E31", "it does not begin as a node's does")]
-    [InlineData("16", "it does not begin as a node's does")]
-    [InlineData("534B564C02030000", "it speaks the versions 2 to 3 of the links' protocol, this node 1 to 1")]
+    [InlineData("474554202F20485454502F312E31", "it does not speak the node link protocol")]
+    [InlineData("16", "it does not speak the node link protocol")]
+    [InlineData("534B564C02030000", "it supports link protocol versions 2 to 3, but this node supports 1 to 1")]
     public void What_is_no_node_of_these_versions_is_refused_by_its_first_bytes(string bytes, string reason) =>
         Assert.Equal(reason, Assert.Throws<PeerProtocolException>(() => Read(new ReadOnlySequence<byte>(Convert.FromHexString(bytes)))).Message);
 
     [Fact]
     public void A_frame_that_is_too_long_is_refused_before_its_body_comes() =>
         Assert.Equal(
-            "it sent a frame of 1001 bytes, and the most is 1000",
+            "it sent a frame of 1001 bytes, but the limit is 1000",
             Assert.Throws<PeerProtocolException>(() => Read(new ReadOnlySequence<byte>(Convert.FromHexString(Opening + "E90300000000000002")))).Message);
 
     private static List<Batch> Read(ReadOnlySequence<byte> buffer)

@@ -116,7 +116,7 @@ public sealed class TcpLinksTests : LinkTransportTests
 
         using var second = await here.ConnectAsync(there.Address!, CancellationToken.None).WaitAsync(Patience);
         Assert.True(await IsOverAsync(second).WaitAsync(Patience));
-        Assert.Contains("one more", Assert.Single(log.Lines), StringComparison.Ordinal);
+        Assert.Contains("because the limit of", Assert.Single(log.Lines), StringComparison.Ordinal);
 
         taken.Dispose();
         using var third = await here.ConnectAsync(there.Address!, CancellationToken.None).WaitAsync(Patience);

@@ -30,7 +30,7 @@ public sealed class TlsLinksTests : LinkTransportTests
 
         var refused = await Assert.ThrowsAsync<LinkException>(() => here.ConnectAsync(there.Address!, CancellationToken.None)).WaitAsync(Patience);
 
-        Assert.Contains("does not let this node in", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("it rejected this node", refused.Message, StringComparison.Ordinal);
         Assert.Contains(_log.Lines, line => line.Contains("CN=node", StringComparison.Ordinal));
     }
 
@@ -50,7 +50,7 @@ public sealed class TlsLinksTests : LinkTransportTests
             await tls.ReadExactlyAsync(new byte[1]);
         }).WaitAsync(Patience);
 
-        Assert.Contains("shows no certificate", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        Assert.Contains("presented no certificate", Assert.Single(_log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class TlsLinksTests : LinkTransportTests
             Assert.Equal(0, await AnswerAsync(there, "GET / HTTP/1.1\r\nHost: n1\r\n\r\n"));
         }
 
-        Assert.Contains("was not let in as a node", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        Assert.Contains("on the link port", Assert.Single(_log.Lines), StringComparison.Ordinal);
     }
 
     [Fact]

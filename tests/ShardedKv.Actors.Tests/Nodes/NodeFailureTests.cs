@@ -41,7 +41,9 @@ public sealed class NodeFailureTests
         guarded.Tell(new JournalRemoved(MetaState.MetaGroup, new ReplicaId(99), null));
 
         var reason = await cluster[0].Ended.WaitAsync(TestCluster.Patience);
-        Assert.Matches("^the node has failed and serves nothing until its process starts again: r1 of g0 is hosted", reason);
+        Assert.Matches(
+            "^the node has failed and cannot serve requests until its process is restarted: r1 of g0 is hosted",
+            reason);
         Assert.Equal(new NodeHealth.NotServing(reason), await cluster[0].HealthAsync());
         Assert.Equal(new Unavailable(reason), await cluster.AskAsync(0, new Get(Key.FromText("k"))));
 

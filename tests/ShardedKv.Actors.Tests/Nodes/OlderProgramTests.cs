@@ -25,7 +25,9 @@ public sealed class OlderProgramTests
 
         cluster.Start(0);
 
-        var reason = $"the cluster is at feature level {FeatureLevels.Known + 1}, and this program knows {FeatureLevels.Known} at most: start n1 with the program that the other nodes run";
+        var reason =
+            $"the cluster is at feature level {FeatureLevels.Known + 1}, but this version supports only levels up to "
+            + $"{FeatureLevels.Known}: start n1 with the version that the other nodes run";
         Assert.Equal(new NodeHealth.NotServing(reason), await cluster[0].HealthAsync());
         Assert.Equal(new Unavailable(reason), await cluster.AskAsync(0, new Get(Key.FromText("k"))));
     }

@@ -62,7 +62,8 @@ public sealed class ReplicaScrubTests : IAsyncDisposable
 
         var (_, ended) = await RunAsync(scrub);
         Assert.True(ended.IsComplete);
-        Assert.Matches("^the scrub found that the rows of shard s[0-3] of generation c1 do not add up to their hash$", ended.Altered);
+        Assert.Matches(
+            "^the scrub found that the rows of shard s[0-3] of generation c1 do not match their hash$", ended.Altered);
     }
 
     [Fact]

@@ -181,7 +181,8 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
         var (group, news) = Fetch(sent => sent);
 
         var failed = Assert.IsType<StoreEvent.NotInstalled>(await NextAsync(news));
-        Assert.Equal((Id, "more than 2 of its chunks failed their checksums, last chunk 5"), (failed.Id, failed.Reason));
+        Assert.Equal((
+            Id, "more than 2 chunks failed their checksums, most recently chunk 5"), (failed.Id, failed.Reason));
         await AssertNothingStagedAsync(group);
     }
 
@@ -199,7 +200,7 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
         });
 
         var failed = Assert.IsType<StoreEvent.NotInstalled>(await NextAsync(news));
-        Assert.Equal("its source has it no more", failed.Reason);
+        Assert.Equal("the source replica no longer has the snapshot", failed.Reason);
         await AssertNothingStagedAsync(group);
         Assert.False(File.Exists(_held.Store.Files.Snapshot(Id)));
     }
@@ -211,7 +212,7 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
 
         var failed = Assert.IsType<StoreEvent.NotInstalled>(await NextAsync(news));
 
-        Assert.StartsWith("its source has been silent for 3 times", failed.Reason, StringComparison.Ordinal);
+        Assert.StartsWith("the source replica did not answer 3 requests", failed.Reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -109,7 +109,10 @@ public sealed class LargeValueTests : IAsyncLifetime
         var gone = await _skv.RunAsync("get", "disk", "-o", "back.img");
 
         Assert.StartsWith("skv: The value cannot be written to 'no-such-folder/back.img'", nowhere.Error, StringComparison.Ordinal);
-        Assert.Equal((3, "skv: The object was replaced or deleted while it was read. Read the key again."), (gone.Code, gone.Error.Split('\n')[^2]));
+        Assert.Equal((
+            3,
+            "skv: The object was replaced or deleted while it was being read. "
+            + "Read the key again."), (gone.Code, gone.Error.Split('\n')[^2]));
         Assert.Empty(Directory.GetFiles(_skv.Folder, "back.img*"));
     }
 }

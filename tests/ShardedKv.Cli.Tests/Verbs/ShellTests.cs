@@ -96,7 +96,10 @@ public sealed class ShellTests : IAsyncLifetime
         Assert.Equal(2, (await _skv.RunAsync("increment", "visits", "x", "-a", HostAndPort)).Code);
         _store.Put("name", "dave");
         Assert.Equal(
-            (3, "", "skv: The value is no number: the key's value is 'dave', which is no decimal text of a signed 64-bit number; nothing was changed\n"),
+            (
+                3, "",
+                "skv: The value is no number: the key's value is 'dave', which is not a signed 64-bit decimal integer; "
+                + "nothing was changed\n"),
             await _skv.RunAsync("increment", "name", "-a", HostAndPort));
     }
 
@@ -155,7 +158,10 @@ public sealed class ShellTests : IAsyncLifetime
         Assert.Equal((0, "{\"held\":true,\"replies\":[\n{\"revision\":1}\n]}\n", ""), await _skv.RunAsync("transaction", "--file", "utf16"));
         Assert.Equal((9, "{\"held\":false,\"conflict\":\"ключ\",\"replies\":[\n{\"revision\":1,\"value\":\"v\"}\n]}\n", ""), await _skv.BashAsync("skv txn < utf8"));
         Assert.Equal(
-            (3, "", "skv: name: The value is no number: the key's value is 'dave', which is no decimal text of a signed 64-bit number; nothing was changed\n"),
+            (
+                3, "",
+                "skv: name: The value is no number: the key's value is 'dave', "
+                + "which is not a signed 64-bit decimal integer; nothing was changed\n"),
             await _skv.BashAsync("skv put name dave > /dev/null; echo '{\"then\":[{\"op\":\"increment\",\"key\":\"name\"}]}' | skv txn"));
         Assert.Equal((2, "", "skv: The transaction has 'when'; it takes if, then and else.\n"), await _skv.BashAsync("echo '{\"when\":[]}' | skv txn"));
     }

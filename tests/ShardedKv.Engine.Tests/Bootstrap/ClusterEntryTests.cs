@@ -37,7 +37,7 @@ public sealed class ClusterEntryTests
     public void A_node_that_is_not_of_the_first_enters_once_g0_knows_it_and_its_record_is_durable()
     {
         var entry = Entry(Newcomer, kept: null);
-        Assert.Equal("the cluster of n1, n2, n3 to take this node in", entry.WaitingFor);
+        Assert.Equal("the cluster of n1, n2, n3 to admit this node", entry.WaitingFor);
 
         Assert.True(entry.MetaSeen(State()));
         Assert.Empty(Drain(entry));
@@ -59,9 +59,11 @@ public sealed class ClusterEntryTests
         entry.PeerSeen(new NodeHello(MetaUnderTest.Node(2), MetaUnderTest.Cluster));
         entry.PeerSeen(new NodeHello(MetaUnderTest.Node(3), MetaUnderTest.Cluster));
         Assert.Equal([new ClusterIsThere(new("n2"), MetaUnderTest.Cluster)], Drain(entry));
-        Assert.Equal($"cluster {MetaUnderTest.Cluster} to take this node in as a new one, since its data directory is empty", entry.WaitingFor);
+        Assert.Equal(
+            $"cluster {MetaUnderTest.Cluster} to admit this node as a new node, because its data directory is empty",
+            entry.WaitingFor);
         Assert.True(entry.MetaSeen(State()));
-        Assert.EndsWith("that needs a leader of the meta group", entry.WaitingFor, StringComparison.Ordinal);
+        Assert.EndsWith("the meta group needs a leader for that", entry.WaitingFor, StringComparison.Ordinal);
         Assert.True(entry.MetaSeen(With(lost)));
 
         var record = Assert.IsType<PersistBootstrap>(Assert.Single(Drain(entry))).Record;
@@ -92,10 +94,12 @@ public sealed class ClusterEntryTests
         fresh.BootstrapReceived(new("n3"), other);
         member.BootstrapReceived(new("n3"), other);
 
-        var reason = "n3 sends a cluster's record; it is n1 who makes the cluster";
+        var reason = "n3 sent a bootstrap record, but only the first bootstrap node, n1, creates the cluster";
         Assert.Equal([new RefuseBootstrap(reason)], Drain(fresh));
         Assert.Equal($"an operator: {reason}", fresh.WaitingFor);
-        Assert.Equal([new DistrustPeer($"n3 sends the record of cluster {Candidate}; this node is of cluster {Founded.Cluster}")], Drain(member));
+        Assert.Equal([new DistrustPeer(
+            $"n3 sent a different bootstrap record, for cluster {Candidate}; "
+            + $"this node belongs to cluster {Founded.Cluster}")], Drain(member));
         Assert.Equal("the meta group's first configuration", member.WaitingFor);
     }
 
@@ -109,7 +113,9 @@ public sealed class ClusterEntryTests
         Assert.False(entry.MetaSeen(foreign));
         Assert.False(entry.MetaSeen(foreign));
 
-        Assert.Equal([new RefuseBootstrap($"a peer tells the state of cluster {Candidate}; this node is of cluster {Founded.Cluster}")], Drain(entry));
+        Assert.Equal([new RefuseBootstrap(
+            $"a peer sent the state of cluster {Candidate}, "
+            + $"but this node belongs to cluster {Founded.Cluster}")], Drain(entry));
     }
 
     [Fact]
@@ -138,7 +144,9 @@ public sealed class ClusterEntryTests
 
         Assert.Equal([new NodeIsCopied(entry.Copied!)], Drain(entry));
         Assert.StartsWith(
-            "n2 speaks with another process that runs as n1, at there:1 with a copy of the same data directory. Stop this process and delete /data/n1;", entry.Copied, StringComparison.Ordinal);
+            "n2 is connected to another process that runs as n1, at there:1 with a copy of the same data directory. "
+            + "Stop this process and delete /data/n1.",
+            entry.Copied, StringComparison.Ordinal);
         Assert.Equal((entry.Copied, entry.Copied), (entry.IsOver, entry.Refusal(isAlone: false)));
         Assert.False(entry.Follow(State()));
     }
@@ -152,7 +160,9 @@ public sealed class ClusterEntryTests
         entry.NameTaken(new("n2"), new NameClaim(Newcomer.Incarnation, "there:1"));
         entry.NameTaken(new("n2"), new NameClaim(Newcomer.Incarnation, "there:1"));
 
-        Assert.Equal([new RefuseBootstrap("n2 speaks with another process that runs as n1, at there:1: stop that one, or give this one a name of its own")], Drain(entry));
+        Assert.Equal([new RefuseBootstrap(
+            "n2 is connected to another process that runs as n1, at there:1: stop that process, "
+            + "or give this node a different name")], Drain(entry));
         Assert.Null(entry.IsOver);
         Assert.True(entry.Follow(State()));
     }

@@ -41,7 +41,7 @@ public sealed class GatheringTests
         world.RunFor(seconds: 600);
 
         Assert.Empty(world.Decided);
-        Assert.Equal("more nodes: found n1, n2, and a cluster of 5 begins with 3 at least", world[0].WaitingFor);
+        Assert.Equal("more nodes: found n1, n2, but a cluster of 5 needs at least 3 to start", world[0].WaitingFor);
     }
 
     [Fact]

@@ -47,7 +47,7 @@ public sealed class JoinerTests
 
         Assert.Null(joiner.MetaSeen(State(Self) with { Cluster = new ClusterId(Guid.NewGuid()) }));
 
-        Assert.Contains("this node is of cluster", joiner.Refusal, StringComparison.Ordinal);
+        Assert.Contains("this node belongs to cluster", joiner.Refusal, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -50,6 +50,8 @@ public sealed class MetaConfirmationsTests
             node.Ask(Wait);
         }
 
-        Assert.Contains("is the most", Assert.IsType<MetaConfirmation.NotConfirmed>(node.Answer()).Reason, StringComparison.Ordinal);
+        Assert.Contains(
+            "the limit of",
+            Assert.IsType<MetaConfirmation.NotConfirmed>(node.Answer()).Reason, StringComparison.Ordinal);
     }
 }

@@ -81,7 +81,8 @@ public sealed class OperationAskersTests
 
         node.Pass(Wait);
 
-        Assert.Equal(new OperationAnswer.Unknown("this node knows no configuration of its cluster yet"), node.Answer());
+        Assert.Equal(new OperationAnswer.Unknown(
+            "the node has not received the cluster's configuration yet"), node.Answer());
     }
 
     [Fact]
@@ -93,7 +94,9 @@ public sealed class OperationAskersTests
         node.Pass(Wait);
 
         Assert.Equal(
-            new OperationAnswer.Unknown("as far as this node knows there is no group g2, and no leader of g0 has confirmed that in time"),
+            new OperationAnswer.Unknown(
+                "the node's copy of the cluster's state says that there is no group g2, "
+                + "but no leader of the meta group (g0) confirmed this in time"),
             node.Answer());
     }
 }

@@ -53,7 +53,10 @@ public sealed class IncrementTests
         var refused = Assert.IsType<Rejected>(group.Apply(Count(2, 1)));
         group.Reopen();
 
-        Assert.Equal((RejectReason.NotANumber, $"the key's value is {named}, which is no decimal text of a signed 64-bit number; nothing was changed"), (refused.Reason, refused.Detail));
+        Assert.Equal((
+            RejectReason.NotANumber,
+            $"the key's value is {named}, which is not a signed 64-bit decimal integer; "
+            + "nothing was changed"), (refused.Reason, refused.Detail));
         Assert.Equal(refused, group.Apply(Count(2, 1)));
         Assert.Equal($"{value}@v1", group.Text("k"));
     }
@@ -69,7 +72,10 @@ public sealed class IncrementTests
 
         var refused = Assert.IsType<Rejected>(group.Apply(Count(2, by)));
 
-        Assert.Equal((RejectReason.NumberRange, $"the key's value is '{value}', and the sum lies beyond a signed 64-bit number; nothing was changed"), (refused.Reason, refused.Detail));
+        Assert.Equal((
+            RejectReason.NumberRange,
+            $"the key's value is '{value}', and the sum would overflow a signed 64-bit integer; "
+            + "nothing was changed"), (refused.Reason, refused.Detail));
         Assert.Equal($"{value}@v1", group.Text("k"));
     }
 

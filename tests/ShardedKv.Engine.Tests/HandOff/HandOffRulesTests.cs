@@ -248,6 +248,6 @@ public sealed class HandOffRulesTests
         store.Write(batch);
 
         var refused = Assert.Throws<CoreFormatException>(() => new ShardGroupMachine(new GroupId(1), store));
-        Assert.Contains("before the first release", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("pre-release build", refused.Message, StringComparison.Ordinal);
     }
 }

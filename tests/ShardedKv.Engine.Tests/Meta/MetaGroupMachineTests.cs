@@ -254,7 +254,10 @@ public sealed class MetaGroupMachineTests
 
         var refused = Assert.Throws<CoreFormatException>(meta.Reopen);
 
-        Assert.Equal($"the cluster is at feature level {FeatureLevels.Known + 1}; this program knows 1 to {FeatureLevels.Known}", refused.Message);
+        Assert.Equal(
+            $"the cluster is at feature level {FeatureLevels.Known + 1}, "
+            + $"but this version supports levels 1 to {FeatureLevels.Known}",
+            refused.Message);
     }
 
     [Fact]

@@ -18,7 +18,7 @@ public sealed class DiskWatchTests
 
         Assert.Contains("n1", _watch.Shortage);
         Assert.Contains("sharded-kv.disk.free-bytes-min", _watch.Shortage);
-        Assert.Contains("make room", _watch.Shortage);
+        Assert.Contains("Free up space", _watch.Shortage);
     }
 
     [Fact]

@@ -8,7 +8,7 @@ namespace ShardedKv.Engine.Tests.Nodes;
 public sealed class HealthRulesTests
 {
     private static readonly NodeHealth Serving = new NodeHealth.Serving();
-    private static readonly NodeHealth Leaderless = new NodeHealth.NotServing("no leader is known here for g1");
+    private static readonly NodeHealth Leaderless = new NodeHealth.NotServing("this node knows no leader for g1");
 
     [Fact]
     public void A_node_that_refuses_its_application_does_not_serve_however_well_its_groups_are()
@@ -25,6 +25,7 @@ public sealed class HealthRulesTests
         var fence = new ApplicationFence("shop", ClosesWhenQuarantined: false).QuarantinedAt("shop", "10.0.0.2:9101");
 
         Assert.Equal(Serving, Serving.Behind(fence));
-        Assert.Equal(new NodeHealth.NotServing($"no leader is known here for g1; {fence.Fault}"), Leaderless.Behind(fence));
+        Assert.Equal(new NodeHealth.NotServing(
+            $"this node knows no leader for g1; {fence.Fault}"), Leaderless.Behind(fence));
     }
 }

@@ -94,7 +94,9 @@ public sealed class GroupReplicaTests
         under.Replica.Write("two are full", new byte[] { 1 });
         Assert.Equal(
             new ReadOnly(
-                "no majority of the key's 3 nodes has room on its disk: n1, n2 have less than sharded-kv.disk.free-bytes-min; make room there or delete keys; reads go on and nothing was done"),
+                "a majority of the key's 3 nodes must have free disk space, but n1, n2 have less than "
+                + "sharded-kv.disk.free-bytes-min; free up space there or delete keys; reads still work, "
+                + "and nothing was done"),
             under.Single<AnswerRequests<string>>().Reply);
 
         Know(under, DiskReport.Fine, Full);

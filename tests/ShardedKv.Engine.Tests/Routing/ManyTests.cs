@@ -211,7 +211,9 @@ public sealed class ManyTests
             ("put 2 of the request has an id", RejectReason.Malformed, new PutMany([put, put with { Id = RequestId.FromText("a") }])),
             ("the request has 10001 puts, at most 10000", RejectReason.BatchBounds, new PutMany([.. Enumerable.Repeat(put, 10_001)])),
             ("the request has keys and values of 9000009 bytes", RejectReason.BatchBounds, new PutMany([.. Enumerable.Repeat(new Put(key, new byte[1_000_000]), 9)])),
-            ("a key expires after a positive time", RejectReason.ExpiryBounds, new PutMany([put, put with { ExpiresAfter = TimeSpan.Zero }])),
+            (
+                "the TTL of a key or lock must be positive",
+                RejectReason.ExpiryBounds, new PutMany([put, put with { ExpiresAfter = TimeSpan.Zero }])),
             ("the value has 1048577 bytes", RejectReason.ValueBounds, new PutMany([put, new Put(key, new byte[1_048_577])])),
         ];
 

@@ -165,7 +165,7 @@ public sealed class RouterTests
     {
         _bench.Configure();
         _bench.KnowsTime();
-        var expired = new Rejected(RejectReason.SessionExpired, "the session's lifetime is over");
+        var expired = new Rejected(RejectReason.SessionExpired, "the session has expired");
         var once = _bench.AcceptOne("once", PutOf("1"), Deadline);
         _bench.Reply(once, expired);
         var answered = Assert.Single(_bench.Effects());

@@ -38,7 +38,8 @@ public sealed class SnapshotFetchTests
         _fetch.Receive(Chunk(0));
 
         Assert.Equal(new FetchEffect.Ask(new SnapshotStep.AskChunks(0, 3)), _fetch.Damaged("chunk 0"));
-        Assert.Equal(new FetchEffect.Fail("more than 1 of its chunks failed their checksums, last chunk 0"), _fetch.Damaged("chunk 0"));
+        Assert.Equal(new FetchEffect.Fail(
+            "more than 1 chunks failed their checksums, most recently chunk 0"), _fetch.Damaged("chunk 0"));
     }
 
     [Fact]
@@ -49,8 +50,10 @@ public sealed class SnapshotFetchTests
 
         Assert.Null(_fetch.Due());
         Assert.Equal(new FetchEffect.Ask(SnapshotStep.AskManifest.Instance), _fetch.Due());
-        Assert.Equal(new FetchEffect.Fail("its source has been silent for 1 times 00:00:01"), _fetch.Due());
-        Assert.Equal(new FetchEffect.Fail("its source has it no more"), _fetch.Receive(SnapshotStep.Gone.Instance));
+        Assert.Equal(new FetchEffect.Fail(
+            "the source replica did not answer 1 requests, sent at intervals of 00:00:01"), _fetch.Due());
+        Assert.Equal(new FetchEffect.Fail(
+            "the source replica no longer has the snapshot"), _fetch.Receive(SnapshotStep.Gone.Instance));
     }
 
     private static SnapshotStep.Chunk Chunk(int number) => new(number, default);

@@ -165,8 +165,8 @@ internal sealed class SocketAssociation : AssociationHandle
             ? BinaryPrimitives.ReadUInt32BigEndian(header)
             : BinaryPrimitives.ReadUInt32LittleEndian(header);
         return length <= _settings.FrameBytesMax ? length : throw new InvalidDataException(
-            $"it announced a frame of {length} bytes, and the limit is {_settings.FrameBytesMax}. "
-            + "Either it is no node, or only one of the two uses TLS.");
+            $"it announced a frame of {length} bytes, but the limit is {_settings.FrameBytesMax}. "
+            + "Either it is not a node, or only one side uses TLS.");
     }
 
     private async Task WriteAllAsync(Stream output)

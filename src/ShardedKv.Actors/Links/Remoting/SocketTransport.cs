@@ -168,7 +168,7 @@ internal sealed class SocketTransport : Transport
             socket.Dispose();
             if (Volatile.Read(ref _isOver) == 0)
             {
-                _strangers.Warning($"{peer} was not let in at the remoting port: {failure.Message}");
+                _strangers.Warning($"Rejected a connection from {peer} on the remoting port: {failure.Message}");
             }
         }
     }
