@@ -21,11 +21,14 @@ using ShardedKv.Raft;
 namespace ShardedKv.Actors;
 
 /// <summary>
-/// The store for an actor system that has no part of it: no replica, no data directory. <see cref="Region"/> and <see cref="Store"/> take requests as those of a node do, bring each to where
-/// its key's group is led, and go on with other nodes when one is lost.
+/// A client of the store for an actor system that stores no data itself. <see cref="Region"/> and <see cref="Store"/>
+/// accept the same requests as a node's do, send each to the leader for its key, and fail over when a node is lost.
 /// </summary>
-/// <remarks>The actor system needs <c>akka.actor.provider = remote</c> or <c>cluster</c>, and the name that the nodes' have. Values go over links of the store's own, which this process opens; none
-/// has to be let in here. Where the nodes' links have TLS, set <c>sharded-kv.links.tls</c>.</remarks>
+/// <remarks>
+/// The actor system needs <c>akka.actor.provider = remote</c> or <c>cluster</c>, and the same name as the nodes'
+/// systems. Requests travel over the store's own connections, which the client opens, so the store needs no extra
+/// inbound port here. If the nodes use TLS, set <c>sharded-kv.links.tls</c> here too.
+/// </remarks>
 public sealed class ShardedKvClientNode : IExtension
 {
     private static readonly TimeSpan AskSlack = TimeSpan.FromSeconds(5);
@@ -79,41 +82,53 @@ public sealed class ShardedKvClientNode : IExtension
         OrderlyEnd.Register(system, region, ("sharded-kv-client-downed", () => Task.CompletedTask), ("sharded-kv-client-stop", StopAsync));
     }
 
-    /// <summary>As <see cref="ShardedKvExtension.Region"/>.</summary>
+    /// <summary>
+    /// The actor that receives requests. Ask or Tell it a <see cref="KvRequest"/>, or a <see cref="RegionRequest"/> to
+    /// set a deadline. It replies to the sender with one <see cref="KvReply"/>.
+    /// </summary>
     public IActorRef Region { get; }
 
-    /// <summary>As <see cref="ShardedKvExtension.Store"/>.</summary>
+    /// <summary>The task-based API for the same requests.</summary>
     public IKvStore Store { get; }
 
-    /// <summary>As <see cref="ShardedKvExtension.Placement"/>, with the same messages to subscribers.</summary>
+    /// <summary>
+    /// This client's current view of where each key is stored. It never blocks. Subscribe to
+    /// <see cref="KvPlacementChanged"/> to be told about changes.
+    /// </summary>
     public KvPlacement Placement => _placement.Now;
 
     /// <summary>As <see cref="ShardedKvExtension.NewestLeader"/>.</summary>
     internal KvLeader? NewestLeader(GroupId group) => _placement.Newest.GetValueOrDefault(group);
 
-    /// <summary>The requests' instruments, as a node has them. The tag <c>node</c> is this client's name, another one at each start.</summary>
+    /// <summary>
+    /// The client's request metrics, which have the same names as a node's. The tag <c>node</c> is the client's
+    /// generated name, which changes with each start.
+    /// </summary>
     public Meter Meter { get; }
 
     internal ShardedKvSettings Settings { get; }
 
     internal RequestInstruments Requests { get; }
 
-    /// <summary>Starts the client, or gives the one that runs in this system.</summary>
-    /// <param name="options">Of the first call; later ones change nothing.</param>
-    /// <exception cref="SettingsException">A setting is missing or out of range.</exception>
-    /// <exception cref="InvalidOperationException">The system is a node of the store.</exception>
+    /// <summary>Returns this actor system's client, and starts it on the first call.</summary>
+    /// <param name="system">The actor system.</param>
+    /// <param name="options">The nodes to contact. Only the first call uses them.</param>
+    /// <exception cref="SettingsException">A setting is missing or invalid.</exception>
+    /// <exception cref="InvalidOperationException">The system is already a node of the store.</exception>
     public static ShardedKvClientNode Get(ActorSystem system, ShardedKvClientOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(system);
         return (ShardedKvClientNode)system.RegisterExtension(new Provider(options ?? new ShardedKvClientOptions()))!;
     }
 
-    /// <summary>Whether requests can be answered now.</summary>
+    /// <summary>Reports whether the client can serve requests now.</summary>
     public async Task<NodeHealth> HealthAsync() =>
         _stopped.IsValueCreated ? new NodeHealth.NotServing(ClientActor.Stopped) : await _client.Ask<NodeHealth>(HealthQuery.Instance, AskSlack).ConfigureAwait(false);
 
-    /// <summary>Ends the links. Requests that wait are answered, and later ones are refused. CoordinatedShutdown does it after the application's services and entities. Calling it again is
-    /// harmless.</summary>
+    /// <summary>
+    /// Closes the client's connections. Waiting requests are answered, and later ones are refused. CoordinatedShutdown
+    /// calls this after the application's services and entities have stopped. You can call it more than once.
+    /// </summary>
     public Task StopAsync() => _stopped.Value;
 
     private static Address AddressOf(ExtendedActorSystem system, string node) => NodeAddresses.Of(system, node)

@@ -27,11 +27,14 @@ using ShardedKv.Storage;
 namespace ShardedKv.Actors;
 
 /// <summary>
-/// The store in an actor system. <see cref="Get"/> starts this node: it opens the data directory, finds the other nodes of
-/// <c>sharded-kv.bootstrap.nodes</c> and serves through <see cref="Region"/>.
+/// A node of the store, embedded in an actor system. <see cref="Get"/> starts it: the node opens its data directory,
+/// finds the other nodes in <c>sharded-kv.bootstrap.nodes</c>, and serves requests through <see cref="Region"/> and
+/// <see cref="Store"/>.
 /// </summary>
-/// <remarks>The actor system needs <c>akka.actor.provider = remote</c> (or cluster), unless it is the only node. It is not named ShardedKv, because that is a
-/// namespace wherever this one is used.</remarks>
+/// <remarks>
+/// The actor system needs <c>akka.actor.provider = remote</c> or <c>cluster</c>, unless this is the only node. With
+/// Akka.Hosting, call <c>WithShardedKv</c> to start the node.
+/// </remarks>
 public sealed class ShardedKvExtension : IExtension
 {
     private static readonly TimeSpan AskSlack = TimeSpan.FromSeconds(5);
@@ -102,31 +105,45 @@ public sealed class ShardedKvExtension : IExtension
     }
 
     /// <summary>
-    /// The door for requests: Ask or Tell it a <see cref="Core.Requests.KvRequest"/> or a <see cref="Regions.RegionRequest"/>; the answer is one
-    /// <see cref="Core.Requests.KvReply"/>. Actors of other systems may ask it, too, as far as requests and answers fit into Akka.Remote's frames; better they ask the region of their own node or
-    /// client (<see cref="ShardedKvClientNode"/>), which goes on when this node is lost, and takes values of any size.
+    /// The actor that receives requests. Ask or Tell it a <see cref="Core.Requests.KvRequest"/>, or a
+    /// <see cref="Regions.RegionRequest"/> to set a deadline. It replies to the sender with one
+    /// <see cref="Core.Requests.KvReply"/>.
     /// </summary>
+    /// <remarks>
+    /// Actors in other systems can use it too, if their requests and replies fit into Akka.Remote's frames. They should
+    /// rather use their own node or a <see cref="ShardedKvClientNode"/>, which has no such limit and keeps working when
+    /// this node is lost.
+    /// </remarks>
     public IActorRef Region { get; }
 
-    /// <summary>The same door for whoever is no actor, or would rather await a typed answer. An actor takes the answer as a message: <c>Store.AskAsync(...).PipeTo(Self)</c>.</summary>
+    /// <summary>
+    /// The task-based API for the same requests. In an actor, receive the reply as a message with
+    /// <c>Store.AskAsync(...).PipeTo(Self)</c>.
+    /// </summary>
     public Core.Requests.IKvStore Store { get; }
 
-    /// <summary>The door for operators: what the cluster has decided, groups that join or leave, shards that move, nodes that are drained.</summary>
+    /// <summary>The API for inspecting and administering the cluster.</summary>
     public Core.Operations.IClusterOperator Operator { get; }
 
-    /// <summary>Where each key lives, as this node knows it now; number 0 while it knows nothing. Never waits. Whoever wants to hear of changes subscribes to
-    /// <see cref="KvPlacementChanged"/>.</summary>
+    /// <summary>
+    /// This node's current view of where each key is stored. It never blocks, and is <see cref="KvPlacement.Unknown"/>
+    /// until the node knows a shard map. Subscribe to <see cref="KvPlacementChanged"/> to be told about changes.
+    /// </summary>
     public KvPlacement Placement => _placement.Now;
 
     /// <summary>Who was heard of last as the group's leader: also one that has only begun. Null: nobody.</summary>
     internal KvLeader? NewestLeader(GroupId group) => _placement.Newest.GetValueOrDefault(group);
 
-    /// <summary>This node's instruments. Its name is ShardedKv, its tag <c>node</c>; it ends with the node.</summary>
+    /// <summary>
+    /// This node's metrics. The meter is named <c>ShardedKv</c>, has the tag <c>node</c>, and is disposed when the node
+    /// stops.
+    /// </summary>
     public Meter Meter { get; }
 
     /// <summary>
-    /// Ends when this node does, with the reason in words: after <see cref="StopAsync"/>, or because it failed. The actor system goes on, and this node
-    /// does not begin again in it: an application that is of no use without it ends then.
+    /// Completes with a description of the reason when this node has stopped, either after <see cref="StopAsync"/> or
+    /// because it failed. The actor system keeps running, but the node cannot be started in it again. An application
+    /// that cannot work without the store should then exit.
     /// </summary>
     public Task<string> Ended { get; }
 
@@ -141,15 +158,21 @@ public sealed class ShardedKvExtension : IExtension
     internal RequestInstruments Requests { get; }
 
     /// <summary>
-    /// The defaults of the section <c>sharded-kv</c> and the serializer's registration. A fallback for the system's config; when it is left out,
-    /// <see cref="Get"/> adds the same.
+    /// Returns the default <c>sharded-kv</c> settings and the registration of the store's serializer, as a fallback for
+    /// the system's configuration. Using it is optional, because <see cref="Get"/> adds the same defaults.
     /// </summary>
     public static Config DefaultConfig() => ShardedKvSettings.Defaults;
 
-    /// <summary>Starts the node, or gives the one that runs in this system.</summary>
-    /// <exception cref="SettingsException">A setting is missing or out of range.</exception>
+    /// <summary>
+    /// Returns this actor system's node, and starts it on the first call. The node may not be serving yet when this
+    /// returns: requests wait for it until their deadline, and <see cref="HealthAsync"/> reports its state.
+    /// </summary>
+    /// <exception cref="SettingsException">A setting is missing or invalid.</exception>
     /// <exception cref="DataDirectoryException">The data directory cannot be used.</exception>
-    /// <exception cref="LogException">The segmented log cannot be made.</exception>
+    /// <exception cref="LogException">The node's log cannot be created.</exception>
+    /// <exception cref="InvalidOperationException">
+    /// The system already has a <see cref="ShardedKvClientNode"/>.
+    /// </exception>
     public static ShardedKvExtension Get(ActorSystem system) =>
         system.WithExtension<ShardedKvExtension, ShardedKvExtensionProvider>();
 
@@ -182,10 +205,14 @@ public sealed class ShardedKvExtension : IExtension
         }
     }
 
-    /// <summary>The cluster as this node sees it; nodes that do not answer within <paramref name="wait"/> are shown as unreachable.</summary>
+    /// <summary>Reports the nodes, groups and shards as this node sees them.</summary>
+    /// <param name="wait">
+    /// How long to wait for other nodes. Those that do not answer are reported as unreachable.
+    /// </param>
+    /// <exception cref="AskTimeoutException">This node did not answer, for example because it has stopped.</exception>
     public Task<ClusterStatus> StatusAsync(TimeSpan wait) => _node.Ask<ClusterStatus>(new StatusQuery(wait), wait + AskSlack);
 
-    /// <summary>Whether this node can serve now.</summary>
+    /// <summary>Reports whether this node can serve requests now.</summary>
     public async Task<NodeHealth> HealthAsync()
     {
         var health = _node.Ask<NodeHealth>(HealthQuery.Instance, AskSlack);
@@ -206,9 +233,21 @@ public sealed class ShardedKvExtension : IExtension
     /// <exception cref="AskTimeoutException">No answer within <paramref name="wait"/>.</exception>
     public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan wait) => _node.Ask<ExportAnswer>(new ExportQuery(shard), wait);
 
-    /// <summary>Has groups join or leave, or a shard moved. The answer comes once it is in force, at the latest after <paramref name="wait"/>.</summary>
-    /// <param name="id">Chosen by the caller: the same again, at any node, is the same operation and gets its outcome.</param>
-    /// <exception cref="ArgumentException">The operation has a list that was never set, or a node without a name.</exception>
+    /// <summary>
+    /// Submits an administrative operation and waits until it has taken effect. Prefer the same method of
+    /// <see cref="Operator"/>, which returns <see cref="OperationAnswer.Unknown"/> instead of throwing if this node
+    /// does not answer.
+    /// </summary>
+    /// <param name="id">
+    /// An idempotency key. Calling again with the same id and operation, at any node, returns the operation's outcome
+    /// without repeating it.
+    /// </param>
+    /// <param name="operation">The operation.</param>
+    /// <param name="wait">How long to wait. The operation continues after that.</param>
+    /// <exception cref="ArgumentException">
+    /// The operation has an uninitialized list or a node without a name.
+    /// </exception>
+    /// <exception cref="AskTimeoutException">This node did not answer, for example because it has stopped.</exception>
     public Task<OperationAnswer> ChangeAsync(RequestId id, OperationBody operation, TimeSpan wait)
     {
         ArgumentNullException.ThrowIfNull(operation);
@@ -219,11 +258,15 @@ public sealed class ShardedKvExtension : IExtension
     }
 
     /// <summary>
-    /// Stops in order: other nodes lead its groups, requests that wait are answered, replicas, stores and data directory are closed. Whatever <see cref="Region"/>
-    /// is asked afterwards it refuses, and <see cref="Ended"/> has its reason. Calling it again is harmless.
+    /// Stops the node gracefully: it hands its leaderships to other nodes, answers the waiting requests, and closes its
+    /// replicas and data directory. Later requests are refused, and <see cref="Ended"/> completes. You can call it more
+    /// than once.
     /// </summary>
-    /// <remarks>CoordinatedShutdown does the same in two phases: leaderships go in before-service-unbind, and the rest is closed in before-actor-system-terminate, after
-    /// the application's services and sharded entities. Until then requests are served.</remarks>
+    /// <remarks>
+    /// CoordinatedShutdown does this automatically. It hands over the leaderships in the phase
+    /// <c>before-service-unbind</c>, and closes the node in <c>before-actor-system-terminate</c>, so the application's
+    /// services and sharded entities can use the store until they have stopped.
+    /// </remarks>
     public Task StopAsync() => _stopped.Value;
 
     private static async Task<string> EndAsync(IActorRef node, NodeEnd end, LinkDoor? door)

@@ -5,20 +5,32 @@ using ShardedKv.Cluster.Allocation;
 
 namespace ShardedKv.Cluster;
 
-/// <summary>Starts entities of Akka.Cluster.Sharding that live where their data is led. Applications with Akka.Hosting have
-/// <see cref="KvShardingHosting.WithShardRegionNearStore{TKey}(Akka.Hosting.AkkaConfigurationBuilder, string, Func{string, Props}, KvEntityMessages)"/>.</summary>
+/// <summary>
+/// Starts Akka.Cluster.Sharding entities on the nodes that lead their data. With Akka.Hosting, use
+/// <see cref="KvShardingHosting"/> instead.
+/// </summary>
 /// <remarks>
-/// Sharding's shards are the store's. An entity begins on the node that leads its key's group, so that a linearizable read costs no way to another node. When another node has led the group
-/// for a while, the entities follow, or the leader comes back to them where the nodes lead as evenly then.
+/// The entities use the store's shards. An entity starts on the node that leads its key's group, so that its requests
+/// are not forwarded to another node. If another node leads the group for a while, the leadership moves back if that
+/// keeps the leaders balanced, and otherwise the entities follow it.
 /// </remarks>
 public static class KvSharding
 {
-    /// <summary>Starts the region of a kind of entities on this node. Call it on all nodes of the application.</summary>
-    /// <param name="typeName">The kind, the same on all nodes.</param>
-    /// <param name="entityProps">Makes an entity of its id.</param>
-    /// <returns>Takes messages at once; before the store has formed its cluster they wait, as many as <c>akka.cluster.sharding.buffer-size</c>.</returns>
-    /// <exception cref="InvalidOperationException">The actor system has no Akka.Cluster, or no store yet.</exception>
-    /// <exception cref="ArgumentOutOfRangeException">An option is out of its range.</exception>
+    /// <summary>
+    /// Starts the shard region for one type of entity. Call it on every node of the application, after starting the
+    /// store's node or client.
+    /// </summary>
+    /// <param name="typeName">The name of the entity type, which must be the same on all nodes.</param>
+    /// <param name="entityProps">Returns the <c>Props</c> of an entity, given its id.</param>
+    /// <param name="messages">Maps messages to entities, and entities to keys.</param>
+    /// <returns>
+    /// The region. It accepts messages at once, and buffers up to <c>akka.cluster.sharding.buffer-size</c> of them
+    /// until the store has formed its cluster.
+    /// </returns>
+    /// <exception cref="InvalidOperationException">
+    /// The actor system does not run Akka.Cluster, or the store has not been started in it.
+    /// </exception>
+    /// <exception cref="ArgumentOutOfRangeException">An option is outside its range.</exception>
     public static IActorRef Start(ActorSystem system, string typeName, Func<string, Props> entityProps, KvEntityMessages messages, KvEntityOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(entityProps);
@@ -34,11 +46,19 @@ public static class KvSharding
             options.HandOffStopMessage));
     }
 
-    /// <summary>Passes messages on to entities of other nodes, from a node that cannot make any. One that has their code, and another role, needs no call of its own:
-    /// <see cref="Start"/> does the same there.</summary>
-    /// <param name="role">Of the members that have the entities; null: all.</param>
-    /// <returns>As <see cref="Start"/>.</returns>
-    /// <exception cref="InvalidOperationException">As <see cref="Start"/>.</exception>
+    /// <summary>
+    /// Starts a proxy that forwards messages to entities on other nodes, for a node that does not have the entities'
+    /// code. On a node that has the code but not the entities' role, <see cref="Start"/> does the same.
+    /// </summary>
+    /// <param name="typeName">The name of the entity type.</param>
+    /// <param name="role">The role of the members that host the entities. Null means all members.</param>
+    /// <param name="messages">The same mapping that the hosting members use.</param>
+    /// <returns>
+    /// The proxy. It accepts messages at once, and buffers them until the store has formed its cluster.
+    /// </returns>
+    /// <exception cref="InvalidOperationException">
+    /// The actor system does not run Akka.Cluster, or the store has not been started in it.
+    /// </exception>
     public static IActorRef StartProxy(ActorSystem system, string typeName, string? role, KvEntityMessages messages)
     {
         var (store, sharding) = Begin(system, typeName, messages);

@@ -6,7 +6,10 @@ using ShardedKv.Hosting.Discovery;
 
 namespace ShardedKv.Hosting;
 
-/// <summary>How the first nodes of a cluster find each other. The same on all nodes. A node that comes later finds the cluster the same way and joins it.</summary>
+/// <summary>
+/// Specifies how nodes find each other to form a cluster. Use the same value on all nodes, including those that join
+/// later.
+/// </summary>
 public abstract class KvBootstrap
 {
     private const int NodesMax = 1_000;
@@ -15,27 +18,50 @@ public abstract class KvBootstrap
     {
     }
 
-    /// <summary>This node is a cluster by itself, and others can join it. What a node does that is told nothing and has no Akka.Cluster.</summary>
+    /// <summary>
+    /// The node forms a cluster by itself, which other nodes can join later. This is the default, unless the actor
+    /// system runs Akka.Cluster.
+    /// </summary>
     public static KvBootstrap Alone { get; } = new OfOne();
 
-    /// <summary>The first nodes by name and address. They form the cluster once all of them are there.</summary>
-    /// <param name="nodes"><c>name@host:port</c> of each one's actor system, in the same order on every node. A node whose own address is among them takes its name from here.</param>
+    /// <summary>Uses a fixed list of founding nodes. The cluster forms when all of them are running.</summary>
+    /// <param name="nodes">
+    /// Each node as <c>name@host:port</c>, with the address of its actor system, in the same order on every node. A
+    /// node that finds its own address in the list takes its name from there.
+    /// </param>
     public static KvBootstrap Nodes(params IEnumerable<string> nodes)
     {
         ArgumentNullException.ThrowIfNull(nodes);
         return new OfNodes([.. nodes]);
     }
 
-    /// <summary>The members of Akka.Cluster. They form the cluster of the store once <paramref name="nodes"/> of them have found each other, or more than half and nobody has come for 10 s.</summary>
-    /// <param name="nodes">So many members there are at the first start, the same on all. Stated too low, two halves that do not see each other could each begin.</param>
-    /// <param name="role">Only members with this role have data. Null: all.</param>
+    /// <summary>
+    /// Uses the members of Akka.Cluster. The store's cluster forms when <paramref name="nodes"/> members have found
+    /// each other, or when more than half of them have and no other has appeared for 10 seconds.
+    /// </summary>
+    /// <param name="nodes">
+    /// The number of members with data at the first start, from 1 to 1,000 and the same on all nodes. Never state too
+    /// few, or two sides of a network partition could each form a cluster.
+    /// </param>
+    /// <param name="role">Only members with this role store data. Null means all members.</param>
     public static KvBootstrap FromCluster(int nodes, string? role = null) =>
         new OfSearch(role, (system, isClient) => ClusterContacts.Of(system, Stated(nodes), role, isClient));
 
-    /// <summary>Nodes that Akka.Discovery finds, by its own settings, DNS or Kubernetes. They begin as with <see cref="FromCluster"/>.</summary>
-    /// <param name="nodes">As with <see cref="FromCluster"/>.</param>
-    /// <param name="portName">Of the port of Akka.Remote, where a service has several. Without a port from discovery it is this node's own.</param>
-    /// <param name="method">Another than <c>akka.discovery.method</c> names.</param>
+    /// <summary>
+    /// Uses Akka.Discovery to find the nodes, for example through its configuration, DNS or Kubernetes. The cluster
+    /// forms when <paramref name="nodes"/> nodes have found each other, or when more than half of them have and no
+    /// other has appeared for 10 seconds.
+    /// </summary>
+    /// <param name="service">The name of the service to look up.</param>
+    /// <param name="nodes">
+    /// The number of nodes at the first start, from 1 to 1,000 and the same on all nodes. Never state too few, or two
+    /// sides of a network partition could each form a cluster.
+    /// </param>
+    /// <param name="portName">
+    /// The name of Akka.Remote's port, if the service has several ports. If discovery returns no port, this node's own
+    /// port number is used.
+    /// </param>
+    /// <param name="method">The discovery method. Null uses <c>akka.discovery.method</c>.</param>
     public static KvBootstrap FromDiscovery(string service, int nodes, string? portName = null, string? method = null)
     {
         ArgumentException.ThrowIfNullOrWhiteSpace(service);

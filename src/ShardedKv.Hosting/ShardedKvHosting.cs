@@ -9,15 +9,20 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Hosting;
 
-/// <summary>The store as a part of an application that runs its actor system by Akka.Hosting.</summary>
+/// <summary>Adds the store to an application that runs its actor system with Akka.Hosting.</summary>
 public static class ShardedKvHosting
 {
     private const string StopTimeout = "akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout";
 
-    /// <summary>Has the store that <see cref="WithShardedKv(AkkaConfigurationBuilder, ShardedKvOptions)"/> starts injected into the application's services: an <see cref="IKvStore"/> for its data, and
-    /// an <see cref="IClusterOperator"/> to see its cluster and to change it.</summary>
-    /// <remarks>A call of its own, because the actor system is configured when the application's services are complete. What is asked before the store has started waits for it. With
-    /// <see cref="WithShardedKvClient"/> there is the <see cref="IKvStore"/> alone; the other one throws an <see cref="InvalidOperationException"/>.</remarks>
+    /// <summary>
+    /// Registers an <see cref="IKvStore"/> and an <see cref="IClusterOperator"/> for dependency injection. Call it in
+    /// addition to <see cref="WithShardedKv(AkkaConfigurationBuilder,ShardedKvOptions)"/> or
+    /// <see cref="WithShardedKvClient"/>.
+    /// </summary>
+    /// <remarks>
+    /// A call that is made before the store has started waits for it. In an application that is only a client, the
+    /// methods of <see cref="IClusterOperator"/> throw <see cref="InvalidOperationException"/>.
+    /// </remarks>
     public static IServiceCollection AddShardedKvStore(this IServiceCollection services)
     {
         services.TryAddSingleton<IKvStore>(provider => new HostedStore(provider));
@@ -25,10 +30,17 @@ public static class ShardedKvHosting
         return services;
     }
 
-    /// <summary>As <see cref="WithShardedKv(AkkaConfigurationBuilder, ShardedKvOptions)"/>, with everything as the application's HOCON and the defaults have it.</summary>
+    /// <summary>
+    /// Starts a node of the store with the actor system, configured by the application's HOCON and the defaults.
+    /// Without any settings, the node forms a cluster by itself.
+    /// </summary>
+    /// <inheritdoc cref="WithShardedKv(AkkaConfigurationBuilder, ShardedKvOptions)"/>
     public static AkkaConfigurationBuilder WithShardedKv(this AkkaConfigurationBuilder builder) => builder.WithShardedKv(new ShardedKvOptions());
 
-    /// <summary>As <see cref="WithShardedKv(AkkaConfigurationBuilder, ShardedKvOptions)"/>.</summary>
+    /// <summary>
+    /// Starts a node of the store with the actor system, with the options that <paramref name="configure"/> sets.
+    /// </summary>
+    /// <inheritdoc cref="WithShardedKv(AkkaConfigurationBuilder, ShardedKvOptions)"/>
     public static AkkaConfigurationBuilder WithShardedKv(this AkkaConfigurationBuilder builder, Action<ShardedKvOptions> configure)
     {
         ArgumentNullException.ThrowIfNull(configure);
@@ -38,24 +50,38 @@ public static class ShardedKvHosting
     }
 
     /// <summary>
-    /// As <see cref="WithShardedKv(AkkaConfigurationBuilder, ShardedKvOptions)"/>, with options from a section of appsettings.json or of the environment. Its keys are called as the
-    /// options are; <c>Bootstrap</c> is <c>Alone</c>, or has the list <c>Nodes</c>, or <c>Total</c> with <c>Role</c> (members of Akka.Cluster) or <c>Service</c> (Akka.Discovery, with <c>PortName</c>
-    /// and <c>Method</c>).
+    /// Starts a node of the store with the actor system, with options from a configuration section, such as one of
+    /// appsettings.json.
     /// </summary>
-    /// <exception cref="SettingsException">A key is unknown, or a value is of another kind.</exception>
+    /// <remarks>
+    /// The section's keys are the property names of <see cref="ShardedKvOptions"/>. <c>Bootstrap</c> is either the text
+    /// <c>Alone</c>, or a section with one of these: a list <c>Nodes</c>; <c>Total</c> and optionally <c>Role</c>, for
+    /// Akka.Cluster; or <c>Total</c>, <c>Service</c> and optionally <c>PortName</c> and <c>Method</c>, for
+    /// Akka.Discovery.
+    /// </remarks>
+    /// <exception cref="SettingsException">A key is unknown, or a value has the wrong type.</exception>
     public static AkkaConfigurationBuilder WithShardedKv(this AkkaConfigurationBuilder builder, IConfiguration section)
     {
         ArgumentNullException.ThrowIfNull(section);
         return builder.WithShardedKv(OptionsSection.Read(section));
     }
 
-    /// <summary>
-    /// Starts a node of the store with the actor system. Its region is in the <see cref="ActorRegistry"/> as <see cref="ShardedKvRegion"/> for every actor that is registered after
-    /// this call. Health checks: <c>sharded-kv</c> (tag <c>ready</c>) while the node cannot serve, <c>sharded-kv-live</c> (tag <c>live</c>) once only a new process helps.
-    /// </summary>
-    /// <remarks>Options go before HOCON that was added earlier or as a fallback, as with all of Akka.Hosting; HOCON that is added later with <see cref="HoconAddMode.Prepend"/> goes
-    /// before them.</remarks>
-    /// <exception cref="SettingsException">An option cannot be used. The other settings are checked as the host starts, which fails then.</exception>
+    /// <summary>Starts a node of the store with the actor system.</summary>
+    /// <remarks>
+    /// <para>
+    /// The node's region actor is registered in the <see cref="ActorRegistry"/> as <see cref="ShardedKvRegion"/>, for
+    /// actors that are registered after this call. Two health checks are added: <c>sharded-kv</c> (tag <c>ready</c>) is
+    /// unhealthy while the node cannot serve, and <c>sharded-kv-live</c> (tag <c>live</c>) is unhealthy when the
+    /// process must be restarted.
+    /// </para>
+    /// <para>
+    /// The options override HOCON that was added earlier or as a fallback. HOCON that is added later with
+    /// <see cref="HoconAddMode.Prepend"/> overrides the options.
+    /// </para>
+    /// </remarks>
+    /// <exception cref="SettingsException">
+    /// An option is invalid. Other settings are checked when the host starts, and an invalid one makes the start fail.
+    /// </exception>
     public static AkkaConfigurationBuilder WithShardedKv(this AkkaConfigurationBuilder builder, ShardedKvOptions options)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -71,11 +97,18 @@ public static class ShardedKvHosting
     }
 
     /// <summary>
-    /// Lets this application ask a store whose data other processes have, by the same <see cref="ShardedKvRegion"/> and <see cref="IKvStore"/> as a node. Its actor system has the name that the
-    /// nodes' have. The health check <c>sharded-kv</c> (tag <c>ready</c>) says whether it reaches them.
+    /// Connects this application to a store that runs in other processes, without storing data here. The application
+    /// uses <see cref="ShardedKvRegion"/> and <see cref="IKvStore"/> as it would on a node.
     /// </summary>
-    /// <param name="bootstrap">As the nodes have it, or some of the nodes. Null: <c>sharded-kv.bootstrap.nodes</c>.</param>
-    /// <exception cref="SettingsException"><see cref="KvBootstrap.Alone"/> names nobody to ask.</exception>
+    /// <remarks>
+    /// The actor system must have the same name as the nodes' systems. The health check <c>sharded-kv</c> (tag
+    /// <c>ready</c>) reports whether the client reaches the nodes.
+    /// </remarks>
+    /// <param name="bootstrap">
+    /// The value that the nodes use, or <see cref="KvBootstrap.Nodes"/> with some of the nodes. Null uses
+    /// <c>sharded-kv.bootstrap.nodes</c>.
+    /// </param>
+    /// <exception cref="SettingsException"><paramref name="bootstrap"/> is <see cref="KvBootstrap.Alone"/>.</exception>
     public static AkkaConfigurationBuilder WithShardedKvClient(this AkkaConfigurationBuilder builder, KvBootstrap? bootstrap = null)
     {
         ArgumentNullException.ThrowIfNull(builder);

@@ -9,18 +9,26 @@ using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Links;
 
-/// <summary>Gives Akka.Remote's own port the TLS that <c>sharded-kv.links.tls</c> gives the store's links: the same files, read again when they change.</summary>
-/// <remarks>A failed handshake only fails its connection, and never shuts the actor system down.</remarks>
+/// <summary>
+/// Secures Akka.Remote's port with the certificates that <c>sharded-kv.links.tls</c> names for the store's own
+/// connections. The files are reloaded when they change.
+/// </summary>
+/// <remarks>A failed handshake closes only its own connection, and never shuts down the actor system.</remarks>
 public static class RemotingTls
 {
     private const string Remoting = "akka.remote.dot-netty.tcp";
 
     private static readonly string[] _ownCertificate = ["path", "thumbprint", "common-name"];
 
-    /// <summary>What to make an actor system with: <c>ActorSystem.Create("app", RemotingTls.SetupFor(config))</c>. Other setups are added with <c>And</c>.</summary>
-    /// <param name="config">All that the application sets. Where it names <c>akka.remote.dot-netty.tcp.enable-ssl</c> as off, or a certificate beside it, that stands; and
-    /// without <c>sharded-kv.links.tls</c> nothing is added.</param>
-    /// <exception cref="SettingsException">The section is incomplete, or its files cannot be used.</exception>
+    /// <summary>
+    /// Creates the setup for an actor system: <c>ActorSystem.Create("app", RemotingTls.SetupFor(config))</c>. Add other
+    /// setups with <c>And</c>.
+    /// </summary>
+    /// <param name="config">
+    /// The application's whole configuration. It is used unchanged if it has no <c>sharded-kv.links.tls</c>, if it
+    /// turns <c>akka.remote.dot-netty.tcp.enable-ssl</c> off, or if it turns that on with a certificate of its own.
+    /// </param>
+    /// <exception cref="SettingsException">The TLS settings are incomplete, or their files cannot be used.</exception>
     public static ActorSystemSetup SetupFor(Config config)
     {
         var tls = SettingsIn(config);

@@ -3,7 +3,9 @@ using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage;
 
-/// <summary>The message names the file, what is wrong and what to do.</summary>
+/// <summary>
+/// A node's write-ahead log cannot be opened, read or written. The message names the file, the problem and the remedy.
+/// </summary>
 public sealed class LogException : Exception
 {
     public LogException(LogFailure failure, string path, string detail, string remedy, Exception? inner = null)
@@ -14,17 +16,19 @@ public sealed class LogException : Exception
         Remedy = remedy;
     }
 
+    /// <summary>The kind of problem, for programs.</summary>
     public LogFailure Failure { get; }
 
-    /// <summary>The log's directory, or the file in it that is at fault.</summary>
+    /// <summary>The log's directory, or the file in it that has the problem.</summary>
     public string Path { get; }
 
+    /// <summary>What an operator should do.</summary>
     public string Remedy { get; }
 
-    /// <summary>The byte in the file where the damage begins; null when the failure is another.</summary>
+    /// <summary>The position in the file at which the damage starts, or null for other kinds of failure.</summary>
     public long? Offset { get; private init; }
 
-    /// <summary>What should be there instead of the damage; null when the failure is another.</summary>
+    /// <summary>What the log expected to find at <see cref="Offset"/>, or null for other kinds of failure.</summary>
     public string? Expected { get; private init; }
 
     internal static LogException Damaged(string path, long offset, string expected, string found, Exception? inner = null) => new(

@@ -12,11 +12,14 @@ using ShardedKv.Raft;
 namespace ShardedKv.TestKit;
 
 /// <summary>
-/// A cluster of the store within the test's process: the same nodes, Raft groups and logs on disk as in production, joined by a network in memory. There is no port to choose, and its
-/// data goes with it.
-/// <code>await using var cluster = await KvTestCluster.StartAsync(nodes: 3);</code>
+/// A real cluster inside the test's process, with the same nodes, Raft groups and on-disk logs as in production,
+/// connected by an in-memory network. It needs no ports, and deletes its data when it is disposed.
 /// </summary>
-/// <remarks>Tests may share one, and run beside others. Its methods are for one caller at a time, its regions for any number.</remarks>
+/// <remarks>
+/// Start one with <c>await using var cluster = await KvTestCluster.StartAsync(nodes: 3);</c>. Tests can share a
+/// cluster, and several clusters can run in parallel. Call its methods from one thread at a time; its nodes' regions
+/// and stores are thread-safe.
+/// </remarks>
 public sealed class KvTestCluster : IAsyncDisposable
 {
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(20);
@@ -36,19 +39,23 @@ public sealed class KvTestCluster : IAsyncDisposable
         _nodes = [.. Enumerable.Range(0, nodes).Select(index => new KvTestNode(this, _network, index, KvTestSettings.Of(index, nodes, _folder.Path, options)))];
     }
 
-    /// <summary>All of them, also those that do not run.</summary>
+    /// <summary>All nodes, including those that are not running.</summary>
     public IReadOnlyList<KvTestNode> Nodes => _nodes;
 
     internal KvTestClusterOptions Options { get; }
 
-    /// <summary>The node with this index, from 0.</summary>
+    /// <summary>The node with this zero-based index.</summary>
     public KvTestNode this[int node] => _nodes[node];
 
-    /// <summary>Starts a cluster. It serves when the task ends.</summary>
-    /// <param name="nodes">From 1. Groups have three replicas, or as many as there are nodes.</param>
-    /// <param name="configure">Sets what should not be as <see cref="KvTestClusterOptions"/> has it.</param>
-    /// <exception cref="KvTestTimeoutException">It does not come to serve; the message says what is missing.</exception>
-    /// <exception cref="SettingsException">A setting is out of range; the message names it.</exception>
+    /// <summary>Starts a cluster and waits until every node is serving.</summary>
+    /// <param name="nodes">
+    /// The number of nodes, at least 1. Each group has three replicas, or one on each node if there are fewer nodes.
+    /// </param>
+    /// <param name="configure">Changes the default options.</param>
+    /// <exception cref="KvTestTimeoutException">
+    /// The nodes did not start serving in time. The message says why.
+    /// </exception>
+    /// <exception cref="SettingsException">A setting is invalid. The message names it.</exception>
     public static async Task<KvTestCluster> StartAsync(int nodes = 3, Action<KvTestClusterOptions>? configure = null)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(nodes, 1);
@@ -72,17 +79,25 @@ public sealed class KvTestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>Cuts the network between these sides, in both directions and without a word to anybody: <c>Partition([0, 1], [2])</c>. Nodes that are not named are one more side. It
-    /// takes the place of the cut before.</summary>
-    /// <remarks>What the application sends over Akka.Remote is not cut.</remarks>
-    /// <exception cref="ArgumentException">A node is on two sides, or there is none with this index.</exception>
+    /// <summary>
+    /// Splits the network into sides that cannot reach each other, such as <c>Partition([0, 1], [2])</c>. Messages are
+    /// dropped silently in both directions. Nodes that are not listed form one more side. Each call replaces the
+    /// previous partition.
+    /// </summary>
+    /// <remarks>Only the store's traffic is affected, not the application's own messages over Akka.Remote.</remarks>
+    /// <exception cref="ArgumentException">A node is listed on two sides, or an index does not exist.</exception>
     public void Partition(params int[][] sides) => _sides.Partition(sides);
 
-    /// <summary>All nodes reach each other again. Paused nodes stay so.</summary>
+    /// <summary>
+    /// Removes the partition, so that all nodes can reach each other again. Paused nodes stay paused.
+    /// </summary>
     public void Heal() => _sides.Heal();
 
-    /// <summary>The node that leads the group which holds the key. Waits until there is one, which runs and reaches a majority of the group.</summary>
-    /// <exception cref="KvTestTimeoutException">There is none.</exception>
+    /// <summary>
+    /// Returns the node that leads the key's group. It waits until there is a leader that is running and can reach a
+    /// majority of the group.
+    /// </summary>
+    /// <exception cref="KvTestTimeoutException">No such leader appeared in time.</exception>
     public async Task<KvTestNode> LeaderOfAsync(Key key)
     {
         KvTestNode? leader = null;
@@ -94,11 +109,16 @@ public sealed class KvTestCluster : IAsyncDisposable
         return leader!;
     }
 
-    /// <summary>Moves the key's shard to another group, as an operator would, and waits until that serves it.</summary>
-    /// <param name="key">Any of the shard.</param>
-    /// <param name="group">From 1; null: the next one after that which has it.</param>
-    /// <returns>The group that has it now.</returns>
-    /// <exception cref="InvalidOperationException">The cluster refuses it; the message says why.</exception>
+    /// <summary>Moves the key's shard to another group, and waits until that group serves it.</summary>
+    /// <param name="key">Any key of the shard.</param>
+    /// <param name="group">
+    /// The number of the target group, from 1. Null chooses the group after the current one.
+    /// </param>
+    /// <returns>The number of the group that now owns the shard.</returns>
+    /// <exception cref="InvalidOperationException">
+    /// The cluster did not carry out the move. The message says why.
+    /// </exception>
+    /// <exception cref="KvTestTimeoutException">The group did not start serving the shard in time.</exception>
     public async Task<int> MoveAsync(Key key, int? group = null)
     {
         var door = Door().Extension;
@@ -127,11 +147,20 @@ public sealed class KvTestCluster : IAsyncDisposable
         return to.Value;
     }
 
-    /// <summary>Waits for a state, in place of sleeping: looks at once, and then every 20 ms.</summary>
-    /// <exception cref="KvTestTimeoutException">It did not come within <see cref="KvTestClusterOptions.Patience"/>. The message says what was seen last.</exception>
+    /// <summary>Waits until a condition holds. It checks at once, and then every 20 milliseconds.</summary>
+    /// <exception cref="KvTestTimeoutException">
+    /// The condition did not hold within <see cref="KvTestClusterOptions.Patience"/>. The message says what the last
+    /// check found.
+    /// </exception>
     public Task UntilAsync(KvTestCondition condition) => UntilAsync(condition, Options.Patience);
 
-    /// <summary>The same with a patience of its own.</summary>
+    /// <summary>
+    /// Waits up to <paramref name="patience"/> until a condition holds. It checks at once, and then every 20
+    /// milliseconds.
+    /// </summary>
+    /// <exception cref="KvTestTimeoutException">
+    /// The condition did not hold in time. The message says what the last check found.
+    /// </exception>
     public async Task UntilAsync(KvTestCondition condition, TimeSpan patience)
     {
         ArgumentNullException.ThrowIfNull(condition);
@@ -165,10 +194,11 @@ public sealed class KvTestCluster : IAsyncDisposable
         }
     }
 
-    /// <summary>What the cluster says of itself, to a node that can hear the most of the others.</summary>
+    /// <summary>Returns the cluster's status as seen by a running node on the largest side of the network.</summary>
+    /// <exception cref="InvalidOperationException">Every node is stopped or paused.</exception>
     public Task<ClusterStatus> StatusAsync() => Door().Extension.StatusAsync(StatusMax);
 
-    /// <summary>Ends all nodes, without an orderly stop, and deletes their data.</summary>
+    /// <summary>Kills all nodes and deletes their data.</summary>
     public async ValueTask DisposeAsync()
     {
         await Task.WhenAll(_nodes.Select(node => node.KillAsync())).ConfigureAwait(false);

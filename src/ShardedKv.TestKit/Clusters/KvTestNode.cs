@@ -6,7 +6,10 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.TestKit;
 
-/// <summary>One node of a <see cref="KvTestCluster"/>: an actor system with the store in it, on a data directory that it finds again when it is restarted.</summary>
+/// <summary>
+/// One node of a <see cref="KvTestCluster"/>: an actor system that runs the store, with a data directory that survives
+/// restarts.
+/// </summary>
 public sealed class KvTestNode
 {
     private readonly KvTestCluster _cluster;
@@ -20,33 +23,39 @@ public sealed class KvTestNode
         Name = NameOf(index);
     }
 
-    /// <summary>From 0.</summary>
+    /// <summary>The node's zero-based index.</summary>
     public int Index { get; }
 
-    /// <summary>As the cluster's status has it: n1 for the first.</summary>
+    /// <summary>
+    /// The node's name in the cluster's status: <c>n1</c> for index 0, <c>n2</c> for index 1, and so on.
+    /// </summary>
     public string Name { get; }
 
-    /// <exception cref="InvalidOperationException">The node does not run.</exception>
+    /// <summary>The node's actor system. Each restart creates a new one.</summary>
+    /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public ActorSystem System => _system
         ?? throw new InvalidOperationException(
             $"{Name} is not running. Call RestartAsync to start it with its existing data.");
 
-    /// <summary>The store in <see cref="System"/>, as the application gets it.</summary>
-    /// <exception cref="InvalidOperationException">The node does not run.</exception>
+    /// <summary>The store in the node's actor system.</summary>
+    /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public ShardedKvExtension Extension => ShardedKvExtension.Get(System);
 
-    /// <summary>Ask it a <see cref="KvRequest"/>, or give it to the actor that is tested, of this actor system or another one in the process.</summary>
-    /// <exception cref="InvalidOperationException">The node does not run.</exception>
+    /// <summary>
+    /// The node's region actor. Ask it a <see cref="KvRequest"/>, or pass it to the actor under test, which can be in
+    /// any actor system of this process.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public IActorRef Region => Extension.Region;
 
-    /// <summary>The same without an actor: one request, one answer.</summary>
-    /// <exception cref="InvalidOperationException">The node does not run.</exception>
+    /// <summary>The node's task-based API.</summary>
+    /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public IKvStore Store => Extension.Store;
 
-    /// <summary>False after <see cref="KillAsync"/> and <see cref="StopAsync"/>.</summary>
+    /// <summary>False after <see cref="KillAsync"/> or <see cref="StopAsync"/>, until the node is restarted.</summary>
     public bool IsRunning => _system is not null;
 
-    /// <summary>Between <see cref="Pause"/> and <see cref="Resume"/>.</summary>
+    /// <summary>True between <see cref="Pause"/> and <see cref="Resume"/>.</summary>
     public bool IsPaused { get; private set; }
 
     internal static string NameOf(int index) => $"n{index + 1}";
@@ -54,8 +63,14 @@ public sealed class KvTestNode
     /// <summary>Where the others find it in the network in memory.</summary>
     internal static string AddressOf(int index) => $"{NameOf(index)}:1";
 
-    /// <summary>Ends the node as <c>kill -9</c> would: the others lose it at once, nothing is handed over, and what it had not answered stays unanswered. Its data is kept.</summary>
-    /// <remarks>The application's part of the actor system ends as well, without CoordinatedShutdown. Harmless for a node that does not run.</remarks>
+    /// <summary>
+    /// Simulates a crash, like <c>kill -9</c>. The other nodes lose this one at once, it hands nothing over, and its
+    /// pending requests are not answered. Its data is kept.
+    /// </summary>
+    /// <remarks>
+    /// The application's actors on the node stop too, without CoordinatedShutdown. The method does nothing if the node
+    /// is not running.
+    /// </remarks>
     public Task KillAsync() => EndAsync(static async (node, system) =>
     {
         node._network.Kill(AddressOf(node.Index));
@@ -63,15 +78,23 @@ public sealed class KvTestNode
         await system.Terminate().ConfigureAwait(false);
     });
 
-    /// <summary>Ends the node in order, by CoordinatedShutdown: others lead its groups before it goes. Harmless for a node that does not run.</summary>
+    /// <summary>
+    /// Stops the node gracefully with CoordinatedShutdown, so that other nodes take over its groups first. The method
+    /// does nothing if the node is not running.
+    /// </summary>
     public Task StopAsync() => EndAsync(static (node, system) =>
     {
         node.Resume();
         return CoordinatedShutdown.Get(system).Run(CoordinatedShutdown.ActorSystemTerminateReason.Instance);
     });
 
-    /// <summary>Starts the node again, on the data that it has; one that runs is stopped before. It serves when the task ends.</summary>
-    /// <exception cref="KvTestTimeoutException">It does not come to serve: a node without a majority cannot.</exception>
+    /// <summary>
+    /// Starts the node again with its existing data, and waits until it is serving. A running node is stopped
+    /// gracefully first.
+    /// </summary>
+    /// <exception cref="KvTestTimeoutException">
+    /// The node did not start serving in time, for example because it cannot reach a majority.
+    /// </exception>
     public async Task RestartAsync()
     {
         await StopAsync().ConfigureAwait(false);
@@ -79,8 +102,11 @@ public sealed class KvTestNode
         await _cluster.UntilAsync(KvTestCondition.ServedBy(Index)).ConfigureAwait(false);
     }
 
-    /// <summary>The store on this node stands still, as in a process that got SIGSTOP or collects garbage: others take over, and requests that are made here wait for
-    /// <see cref="Resume"/>. The application's own actors go on.</summary>
+    /// <summary>
+    /// Freezes the store on this node, like <c>SIGSTOP</c> or a long garbage collection. Other nodes take over its
+    /// groups, and requests to this node wait for <see cref="Resume"/>. The application's own actors keep running.
+    /// </summary>
+    /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public void Pause()
     {
         _ = System;
@@ -88,7 +114,7 @@ public sealed class KvTestNode
         _network.Pause(AddressOf(Index));
     }
 
-    /// <summary>The node goes on where it was. Harmless for one that is not paused.</summary>
+    /// <summary>Lets a paused node continue. The method does nothing if the node is not paused.</summary>
     public void Resume()
     {
         IsPaused = false;

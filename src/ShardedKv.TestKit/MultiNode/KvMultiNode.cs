@@ -4,16 +4,21 @@ using ShardedKv.Actors;
 
 namespace ShardedKv.TestKit;
 
-/// <summary>The store in one actor system of a multi-node test, where the nodes are processes and their ports are known only once all of them run. What <c>KvMultiNodeSpec</c> stands on; use it
-/// by itself with another test runner.</summary>
+/// <summary>
+/// Runs one node of the store in a multi-node test, in which each node is a process and the ports are only known once
+/// all of them run. <c>KvMultiNodeSpec</c> is built on it; use it directly with other test runners.
+/// </summary>
 public sealed class KvMultiNode : IDisposable
 {
     private readonly TestFolder _folder = new();
 
-    /// <summary>Starts the store.</summary>
-    /// <param name="system">Of this process; with Akka.Remote.</param>
-    /// <param name="name">This node's among <paramref name="nodes"/>.</param>
-    /// <param name="nodes">All that form the cluster, with the addresses of their actor systems. The same for each of them.</param>
+    /// <summary>Starts the node with a temporary data directory.</summary>
+    /// <param name="system">This process's actor system, which must have Akka.Remote enabled.</param>
+    /// <param name="name">This node's name, which must be a key of <paramref name="nodes"/>.</param>
+    /// <param name="nodes">
+    /// The names of all nodes with the addresses of their actor systems. Pass the same on every node.
+    /// </param>
+    /// <exception cref="ArgumentException"><paramref name="name"/> is not in <paramref name="nodes"/>.</exception>
     public KvMultiNode(ActorSystem system, string name, IReadOnlyDictionary<string, Address> nodes)
     {
         ArgumentNullException.ThrowIfNull(system);
@@ -37,6 +42,9 @@ public sealed class KvMultiNode : IDisposable
     /// <summary>The store in this process's actor system.</summary>
     public ShardedKvExtension Extension { get; }
 
-    /// <summary>Deletes this node's data. Call it once the actor system has ended; what a killed process leaves goes with a later test.</summary>
+    /// <summary>
+    /// Deletes this node's data. Call it after the actor system has terminated. A later test deletes the data of a
+    /// process that was killed.
+    /// </summary>
     public void Dispose() => _folder.Dispose();
 }

@@ -5,11 +5,13 @@ using ShardedKv.TestKit.Regions;
 namespace ShardedKv.TestKit;
 
 /// <summary>
-/// The store in memory, for the test of one actor or class: no cluster, no disk, nothing to wait for. It answers as the real one does, by the same code: revisions, conditions, appends,
-/// repeated ids, bounds and session tokens. A test can have it answer with a failure.
+/// An in-memory store for unit tests, with no cluster, disk or start-up time. It runs the real store's code for
+/// revisions, conditions, idempotency keys, limits and session tokens, and a test can inject failures.
 /// </summary>
-/// <remarks>Any thread. Requests are done one after the other.</remarks>
-/// <param name="time">By which keys expire, watches end and ids of writes are forgotten (after an hour); null: the system's.</param>
+/// <remarks>It is thread-safe, and applies requests one at a time.</remarks>
+/// <param name="time">
+/// The clock for TTLs, the deadlines of watches, and the expiry of write ids after an hour. Null uses the system clock.
+/// </param>
 public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
 {
     /// <summary>Of a watch that names none, as in the real region's settings.</summary>
@@ -23,7 +25,10 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
     private readonly MemoryGroup _group = new(time ?? TimeProvider.System);
     private readonly List<PlannedAnswer> _planned = [];
 
-    /// <summary>Answers of <see cref="AnswerNext"/> and <see cref="LoseNextAnswer"/> that no request has taken yet.</summary>
+    /// <summary>
+    /// The number of replies from <see cref="AnswerNext"/> and <see cref="LoseNextAnswer"/> that no request has
+    /// received yet.
+    /// </summary>
     public int PlannedAnswers
     {
         get
@@ -35,18 +40,27 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
         }
     }
 
-    /// <summary>An actor to Ask or Tell, in place of <c>ShardedKvExtension.Region</c>. All that are made share what is stored.</summary>
+    /// <summary>
+    /// Creates an actor that stands in for the region actor (<c>ShardedKvExtension.Region</c>). All actors from the
+    /// same <see cref="KvTestRegion"/> share its data.
+    /// </summary>
     public IActorRef ActorIn(ActorSystem system)
     {
         ArgumentNullException.ThrowIfNull(system);
         return system.ActorOf(Props.Create(() => new TestRegionActor(this)));
     }
 
-    /// <summary>The next request is not done, and is answered so. Called several times, the answers go out in their order.</summary>
-    /// <param name="reply">A failure: <see cref="Busy"/>, <see cref="Unavailable"/> or <see cref="Rejected"/>; to a write also <see cref="OutcomeUnknown"/> and <see cref="ReadOnly"/>, to a
-    /// read <see cref="TooStale"/>, and to a watch that goes on <see cref="Compacted"/>. These wait for a request of their kind.</param>
-    /// <param name="to">Which request it waits for; null: any.</param>
-    /// <exception cref="ArgumentException">The reply is none of these.</exception>
+    /// <summary>
+    /// Makes the next matching request fail with <paramref name="reply"/> without being applied. Replies from several
+    /// calls are used in order.
+    /// </summary>
+    /// <param name="reply">
+    /// <see cref="Busy"/>, <see cref="Unavailable"/> or <see cref="Rejected"/>, which match any request;
+    /// <see cref="OutcomeUnknown"/> or <see cref="ReadOnly"/>, which match only writes; <see cref="TooStale"/>, which
+    /// matches only reads; or <see cref="Compacted"/>, which matches only a watch that has a <see cref="Watch.From"/>.
+    /// </param>
+    /// <param name="to">A further condition that the request must meet. Null adds none.</param>
+    /// <exception cref="ArgumentException"><paramref name="reply"/> is not one of these failures.</exception>
     public void AnswerNext(KvReply reply, Predicate<KvRequest>? to = null)
     {
         Predicate<KvRequest> fits = reply switch
@@ -63,8 +77,11 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
         Plan(new PlannedAnswer(request => fits(request) && to?.Invoke(request) != false, reply, IsDone: false));
     }
 
-    /// <summary>The next write is done, and answered <see cref="OutcomeUnknown"/>, as when its leader dies in between.</summary>
-    /// <param name="to">Which write; null: any.</param>
+    /// <summary>
+    /// Applies the next matching write but replies <see cref="OutcomeUnknown"/>, as if the leader had crashed before
+    /// answering.
+    /// </summary>
+    /// <param name="to">A condition that the write must meet. Null matches any write.</param>
     public void LoseNextAnswer(Predicate<KvRequest>? to = null) => Plan(new PlannedAnswer(
         request => request.IsWrite && to?.Invoke(request) != false, new OutcomeUnknown(
             "the test dropped the reply (LoseNextAnswer)"), IsDone: true));

@@ -10,26 +10,33 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.TestKit;
 
-/// <summary>A multi-node spec whose nodes have the store: each role is a process, and a node of one cluster under the role's name.</summary>
+/// <summary>
+/// The base class for multi-node specs that use the store. Each role runs in its own process, as a node with the role's
+/// name.
+/// </summary>
 public abstract class KvMultiNodeSpec : MultiNodeSpec
 {
     private readonly KvMultiNode _node;
 
-    /// <param name="config">The roles, and settings that have <c>akka.actor.provider = remote</c> or <c>cluster</c>.</param>
-    /// <param name="type">The spec's.</param>
+    /// <summary>Starts this process's node.</summary>
+    /// <param name="config">
+    /// The roles, and settings that include <c>akka.actor.provider = remote</c> or <c>cluster</c>.
+    /// </param>
+    /// <param name="type">The type of the spec.</param>
     protected KvMultiNodeSpec(MultiNodeConfig config, Type type)
         : base(config, type) => _node = new KvMultiNode(Sys, Myself.Name, Roles.ToDictionary(role => role.Name, role => Node(role).Address));
 
     /// <summary>The store in this process's actor system.</summary>
     protected ShardedKvExtension Extension => _node.Extension;
 
-    /// <summary>The same as a typed door.</summary>
+    /// <summary>The task-based API of this process's node.</summary>
     protected IKvStore Store => Extension.Store;
 
     /// <inheritdoc />
     protected override int InitialParticipantsValueFactory => Roles.Count;
 
-    /// <summary>Ends when the store serves here.</summary>
+    /// <summary>Waits until this process's node is serving.</summary>
+    /// <param name="patience">How long to wait. Null means 60 seconds.</param>
     protected Task AwaitServingAsync(TimeSpan? patience = null) => AwaitAssertAsync(
         async () =>
         {
