@@ -223,14 +223,17 @@ public sealed class ShardedKvExtension : IExtension
 
     /// <summary>What the cluster keeps of itself, as this node knows it now; null while it knows nothing. It may lag behind, for long on a node that is cut off:
     /// <see cref="ConfirmedMetaAsync"/> does not.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task<MetaState?> MetaAsync() => (await _node.Ask<MetaAnswer>(MetaQuery.Instance, AskSlack).ConfigureAwait(false)).State;
 
     /// <summary>What the cluster keeps of itself, with all that was acknowledged anywhere before this call. It takes a quorum of the meta group; without one the
     /// answer after <paramref name="wait"/> is that nobody has confirmed it.</summary>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<MetaConfirmation> ConfirmedMetaAsync(TimeSpan wait) => _node.Ask<MetaConfirmation>(new ConfirmedMetaQuery(wait), wait + AskSlack);
 
     /// <summary>A shard as a whole, from the replica here that leads its group.</summary>
     /// <exception cref="AskTimeoutException">No answer within <paramref name="wait"/>.</exception>
+    [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan wait) => _node.Ask<ExportAnswer>(new ExportQuery(shard), wait);
 
     /// <summary>

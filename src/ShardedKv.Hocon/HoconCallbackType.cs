@@ -1,6 +1,7 @@
 namespace Hocon;
 
 /// <summary>Where an include asks its text from.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum HoconCallbackType
 {
     File = 0,

@@ -1,6 +1,7 @@
 namespace Hocon;
 
 /// <summary>How a scalar was written.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum HoconLiteralType
 {
     Null = 0,

@@ -1,4 +1,5 @@
 namespace ShardedKv.Raft;
 
 /// <param name="Match">The follower's log is durable and equal to the leader's up to here.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FollowerStatus(ReplicaId Replica, LogIndex Match);

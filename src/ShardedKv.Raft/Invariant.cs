@@ -3,6 +3,7 @@ using System.Diagnostics.CodeAnalysis;
 namespace ShardedKv.Raft;
 
 /// <summary>Checks that stand in Release too: a broken one is our mistake, and the replica must stop.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Invariant
 {
     /// <param name="condition">False throws <see cref="InvariantException"/>.</param>

@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>An invariant is broken. Never caught to go on: whoever holds the replica stops it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class InvariantException : Exception
 {
     public InvariantException()

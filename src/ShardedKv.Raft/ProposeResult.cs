@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>What became of a proposal at this replica's door. Accepted is no promise that it commits.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ProposeResult
 {
     private ProposeResult()

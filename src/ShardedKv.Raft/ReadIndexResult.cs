@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>What became of a read at this replica's door.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ReadIndexResult
 {
     private ReadIndexResult()

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 namespace ShardedKv.Raft;
 
 /// <summary>What the caller must do for the replica. Several may be outstanding; their writes complete in order.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Ready
 {
     /// <summary>To persist, together with <see cref="Entries"/>; null: unchanged.</summary>

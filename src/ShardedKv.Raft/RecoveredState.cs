@@ -5,6 +5,7 @@ namespace ShardedKv.Raft;
 /// <param name="Entries">Without gap from LogStart on.</param>
 /// <param name="Applied">Already in the store, hence committed; within the log. Entries after it are handed out again.</param>
 /// <param name="Membership">In force at LogStart; the entries may hold changes of it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RecoveredState(
     HardState HardState, LogPosition LogStart, IReadOnlyList<Entry> Entries, LogIndex Applied, Membership Membership)
 {

@@ -6,6 +6,7 @@ namespace ShardedKv.Raft;
 /// One member of one Raft group: input in, <see cref="Ready"/> out. It has one caller at a time, no clock, no disk, no network.
 /// After each input, or several, the caller takes every <see cref="Ready"/> there is and carries it out.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Replica
 {
     private readonly ReplicaState _state;

@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>What a replica is told once. With these defaults a tick of 100 ms gives heartbeats every 100 ms and elections after 500 to 1,000 ms; a host with shorter ticks sets more of them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaOptions
 {
     public required ReplicaId Self { get; init; }

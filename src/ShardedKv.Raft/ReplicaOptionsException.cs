@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>An option is out of its range; <see cref="ArgumentException.ParamName"/> names it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicaOptionsException : ArgumentException
 {
     public ReplicaOptionsException()

@@ -1,5 +1,6 @@
 namespace ShardedKv.Raft;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ReplicaRole
 {
     Follower = 0,

@@ -8,6 +8,7 @@ namespace ShardedKv.Raft;
 /// <param name="Applied">As last told by <see cref="Replica.Applied"/>.</param>
 /// <param name="Persisted">The last index durable here.</param>
 /// <param name="Followers">The other members, ascending; empty unless this replica leads.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaStatus(
     ReplicaId Self,
     ReplicaRole Role,

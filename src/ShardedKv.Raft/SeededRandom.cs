@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>Chance that one seed replays: splitmix64 (Steele, Lea, Flood 2014). Same seed, same sequence, on every platform.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SeededRandom(ulong seed)
 {
     private ulong _state = seed;

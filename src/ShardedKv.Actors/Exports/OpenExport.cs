@@ -7,6 +7,7 @@ namespace ShardedKv.Actors.Exports;
 
 /// <summary>An export on its way out of this node: <see cref="ShardExport.Pieces()"/> as one stream of bytes. A file takes them at full speed, so that the
 /// store's moment is held for as long as the disk needs; whoever reads may take any time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class OpenExport : IDisposable
 {
     /// <summary>An export up to this size is kept in memory when the disk has no room for it.</summary>

@@ -16,6 +16,7 @@ namespace ShardedKv.Actors.Journals;
 /// An Akka.Persistence journal in a <see cref="SegmentedLog"/>: one append and one sync for everything that all actors of the node wait
 /// for. Settings: <c>sharded-kv.journal.segmented-log</c> in reference.conf. Tags are not kept; there are no queries.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SegmentedLogJournal : AsyncWriteJournal
 {
     private readonly Config _config;

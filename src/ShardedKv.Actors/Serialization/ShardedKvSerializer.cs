@@ -14,6 +14,7 @@ namespace ShardedKv.Actors.Serialization;
 /// What this product puts on Akka's wire and into Akka's journals, under short stable manifests. A manifest is never reused; a
 /// new format gets a new one, and readers learn it a release before writers use it.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardedKvSerializer(ExtendedActorSystem system) : SerializerWithStringManifest(system)
 {
     private const string HelloManifest = "H1";

@@ -177,18 +177,21 @@ public sealed record PresentValue(Revision Revision, ReadOnlyMemory<byte>? Value
 
 /// <summary>A part of a restore was judged.</summary>
 /// <param name="Rows">So many of the restore's rows are in the shard. Other than the sender expects: go on from there.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Restored(long Rows) : KvReply
 {
     public override bool MaySendAgain => false;
 }
 
 /// <summary>The shard is not Serving in the group that judged the request, which is at <paramref name="Number"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record WrongShard(ConfigNumber Number) : KvReply
 {
     public override bool MaySendAgain => true;
 }
 
 /// <param name="Hint">Null when the replica knows of no leader.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NotLeader(NodeName? Hint) : KvReply
 {
     /// <summary>A write that is refused so was never in the replica's log. False: it may have been, and may be applied yet.</summary>

@@ -12,6 +12,7 @@ namespace ShardedKv.Core.Requests;
 /// <param name="After">So many rows of this restore were sent to the shard before.</param>
 /// <param name="Overwrite">Takes the restore although the shard was written to before.</param>
 /// <param name="Rows">None: only begins. More than one: at most <see cref="BytesMax"/> encoded.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Restore(
     RestoreId Id,
     ShardId Shard,

@@ -1,6 +1,7 @@
 namespace ShardedKv.Core.Formats;
 
 /// <summary>Bytes that are not what they should be, or are of a format newer than this program.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CoreFormatException : Exception
 {
     public CoreFormatException(string message)

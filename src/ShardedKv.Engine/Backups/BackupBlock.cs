@@ -7,6 +7,7 @@ namespace ShardedKv.Core.Backups;
 /// <summary>The frame of an exported shard's parts: CRC-32C of all that follows (4 bytes), kind (1), length of the payload (4), payload.
 /// Numbers are little-endian.</summary>
 /// <param name="Payload">A message of backup.proto.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BackupBlock(BackupBlockKind Kind, ReadOnlyMemory<byte> Payload)
 {
     public const int FrameBytes = 9;

@@ -10,6 +10,7 @@ namespace ShardedKv.Core.Backups;
 /// <param name="Revision">The shard's in that state; no row's is above it.</param>
 /// <param name="At">How far the store of the shard's group had applied its log.</param>
 /// <param name="Restored">What was restored into the shard before; null when nothing was.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BackupHeader(
     ClusterId Cluster,
     KeyspaceId Keyspace,

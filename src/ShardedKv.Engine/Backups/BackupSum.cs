@@ -5,6 +5,7 @@ using ShardedKv.Core.Store;
 namespace ShardedKv.Core.Backups;
 
 /// <summary>What a set of rows adds up to: how many there are, and the sum modulo 2^64 of their hashes, in whatever order.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BackupSum(long Rows, ulong Hash)
 {
     /// <summary>A row that expires counts as such: a program that does not know of it would keep the key for ever, and so refuses the backup. When it expires does not count: that is

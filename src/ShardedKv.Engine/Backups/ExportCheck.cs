@@ -6,6 +6,7 @@ namespace ShardedKv.Core.Backups;
 
 /// <summary>Takes an export's blocks one by one and refuses what no shard can have given: every reader of exports goes through this, whether
 /// they come from a node or from a file.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ExportCheck
 {
     private Key? last;

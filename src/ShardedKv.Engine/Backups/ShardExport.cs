@@ -7,6 +7,7 @@ namespace ShardedKv.Core.Backups;
 
 /// <summary>A shard's rows as one snapshot of its group's store has them. Sessions are left out: they are the regions' of this cluster
 /// and of this hour.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardExport
 {
     private readonly byte[] valuePrefix;

@@ -6,6 +6,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Bootstrap;
 
 /// <summary>BootstrapMessage of bootstrap.proto: on disk and between nodes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class BootstrapCodec
 {
     public static byte[] Encode(BootstrapRecord record)

@@ -6,6 +6,7 @@ namespace ShardedKv.Core.Bootstrap;
 /// <param name="Replica">Its number in g0.</param>
 /// <param name="Address">host:port of the actor system's remoting.</param>
 /// <param name="HttpAddress">Empty when the node serves no HTTP.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BootstrapMember(
     NodeName Name, IncarnationId Incarnation, ReplicaId Replica, string Address, string HttpAddress)
 {

@@ -6,6 +6,7 @@ namespace ShardedKv.Core.Bootstrap;
 
 /// <summary>What makes a node one of a cluster's first: the cluster's id and the first voters of g0, in the order in which the
 /// settings name them. Written once by the first of them, the same at all.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BootstrapRecord(ClusterId Cluster, ImmutableArray<BootstrapMember> Members)
 {
     /// <returns>Null when the node is not a member.</returns>

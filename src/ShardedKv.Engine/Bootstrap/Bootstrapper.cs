@@ -8,6 +8,7 @@ namespace ShardedKv.Core.Bootstrap;
 /// <summary>Brings a node into the cluster that its settings name. Only the first named node makes a cluster, and only
 /// when all named nodes are reachable and fresh; the others take the record it sends. One caller; drain the effects after each
 /// input.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Bootstrapper
 {
     private readonly NodeRecord self;

@@ -1,6 +1,7 @@
 namespace ShardedKv.Core.Bootstrap;
 
 /// <summary>What becomes of a process that says hello under a node's name.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ClaimVerdict
 {
     /// <summary>Another process has the name and may have ended: the next hello is judged again.</summary>

@@ -5,6 +5,7 @@ namespace ShardedKv.Core.Bootstrap;
 
 /// <summary>The way into a cluster for a node that the settings do not name among the first voters: the members that they name tell it the
 /// state of g0, and it belongs to the cluster once that state names it. One caller.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Joiner
 {
     private readonly NodeRecord self;

@@ -7,6 +7,7 @@ namespace ShardedKv.Core.Bootstrap;
 /// directory could tell them apart, for a copy has the same.</remarks>
 /// <param name="proof">The first is heard of for this long after the second's first hello before both are taken to run: what a process sent before its end may come
 /// late.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NameClaims(TimeSpan proof)
 {
     private (NameClaim Claim, MonotonicTime Since)? second;

@@ -4,4 +4,5 @@ namespace ShardedKv.Core.Bootstrap;
 
 /// <summary>What a node says of itself when it meets another, again and again.</summary>
 /// <param name="Cluster">Null while the node is fresh.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeHello(NodeRecord Node, ClusterId? Cluster);

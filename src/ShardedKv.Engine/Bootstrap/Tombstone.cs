@@ -4,6 +4,7 @@ namespace ShardedKv.Core.Bootstrap;
 
 /// <summary>A node keeps, for each group, the highest replica number that was removed there, so that a late message cannot
 /// revive a removed replica, nor count an empty one that took its number.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Tombstone
 {
     /// <param name="tombstone">default when none was removed here.</param>

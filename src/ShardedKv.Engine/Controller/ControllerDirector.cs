@@ -6,6 +6,7 @@ namespace ShardedKv.Core.Controller;
 /// <summary>What g0 is to do next: first to have a configuration, then to have every group's replicas where they should be, then the operations that were asked
 /// for, the oldest first, then to be rid of groups that have left. Whoever directs proposes what this returns, and asks again when g0's state or the facts have changed, or after a while: the same
 /// state gives the same request id, so repeating is harmless. Nothing is kept but in g0, so whoever directs next goes on where the last one stood.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ControllerDirector
 {
     /// <returns>Null when there is nothing to do, or nothing before the facts change.</returns>

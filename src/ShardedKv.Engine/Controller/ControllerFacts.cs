@@ -8,6 +8,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Controller;
 
 /// <summary>What g0 does not know and groups and clocks tell. What is missing delays a step and breaks nothing.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ControllerFacts
 {
     public static readonly ControllerFacts None = new();

@@ -6,6 +6,7 @@ namespace ShardedKv.Core.Controller;
 /// <summary>What a new cluster is to become, and how its operations are carried out.</summary>
 /// <param name="Holder">Whose epoch it is: one leadership of g0 or one life of a controller, so that a deposed one's plans conflict.</param>
 /// <param name="Groups">Data groups of the first configuration; 1 or more.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record DirectorSettings(
     BootstrapRecord Bootstrap, string Holder, int ShardCount, int Groups, int ReplicationFactor, StoreLimits Limits)
 {

@@ -5,6 +5,7 @@ using ShardedKv.Core.Meta;
 namespace ShardedKv.Core.Controller;
 
 /// <summary>Which groups there should be, and on which nodes, where nobody names them.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GroupPlanner
 {
     /// <summary>The nodes of the next group, one after the other the best beside those before it (<see cref="NodeLoads.Best"/>). The first, the preferred leader, is of

@@ -5,6 +5,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Controller;
 
 /// <summary>Spreads the leaders of the data groups over the nodes, one move at a time. A node that is drained is to lead none.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LeaderSpread
 {
     /// <summary>Asked again when the move is done or has failed. Where the node with the most leaders shares no group with one that has two fewer, leaders are passed on along a

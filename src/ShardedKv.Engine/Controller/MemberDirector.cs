@@ -6,6 +6,7 @@ namespace ShardedKv.Core.Controller;
 /// <summary>Which placement changes next: replicas that are lost or on nodes that are drained get another in their stead, and with groups = auto every group has its
 /// replicas and every node its share. What a placement says is a wish; a group's leader carries it out (<see cref="Members.GroupMembers"/>). One change at a
 /// time for each group, in a few groups at a time, and never waiting for a hand-off.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MemberDirector
 {
     /// <summary>Groups with a change under way: each copies a group's whole data. Of groups without a known leader, where nothing is copied, as many again: they

@@ -3,6 +3,7 @@ using ShardedKv.Core.Meta;
 namespace ShardedKv.Actors.Controller;
 
 /// <summary>What the cluster keeps of itself, or why it is not known for sure. Closed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MetaConfirmation
 {
     private MetaConfirmation()

@@ -6,6 +6,7 @@ namespace ShardedKv.Core.Controller;
 
 /// <summary>For how long one controller has not heard of nodes, and since when those are back that were away. Only time in which it looked counts: when a whole cluster stood still, it heard nobody, and nobody was
 /// gone.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeAbsences
 {
     /// <summary>Counts at most from one look to the next. A controller looks once a second, or more often.</summary>

@@ -13,6 +13,7 @@ namespace ShardedKv.Core.Controller;
 /// a Join and a Leave, so that a shard that was moved by name stays where it is until the next of them. Rejected: a list of moved shards that stay, which a
 /// Leave would have to break. With 64 shards of up to 1 MB that are joined at random, the largest group exceeds the smallest by 0.75 MB on average, and by 2.5
 /// MB without sizes.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Rebalancer
 {
     /// <param name="groups">All that shall have shards afterwards. Shards of any other group go away from it.</param>

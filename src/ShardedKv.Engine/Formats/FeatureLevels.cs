@@ -6,6 +6,7 @@ namespace ShardedKv.Core.Groups;
 /// knows, and nobody writes what lies above it.</summary>
 /// <remarks>An entry's header names the highest level that one of its commands needs, and no more. Rejected: the cluster's level in every header. A leader
 /// that has not heard of g0 would not know it, and after a raise older programs could read nothing at all.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class FeatureLevels
 {
     public const int First = 1;

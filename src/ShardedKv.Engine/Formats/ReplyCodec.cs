@@ -41,6 +41,7 @@ internal enum ReplyKind
 }
 
 /// <summary>A reply as it goes between nodes: ReplyMessage in reply.proto. Busy's hint is rounded up to milliseconds.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReplyCodec
 {
     private const int Format = 1;

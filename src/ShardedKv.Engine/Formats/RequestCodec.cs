@@ -4,6 +4,7 @@ using ShardedKv.Core.Keys;
 namespace ShardedKv.Core.Requests;
 
 /// <summary>A request by itself, as it goes between nodes: RequestMessage in log.proto.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RequestCodec
 {
     public static byte[] Encode(KvRequest request)

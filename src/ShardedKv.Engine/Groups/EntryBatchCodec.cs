@@ -4,6 +4,7 @@ using ShardedKv.Core.Sessions;
 namespace ShardedKv.Core.Groups;
 
 /// <summary>EntryBatchMessage of log.proto.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class EntryBatchCodec
 {
     private const int Format = 1;

@@ -7,6 +7,7 @@ using ShardedKv.Core.Sessions;
 namespace ShardedKv.Core.Groups;
 
 /// <summary>A data group's commands other than those under a session (those: CommandCodec), as GroupCommandMessage of log.proto.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GroupCommandCodec
 {
     internal const int ApplyConfigurationField = 3;

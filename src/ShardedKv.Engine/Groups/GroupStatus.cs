@@ -8,6 +8,7 @@ namespace ShardedKv.Core.Groups;
 
 /// <summary>A data group as its store has it at <paramref name="Applied"/>.</summary>
 /// <param name="Shards">Those the group has a record of, sorted by range.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record GroupStatus(
     GroupId Group, ConfigNumber Configuration, LogPosition Applied, LogTime LogTime, ImmutableArray<ShardStatus> Shards)
 {
@@ -15,6 +16,7 @@ public sealed record GroupStatus(
 }
 
 /// <param name="Revision">How many writes changed the shard.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShardStatus(ShardId Shard, RoutingRange Range, ShardState State, ConfigNumber Generation, Revision Revision)
 {
     /// <summary>Staging: whose it was. Null when it never was another's.</summary>

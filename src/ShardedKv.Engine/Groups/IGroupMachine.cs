@@ -6,9 +6,11 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Groups;
 
 /// <summary>What one command of an entry answered. <paramref name="Position"/> is the command's place in the entry's batch.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ApplyResult(int Position, GroupReply Reply);
 
 /// <summary>A group's state machine over its store. One caller; the store is the truth, the machine only caches it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IGroupMachine
 {
     /// <summary>Applies the next entry as one store batch, so that the store is at an entry boundary always. An entry at or below

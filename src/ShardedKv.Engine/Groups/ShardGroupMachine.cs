@@ -15,6 +15,7 @@ namespace ShardedKv.Core.Groups;
 
 /// <summary>A data group's state machine: users' commands under their sessions, the group's configuration, and the shards that come and go with
 /// it. Everything that decides an outcome is in the log or the store, so that replicas fed the same entries hold equal bytes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ShardGroupMachine : IGroupMachine
 {
     /// <summary>Of earlier entries. Who misses one asks again some seconds later.</summary>

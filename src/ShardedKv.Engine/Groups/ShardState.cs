@@ -1,6 +1,7 @@
 namespace ShardedKv.Core.Groups;
 
 /// <summary>What a shard is in a generation of its group; without a record the group has none. The numbers are in the store's format.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum ShardState
 {
     /// <summary>Requests for it are answered here.</summary>

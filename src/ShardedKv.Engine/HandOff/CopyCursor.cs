@@ -9,6 +9,7 @@ namespace ShardedKv.Core.HandOff;
 /// comes again, whatever was read since.</param>
 /// <param name="Until">Of a round of changes that came in part: it brings those up to there. Zero otherwise.</param>
 /// <param name="After">The last row of the part that is copied, as <see cref="StagedRow.Key"/>; empty: none is of this round.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CopyCursor(CopyPhase Phase, LogIndex Since, LogIndex Until, ReadOnlyMemory<byte> After)
 {
     /// <summary>The last change that is copied, of those that the shard tells watchers. Such a row never changes, so what comes after it is all that is missing.</summary>

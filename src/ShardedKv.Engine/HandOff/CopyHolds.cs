@@ -7,6 +7,7 @@ namespace ShardedKv.Core.HandOff;
 /// <summary>Which part of a source's log the copies under way need yet: who fetched lately will ask for what comes after it. Compacted, the copy
 /// would have to begin again, and of a group that writes faster than it copies it would never end.</summary>
 /// <param name="patience">After which a target that has not asked again is forgotten.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CopyHolds(TimeSpan patience)
 {
     // At most one for each shard and move that is under way.

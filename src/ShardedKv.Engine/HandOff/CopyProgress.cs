@@ -9,5 +9,6 @@ namespace ShardedKv.Core.HandOff;
 /// <param name="Bytes">Of them, as they were sent.</param>
 /// <param name="Lag">Entries of the source that the copy lacks, when the source was last asked; null: rows are missing yet.</param>
 /// <param name="IsClose">A freeze would cover little more than what is written meanwhile.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CopyProgress(
     ShardId Shard, ConfigNumber Number, GroupId From, bool IsAnnounced, long Rows, long Bytes, long? Lag, bool IsClose);

@@ -4,6 +4,7 @@ using ShardedKv.Core.Sessions;
 namespace ShardedKv.Core.HandOff;
 
 /// <summary>Bounds of what a hand-off sends, logs and keeps.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class HandOffBounds
 {
     /// <summary>Rows in one command or answer, as they are encoded; a single row may be longer.</summary>

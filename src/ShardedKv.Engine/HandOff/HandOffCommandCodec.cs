@@ -8,6 +8,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.HandOff;
 
 /// <summary>A <see cref="HandOffCommand"/> as a GroupCommandMessage of log.proto, which holds a HandOffCommandMessage of handoff.proto.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class HandOffCommandCodec
 {
     internal const int Field = 5;

@@ -10,6 +10,7 @@ namespace ShardedKv.Core.HandOff;
 /// announced; and tells the groups that had them that they may delete theirs. Everything is derived from what the group has logged, so the next leader
 /// goes on where this one ends.</summary>
 /// <remarks>Pure: time comes in with each call, effects are taken with <see cref="TryNextEffect"/>. One caller at a time.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HandOffDriver
 {
     private readonly HandOffOptions options;

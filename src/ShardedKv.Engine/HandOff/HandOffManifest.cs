@@ -12,6 +12,7 @@ namespace ShardedKv.Core.HandOff;
 /// <param name="Hash">Of the shard's rows (Integrity.StateHashes), which does not depend on the generation.</param>
 /// <param name="Time">The shard's own, not before that of the freeze: who takes the shard over judges no session by an earlier time.</param>
 /// <param name="Restored">The newest restore into the shard; null when there was none.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time, RestoreMark? Restored, RoutingRange Range)
 {
     /// <summary>For callers that name the argument <c>LogTime</c>. Only <c>in</c> makes it another overload.</summary>

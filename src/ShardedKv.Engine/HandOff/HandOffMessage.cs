@@ -7,6 +7,7 @@ namespace ShardedKv.Core.HandOff;
 
 /// <summary>Between the two groups of a hand-off, in no order and at most once; whoever asks asks again. Closed. Answers repeat what they were asked,
 /// so that one that comes late is told by it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record HandOffMessage
 {
     private protected HandOffMessage(ShardId shard, ConfigNumber number)
@@ -23,10 +24,12 @@ public abstract record HandOffMessage
 
 /// <summary>Target to source: the rows after <paramref name="After"/>.</summary>
 /// <param name="Since">Where the first of the copy's rows were read; zero: these are the first.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PullRows(ShardId Shard, ConfigNumber Number, LogIndex Since, ReadOnlyMemory<byte> After) : HandOffMessage(Shard, Number);
 
 /// <summary>Target to source: what the log has changed in (<paramref name="Since"/>, <paramref name="Until"/>], after the row <paramref name="After"/>.</summary>
 /// <param name="Until">Zero: as far as the source sees fit.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PullChanges(ShardId Shard, ConfigNumber Number, LogIndex Since, LogIndex Until, ReadOnlyMemory<byte> After)
     : HandOffMessage(Shard, Number)
 {
@@ -35,12 +38,14 @@ public sealed record PullChanges(ShardId Shard, ConfigNumber Number, LogIndex Si
 }
 
 /// <summary>Target to source: the shard is installed; delete it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CollectRequest(ShardId Shard, ConfigNumber Number) : HandOffMessage(Shard, Number);
 
 /// <summary>Answers <see cref="PullRows"/>.</summary>
 /// <param name="At">The rows are those of the source's store there; not before <paramref name="Since"/>.</param>
 /// <param name="Rows">In the order of their keys; none is deleted.</param>
 /// <param name="IsEnd">No rows come after these.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PulledRows(
     ShardId Shard, ConfigNumber Number, LogIndex Since, ReadOnlyMemory<byte> After, LogIndex At, ImmutableArray<StagedRow> Rows, bool IsEnd)
     : HandOffMessage(Shard, Number);
@@ -51,6 +56,7 @@ public sealed record PulledRows(
 /// <param name="SessionsFrom">The source has no session's row before this key.</param>
 /// <param name="IsEnd">No rows of these entries come after these.</param>
 /// <param name="Manifest">The shard is frozen and with these rows the copy is whole; null: it is not, or not yet.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PulledChanges(
     ShardId Shard,
     ConfigNumber Number,
@@ -64,8 +70,10 @@ public sealed record PulledChanges(
     HandOffManifest? Manifest) : HandOffMessage(Shard, Number);
 
 /// <summary>Answers <see cref="CollectRequest"/>: the source has nothing of that hand-off any more.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CollectAnswer(ShardId Shard, ConfigNumber Number) : HandOffMessage(Shard, Number);
 
 /// <summary>Answers any question.</summary>
 /// <param name="Since">As asked; zero where it was not.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PullRefused(ShardId Shard, ConfigNumber Number, LogIndex Since, PullRefusal Reason) : HandOffMessage(Shard, Number);

@@ -7,6 +7,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.HandOff;
 
 /// <summary>HandOffWireMessage of handoff.proto.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class HandOffMessageCodec
 {
     private const int Format = 1;

@@ -3,6 +3,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.HandOff;
 
 /// <summary>How a group's leader fetches shards.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HandOffOptions
 {
     /// <summary>Shards fetched at a time that are the group's already, and as many of those that are announced while there are none. Each has one

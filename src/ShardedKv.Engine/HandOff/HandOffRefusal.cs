@@ -1,5 +1,6 @@
 namespace ShardedKv.Core.HandOff;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum HandOffRefusal
 {
     /// <summary>The group is not as far yet, or the command comes in one entry with another for the same generation. To be sent again.</summary>

@@ -8,6 +8,7 @@ namespace ShardedKv.Core.HandOff;
 /// <summary>What a group has of shards, as one of its replicas has applied it. All of it is of one entry: put together from what is read one after the other, a
 /// group that freezes its last shard would seem to be empty for a moment, and be dissolved with it. All lists are in the order of shard and number.</summary>
 /// <param name="Configuration">That the group is at.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HandOffView(
     GroupId Group,
     Configuration Configuration,
@@ -29,10 +30,13 @@ public sealed record HandOffView(
 /// <summary>A shard that comes, or whose coming is announced.</summary>
 /// <param name="Number">Of the configuration that gives it to the group. Above the group's own: it is announced.</param>
 /// <param name="Copy">Null: the copy has not begun.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StagingShard(ShardId Shard, ConfigNumber Number, GroupId From, CopyCursor? Copy);
 
 /// <summary>A shard that was given away and is not collected.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record FrozenShard(ShardId Shard, ConfigNumber Generation, ConfigNumber LostAt, GroupId To);
 
 /// <summary>The group has the shard by configuration <paramref name="Number"/>, and owes <paramref name="From"/> the word that it may delete its own.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CollectDuty(ShardId Shard, ConfigNumber Number, GroupId From);

@@ -1,6 +1,7 @@
 namespace ShardedKv.Core.HandOff;
 
 /// <summary>The numbers are in the wire format.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum PullRefusal
 {
     /// <summary>The source has not come to the configuration before that one, or has the shard not yet itself, or is behind what was copied.</summary>

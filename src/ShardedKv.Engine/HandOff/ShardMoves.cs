@@ -7,6 +7,7 @@ namespace ShardedKv.Core.HandOff;
 /// <summary>What one group gains and loses from one configuration to the next, sorted by range.</summary>
 /// <param name="Gained">As the next one has them.</param>
 /// <param name="Lost">As the next one has them: with their new groups.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShardMoves(ImmutableArray<ShardAssignment> Gained, ImmutableArray<ShardAssignment> Lost)
 {
     public bool AreNone => Gained.IsEmpty && Lost.IsEmpty;

@@ -5,6 +5,7 @@ namespace ShardedKv.Core.HandOff;
 /// <summary>A stored row of a shard on its way to another group.</summary>
 /// <param name="Key">The stored key without what names shard and generation: its kind, and the rest.</param>
 /// <param name="Value">As it is stored; null: the source has no such row.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StagedRow(ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Value)
 {
     /// <summary>What it adds to a command or an answer.</summary>

@@ -6,6 +6,7 @@ namespace ShardedKv.Core.Integrity;
 /// <summary>After which entries a replica notes its state's hashes, so that those of a group's replicas meet at the same index without a
 /// word between them: after each that is the first of ten seconds of log time, and after the last before the group fell silent.</summary>
 /// <param name="at">The store's log time, from which the first entry is judged.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class CheckpointSchedule(LogTime at, MonotonicTime start)
 {
     public static readonly TimeSpan Interval = TimeSpan.FromSeconds(10);

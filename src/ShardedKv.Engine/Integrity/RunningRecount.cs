@@ -9,6 +9,7 @@ namespace ShardedKv.Core.Integrity;
 /// as it is then.</summary>
 /// <remarks>The applying thread's. Who reads a range holds a snapshot that was taken right after <see cref="ExtendTo"/>, before the next entry.
 /// Rejected: one snapshot for the whole store, which would pin its WAL for as long as a slow pass takes.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RunningRecount
 {
     private readonly SortedDictionary<StateSection, ulong> counted = new(StateSection.Order);

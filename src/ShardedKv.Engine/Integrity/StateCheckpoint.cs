@@ -5,6 +5,7 @@ namespace ShardedKv.Core.Integrity;
 
 /// <summary>A store's hashes right after one entry. Equal by content: replicas of a group have equal ones at equal indexes.</summary>
 /// <param name="Sections">In the order of the sections.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StateCheckpoint(LogIndex At, ImmutableArray<SectionHash> Sections)
 {
     public bool Equals(StateCheckpoint? other) => other is not null && At == other.At && Sections.AsSpan().SequenceEqual(other.Sections.AsSpan());

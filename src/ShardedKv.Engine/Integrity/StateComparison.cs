@@ -3,6 +3,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Integrity;
 
 /// <summary>Holds a replica's checkpoints against those that the other members of its group report. One caller.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateComparison(ReplicaId self)
 {
     /// <summary>Checkpoints that are kept of each replica; the oldest goes first. Those of ten seconds each reach back over a minute.</summary>

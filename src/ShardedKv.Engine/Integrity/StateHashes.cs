@@ -11,6 +11,7 @@ namespace ShardedKv.Core.Integrity;
 /// <remarks>The applying thread's. Each write reads the row that it replaces for this, unless
 /// that is large and was written lately (<see cref="LargeRowHashes"/>). Rejected: a hash chained over what entries write. It would cost no
 /// read, and show an altered row only when a later entry's outcome depends on it. Applying an entry takes 1.1 to 1.3 times as long with the hashes.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateHashes
 {
     private readonly SortedDictionary<StateSection, ulong> hashes;

@@ -4,6 +4,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Integrity;
 
 /// <summary>What replicas' states at one index say of each other. Closed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record StateVerdict(LogIndex At)
 {
     /// <summary>A majority of the voters agrees on another state than this replica's, which must serve no more.</summary>

@@ -3,6 +3,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Life;
 
 /// <summary>When a log is compacted, and what stays of it. Only what the store holds durably ever goes.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CompactionOptions
 {
     /// <summary>Compaction is due when this many entries would go; or as many bytes as <see cref="BytesMin"/>.</summary>

@@ -3,6 +3,7 @@ namespace ShardedKv.Core.Life;
 /// <summary>What a node says of the disk that its replicas write to.</summary>
 /// <param name="HasRoom">False: clients are to write elsewhere. Votes, and the little that groups themselves write, still find some.</param>
 /// <param name="WriteTime">What a write to the journal took of late.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct DiskReport(bool HasRoom, TimeSpan WriteTime)
 {
     /// <summary>A disk is slow when its writes take so many times as long as another's.</summary>

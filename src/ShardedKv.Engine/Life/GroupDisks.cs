@@ -6,6 +6,7 @@ namespace ShardedKv.Core.Life;
 
 /// <summary>The disks that a group's replicas write to, as far as one node knows them.</summary>
 /// <param name="reports">Of the replicas whose nodes can be heard.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class GroupDisks(ImmutableDictionary<ReplicaId, DiskReport> reports)
 {
     public static GroupDisks Unknown { get; } = new(ImmutableDictionary<ReplicaId, DiskReport>.Empty);

@@ -1,6 +1,7 @@
 namespace ShardedKv.Core.Life;
 
 /// <summary>The number of an event in its replica's journal: from 1, without gaps, never used again after a deletion.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct JournalSequence(long Value) : IComparable<JournalSequence>
 {
     /// <summary>The newest of a journal that nothing was written to.</summary>

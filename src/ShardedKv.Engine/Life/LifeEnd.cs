@@ -1,6 +1,7 @@
 namespace ShardedKv.Core.Life;
 
 /// <summary>Why a replica's life ended before its node's, as far as it decides what comes next.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum LifeEnd
 {
     /// <summary>An invariant is broken, or nobody knows: the same might happen again, to other data.</summary>

@@ -3,6 +3,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Life;
 
 /// <summary>Bounds of one replica's life.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LifeOptions
 {
     /// <summary>Proposals from their Submit to the application of their entry; beyond it Busy.</summary>

@@ -3,6 +3,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Life;
 
 /// <summary>What became of a proposed change of members. Closed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MembershipAnswer
 {
     private MembershipAnswer()

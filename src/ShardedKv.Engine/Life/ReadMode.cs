@@ -4,6 +4,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Life;
 
 /// <summary>How fresh a read must be, and what may vouch for it. Closed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record ReadMode
 {
     private ReadMode()

@@ -7,6 +7,7 @@ namespace ShardedKv.Core.Life;
 /// <param name="initial">The members that the group was founded with; in force while neither log nor store holds a change of them. The same
 /// at all replicas, those that were added later included: with today's members one that has not seen how they came about could be
 /// elected by a majority of its own.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Recovery(ReplicaId self, Membership initial)
 {
     private readonly RecoveredLog log = new(initial);

@@ -1,5 +1,6 @@
 namespace ShardedKv.Core.Life;
 
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum RefusalKind
 {
     /// <summary>Nothing was done.</summary>

@@ -5,6 +5,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Life;
 
 /// <summary>A life's refusals as who asked hears them. All say that the same request may be sent again.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Refusals
 {
     private static readonly TimeSpan BusyHint = TimeSpan.FromMilliseconds(50);

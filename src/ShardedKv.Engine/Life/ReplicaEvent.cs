@@ -7,6 +7,7 @@ namespace ShardedKv.Core.Life;
 /// <param name="HardState">In full in every event, so that the newest event alone decides.</param>
 /// <param name="Entries">Without gap. The first may lie at an index that is there: the log is cut before it.</param>
 /// <param name="Start">Null: the log's start is as before.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ReplicaEvent(HardState HardState, ImmutableArray<Entry> Entries, StartChange? Start = null)
 {
     public bool Equals(ReplicaEvent? other) =>

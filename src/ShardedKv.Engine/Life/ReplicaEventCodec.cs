@@ -5,6 +5,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Life;
 
 /// <summary>ReplicaEventMessage of event.proto, by hand: a payload is copied once into the event, and sliced out of it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ReplicaEventCodec
 {
     /// <summary>The format of an event that only adds entries or changes the hard state; the first builds read it.</summary>

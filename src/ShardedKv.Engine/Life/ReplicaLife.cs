@@ -9,6 +9,7 @@ namespace ShardedKv.Core.Life;
 
 /// <summary>A replica between its journal, its store and the network: decides what is written, sent, applied and answered, and in
 /// which order. One caller; each input is followed by draining <see cref="TryNextEffect"/>. Made by <see cref="Recovery"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicaLife
 {
     /// <summary>Names the write of the reset that a recovery may begin with; the replica's own tokens count from 1.</summary>

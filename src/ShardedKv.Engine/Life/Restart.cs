@@ -4,6 +4,7 @@ using System.Runtime.CompilerServices;
 namespace ShardedKv.Core.Life;
 
 /// <summary>What follows a life's end. A replica is never restarted in place: another life begins from the disk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record Restart
 {
     public static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(1);

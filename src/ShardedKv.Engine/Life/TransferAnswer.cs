@@ -3,6 +3,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Life;
 
 /// <summary>What became of a transfer of leadership. Closed.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record TransferAnswer
 {
     private TransferAnswer()

@@ -7,6 +7,7 @@ namespace ShardedKv.Core.Members;
 /// <summary>What a group's leader proposes, so that its members become those that the placement wants.</summary>
 /// <remarks>Replica numbers are issued in order, so the greatest among the members never falls, and a leader can tell by it alone that the placement it knows
 /// is older than its group. Rejected: the placement's version in the group's log, a new kind of entry for what the members say already.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class GroupMembers
 {
     /// <summary>Asked again whenever one of the three has changed. First who comes learns; then, in one joint change, all who came vote and all who leave are

@@ -7,6 +7,7 @@ namespace ShardedKv.Core.Members;
 /// <summary>Brings a group's members, step by step, to those that its placement wants, while the replica here leads (<see cref="GroupMembers"/>).</summary>
 /// <remarks>What became of a step is read from the members that are in force, so that one which was lost with its leader is taken again.</remarks>
 /// <param name="lagMax">Entries that a replica may lack and still count as caught up. Raft judges more closely, and refuses what comes too early.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MembershipReconciler(int lagMax)
 {
     // Between two tries that nothing new has come between: a learner catches up, or an earlier change is not committed yet.

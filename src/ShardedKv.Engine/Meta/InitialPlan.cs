@@ -6,6 +6,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Meta;
 
 /// <summary>How a new cluster is laid out. The same input gives the same plan everywhere, whatever order it comes in.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class InitialPlan
 {
     /// <summary>Equal ranges, dealt round to the groups in the order of their numbers: largest and smallest group differ by at

@@ -9,6 +9,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Meta;
 
 /// <summary>MetaCommandMessage of meta.proto: what stands in the entries of g0.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MetaCommandCodec
 {
     /// <summary>What a replica must know to apply it.</summary>

@@ -11,6 +11,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Meta;
 
 /// <summary>The state machine of g0.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MetaGroupMachine : IGroupMachine
 {
     private readonly IOrderedStore store;

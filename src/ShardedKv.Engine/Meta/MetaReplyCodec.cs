@@ -5,6 +5,7 @@ using ShardedKv.Core.Keys;
 namespace ShardedKv.Core.Meta;
 
 /// <summary>MetaReplyMessage of meta.proto: as it goes between nodes and as it is remembered.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MetaReplyCodec
 {
     public static byte[] Encode(MetaReply reply) => Write(reply).ToByteArray();

@@ -14,6 +14,7 @@ namespace ShardedKv.Core.Meta;
 /// <param name="EpochHolder">Who acquired it; empty before the first.</param>
 /// <param name="NextGroup">The number the next group gets; no number is given twice.</param>
 /// <param name="NextReplica">The number the next replica gets, of whatever group.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record MetaState(
     ClusterId Cluster,
     StoreLimits Limits,

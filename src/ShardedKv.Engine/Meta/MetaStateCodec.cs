@@ -9,6 +9,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Meta;
 
 /// <summary>MetaStateMessage of meta.proto: the whole state, as nodes without a replica of g0 get and keep it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MetaStateCodec
 {
     public static byte[] Encode(MetaState state)

@@ -8,6 +8,7 @@ namespace ShardedKv.Core.Meta;
 
 /// <summary>Why an operation cannot be done, in words for the one who asked. Asked at a node's door, when the operation comes into g0's
 /// log, and again when it is its turn, because those before it change what is there.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class OperationRules
 {
     /// <summary>Beyond it a submission is refused, and may come again as a new request.</summary>

@@ -5,6 +5,7 @@ namespace ShardedKv.Core.Configurations;
 
 /// <summary>Which replicas on which nodes are to form a group; who does, its own log says. The first that stays is the preferred leader.</summary>
 /// <param name="Version">Rises by one with every change of this group's placement, from 1.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Placement(GroupId Group, long Version, ImmutableArray<ReplicaPlacement> Replicas)
 {
     private readonly ImmutableArray<ReplicaId> founders;

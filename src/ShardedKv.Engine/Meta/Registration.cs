@@ -5,6 +5,7 @@ using ShardedKv.Core.Meta;
 namespace ShardedKv.Core.Bootstrap;
 
 /// <summary>What g0 knows of a node against what the node is.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class Registration
 {
     /// <summary>g0 does not know the node as it is, with this incarnation and these addresses.</summary>

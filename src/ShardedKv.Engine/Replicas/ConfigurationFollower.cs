@@ -6,6 +6,7 @@ namespace ShardedKv.Core.Groups;
 
 /// <summary>What the leader of a data group has to log so that its group follows the configurations one by one.</summary>
 /// <remarks>Of one replica. Pure: time comes in with each call. One caller at a time.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ConfigurationFollower
 {
     // A group that has too many generations of a shard refuses: asked again with each entry, it would do nothing else.

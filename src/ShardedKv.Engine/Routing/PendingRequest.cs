@@ -9,6 +9,7 @@ namespace ShardedKv.Core.Routing;
 
 /// <summary>One request between its arrival at the region and its answer. Owned and changed by the router alone.</summary>
 /// <typeparam name="TClient">Whom the shell answers.</typeparam>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class PendingRequest<TClient>
 {
     internal PendingRequest(Correlation correlation, TClient client, KvRequest request, long deadline)

@@ -14,6 +14,7 @@ namespace ShardedKv.Core.Routing;
 /// replica may serve goes to the node's own first, and to the leader when that cannot.
 /// </summary>
 /// <remarks>Pure: time comes in with each call, effects are taken with <see cref="TryNextEffect"/>. One caller at a time.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class Router<TClient>
 {
     private const int RedirectsMax = 3;

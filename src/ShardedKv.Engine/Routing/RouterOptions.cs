@@ -3,6 +3,7 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Core.Routing;
 
 /// <summary>Bounds and times of a router. All of them are local to the node and change no outcome of a command.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RouterOptions
 {
     /// <summary>Requests that may wait at once; the next one is answered Busy.</summary>

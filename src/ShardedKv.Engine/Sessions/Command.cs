@@ -4,6 +4,7 @@ namespace ShardedKv.Core.Requests;
 
 /// <summary>A write under its session, as it stands in the log. Encoded once, at the door (<see cref="CommandCodec"/>); the bytes go
 /// unchanged into peer messages, the entry and the journal.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Command(SessionStamp Stamp, KvRequest Request)
 {
     /// <summary>What the router knows about the request's fencing token.</summary>

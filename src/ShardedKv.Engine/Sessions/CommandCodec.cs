@@ -5,6 +5,7 @@ using ShardedKv.Core.Sessions;
 namespace ShardedKv.Core.Requests;
 
 /// <summary>A command as a GroupCommandMessage of log.proto: exactly the bytes that stand in an entry.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class CommandCodec
 {
     internal const int Format = 1;

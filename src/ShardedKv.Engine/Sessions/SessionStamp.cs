@@ -8,6 +8,7 @@ namespace ShardedKv.Core.Sessions;
 /// <param name="OpenedAt">In the shard's time (<see cref="Groups.ShardGeneration.TimeAt"/>), as the shard itself told the opener; or <see cref="Unknown"/>.</param>
 /// <param name="Sequence">From 1; one number for one request, whatever shard it goes to. No order among those in flight.</param>
 /// <param name="LowWater">Every sequence at or below it is finished at the client and is never sent again; below Sequence.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequence, long LowWater)
 {
     /// <summary>A region that does not know the shard's time yet opens a session at its end. That lies in the future of every shard, so nothing is done, and
@@ -62,6 +63,7 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
 }
 
 /// <summary>16 bytes of the SHA-256 of a request as it is encoded: two that are equal are the same request.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct RequestDigest(Guid Value)
 {
     public override string ToString() => Value.ToString("n");

@@ -4,6 +4,7 @@ namespace ShardedKv.Core.Store;
 
 /// <summary>One replica's data: an ordered map from bytes to bytes that moves from log position to log position. Keys are ordered
 /// as unsigned bytes. One writer; snapshots from any thread.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IOrderedStore : IDisposable
 {
     /// <summary>Position of the newest visible batch.</summary>
@@ -25,6 +26,7 @@ public interface IOrderedStore : IDisposable
 }
 
 /// <summary>The store as it was at <see cref="Applied"/>. Any number of threads may read it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStoreSnapshot : IDisposable
 {
     LogPosition Applied { get; }

@@ -6,6 +6,7 @@ namespace ShardedKv.Core.Integrity;
 /// <summary>The part of a store that one hash is kept of: a shard's data in one generation, or the group's own records. Ordered, the
 /// records first.</summary>
 /// <param name="Shard">Null: the group's own records, whatever the other two say.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StateSection(KeyspaceId Keyspace, ShardId? Shard, ConfigNumber Generation)
 {
     public static readonly StateSection Records;

@@ -5,11 +5,13 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.Store;
 
 /// <summary>One key's new state. <see cref="Value"/> is null for a deletion.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StoreWrite(byte[] Key, ReadOnlyMemory<byte>? Value);
 
 /// <summary>The writes of one applied entry: at most one for a key, the last one, in the order of the keys' first writes; and ranges
 /// deleted whole, which hold no key of these. The arrays belong to the batch from then on.</summary>
 [SuppressMessage("Naming", "CA1710", Justification = "A batch is the store's own word; that it can be enumerated is a detail.")]
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreWrite>
 {
     private readonly Dictionary<byte[], ReadOnlyMemory<byte>?> writes = new(StoreKeyComparer.Instance);

@@ -15,6 +15,7 @@ namespace ShardedKv.Core.Store;
 /// an old copy can never touch a newer one. The rest is a key's bytes; a session's opening time (8) and id (16); the time at which a key
 /// expires (8) and its bytes; the revision (8) of the last change that the row tells of; a transaction's id (16); or a lock's name, behind its time (8) where that is what the row is for.</item>
 /// </list></summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreKeys
 {
     private const byte GroupRecords = 0x00;

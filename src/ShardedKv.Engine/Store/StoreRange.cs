@@ -1,6 +1,7 @@
 namespace ShardedKv.Core.Store;
 
 /// <summary>All keys in [First, End).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct StoreRange(byte[] First, byte[] End)
 {
     public bool Contains(ReadOnlySpan<byte> key) =>

@@ -4,6 +4,7 @@ namespace ShardedKv.Core.Store;
 
 /// <summary>The members in force at a store's position, as a row of the group's own: a store that is ahead of its journal, since a snapshot
 /// was swapped in, says by itself who votes. The row is the payload of the newest applied entry of kind Membership.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoredMembership
 {
     /// <summary>Part of applying any entry.</summary>

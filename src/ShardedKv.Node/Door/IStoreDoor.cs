@@ -17,6 +17,7 @@ namespace ShardedKv.Node.Door;
 /// those interfaces existed implement members that this interface declares itself, so each form has a default that
 /// calls the other. A door that implements neither form throws <see cref="InsufficientExecutionStackException"/>.
 /// </remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public interface IStoreDoor : IKvStore, IClusterOperator
 {
     /// <summary>The default of the setting <c>sharded-kv.request.deadline</c>, for older doors.</summary>

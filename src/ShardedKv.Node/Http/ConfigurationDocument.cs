@@ -6,10 +6,12 @@ namespace ShardedKv.Node.Http;
 
 /// <summary>A cluster's newest configuration with what goes with it, as plain values: for the endpoint, for its clients, and for the manifest
 /// of a backup.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ConfigurationDocument(
     Guid Cluster, long Number, int FeatureLevel, LimitsDocument Limits, ImmutableArray<ShardDocument> Shards);
 
 /// <param name="SessionLifetimeMs">Milliseconds.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LimitsDocument(int KeyBytesMax, int ValueBytesMax, long SessionLifetimeMs, int SessionRepliesMax, int SessionsMax)
 {
     /// <summary>Which part of a key decides its shard; left out where all of it does, as in all clusters of earlier releases.</summary>
@@ -19,6 +21,7 @@ public sealed record LimitsDocument(int KeyBytesMax, int ValueBytesMax, long Ses
 }
 
 /// <summary>Routing keys [<paramref name="First"/>, <paramref name="End"/>).</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ShardDocument(int Shard, long First, long End, int Group)
 {
     [JsonIgnore]

@@ -9,6 +9,7 @@ using ShardedKv.Core.Operations;
 namespace ShardedKv.Node.Http;
 
 /// <summary>The document as JSON.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class ConfigurationJson
 {
     /// <param name="record">With a configuration at least.</param>

@@ -9,6 +9,7 @@ namespace ShardedKv.Node.Http;
 /// <param name="KeyBytesMax">This door's bound; the cluster's own limits hold behind it.</param>
 /// <param name="ValueBytesMax">Likewise; also bounds what is read of a body.</param>
 /// <param name="ConnectionsMax">Memory and file descriptors may allow fewer. Each holds one request at a time.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HttpSettings(
     IPEndPoint EndPoint, TimeSpan Deadline, int KeyBytesMax = 4096, int ValueBytesMax = 1 << 20, int ConnectionsMax = 10_000)
 {

@@ -10,8 +10,10 @@ namespace ShardedKv.Node.Http;
 /// <param name="Number">Of the configuration that it made; the last one then, when there was nothing to change. Present when it is done.</param>
 /// <param name="Reason">Present when it was refused.</param>
 /// <param name="Asked">As it was asked for: the body of the request. Absent in the answer to whoever asked for it.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OperationDocument(
     string Operation, string? Kind = null, string? State = null, long? Number = null, string? Reason = null, JsonElement? Asked = null);
 
 /// <param name="Operations">Pending ones and the last that were finished, as the cluster keeps them.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OperationsDocument(ImmutableArray<OperationDocument> Operations);

@@ -13,6 +13,7 @@ using ShardedKv.Node.Http.Framing;
 namespace ShardedKv.Node.Http;
 
 /// <summary>The node's HTTP/1.1 listener: Kestrel with one application and no host, routing or middleware above it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreListener : IAsyncDisposable
 {
     /// <summary>A key of 4096 bytes, each percent-encoded, fits with room for the query.</summary>

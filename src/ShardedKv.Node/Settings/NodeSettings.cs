@@ -9,6 +9,7 @@ namespace ShardedKv.Node.Settings;
 /// <param name="RemotingHost">Where the actor system listens.</param>
 /// <param name="RemotingPort">Never 0: the other nodes' files name it.</param>
 /// <param name="Akka">What the actor system is made with.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record NodeSettings(
     string Name, string DataDirectory, HttpSettings Http, string RemotingHost, int RemotingPort, Config Akka)
 {

@@ -7,6 +7,7 @@ namespace ShardedKv.Raft;
 /// <param name="PromiseMilliseconds">How long a voter helps to elect no other leader after it heard one, and after its own start, by its
 /// own clock; positive. The shortest election timeout, as time.</param>
 /// <param name="DriftPercentMax">Each replica's monotonic clock runs within this of real time; 0 to 50. Beyond it reads may be stale.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LeaseOptions(long PromiseMilliseconds, int DriftPercentMax)
 {
     /// <summary>How long a lease lasts by the leader's clock, from the sending of a round: it ends before the earliest promise does, with all clocks within their bound.</summary>

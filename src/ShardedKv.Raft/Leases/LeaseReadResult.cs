@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>What became of a lease read at this replica's door.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record LeaseReadResult
 {
     private LeaseReadResult()

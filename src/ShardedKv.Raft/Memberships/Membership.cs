@@ -6,6 +6,7 @@ namespace ShardedKv.Raft;
 /// Who belongs to a group; equal by content. Joint (Raft §6) while <see cref="Outgoing"/> is not empty: then every decision needs a
 /// majority of the voters and one of the outgoing voters.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Membership
 {
     /// <param name="voters">Ascending, without repetition; else <see cref="ArgumentException"/>.</param>

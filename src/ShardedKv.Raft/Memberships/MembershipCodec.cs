@@ -6,6 +6,7 @@ namespace ShardedKv.Raft;
 
 /// <summary>The payload of a <see cref="EntryKind.Membership"/> entry: version, then voters, outgoing voters and learners, each as a
 /// count and that many replica numbers. All numbers but the version are varints. One membership has one encoding.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MembershipCodec
 {
     private const byte Version = 1;

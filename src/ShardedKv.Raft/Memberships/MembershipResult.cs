@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>What became of a proposed change of members at this replica's door.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record MembershipResult
 {
     private MembershipResult()

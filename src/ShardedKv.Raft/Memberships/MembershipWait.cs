@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>What a change of members waits for.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum MembershipWait
 {
     /// <summary>An entry of the leader's own term to commit. Without it two changes could be decided by disjoint majorities.</summary>

@@ -7,6 +7,7 @@ namespace ShardedKv.Raft;
 /// <param name="Entries">Without gap after <paramref name="Previous"/>; may be empty.</param>
 /// <param name="Commit">The leader's commit index; it may lie beyond the entries.</param>
 /// <param name="ReadRound">The leader's newest read round when this was sent; the answer brings it back (thesis §6.4).</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record AppendEntries(
     LogPosition Previous, ImmutableArray<Entry> Entries, LogIndex Commit, long ReadRound) : Message
 {

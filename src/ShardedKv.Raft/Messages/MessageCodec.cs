@@ -7,6 +7,7 @@ namespace ShardedKv.Raft;
 /// encryption are the carrier's. The core references no package, hence no protobuf here.
 /// The version is that of the build that first knew the kind, so an older build goes on reading the kinds that it knows.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class MessageCodec
 {
     private const byte RequestVoteKind = 1;

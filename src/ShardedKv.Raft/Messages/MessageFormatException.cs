@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>Bytes are not a message of a version that this build reads. The receiver drops them and says so.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MessageFormatException : Exception
 {
     public MessageFormatException()

@@ -4,6 +4,7 @@ namespace ShardedKv.Raft;
 /// <param name="Source">The replica that holds it.</param>
 /// <param name="Position">The last entry in it.</param>
 /// <param name="Membership">In force at <paramref name="Position"/>.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotReference(ReplicaId Source, SnapshotId Id, LogPosition Position, Membership Membership)
 {
     public override string ToString() => $"{Id} of {Source} at {Position}";

@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>What became of a transfer of leadership at this replica's door. Started is no promise that it comes about.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public abstract record TransferResult
 {
     private TransferResult()

@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>One log entry; equal by content.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Entry(LogIndex Index, Term Term, EntryKind Kind, ReadOnlyMemory<byte> Payload)
 {
     public LogPosition Position => new(Index, Term);

@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>A place in the log. The first entry is at 1; 0 is the place before it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LogIndex(long Value) : IComparable<LogIndex>
 {
     public static LogIndex Zero => default;

@@ -2,6 +2,7 @@ namespace ShardedKv.Raft;
 
 /// <summary>An entry's index with its term. Two logs that hold the same position are equal up to it (Raft §5.3).</summary>
 /// <remarks>Ordered by term, then index: Raft §5.4.1's "more up-to-date". default is the place before the first entry.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct LogPosition(LogIndex Index, Term Term) : IComparable<LogPosition>
 {
     /// <summary>The place before the first entry, which every log holds.</summary>

@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>Names one <see cref="Ready"/>'s write; rising, from 1.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct PersistToken(long Value) : IComparable<PersistToken>
 {
     public int CompareTo(PersistToken other) => Value.CompareTo(other.Value);

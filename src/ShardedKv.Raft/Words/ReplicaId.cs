@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>The replica number that the meta group issued; never reused, so it names one life of one disk.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct ReplicaId(long Value) : IComparable<ReplicaId>
 {
     public int CompareTo(ReplicaId other) => Value.CompareTo(other.Value);

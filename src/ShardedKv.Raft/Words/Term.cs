@@ -1,6 +1,7 @@
 namespace ShardedKv.Raft;
 
 /// <summary>A Raft term, Raft §5.1: 0 before the first election, then rising by elections.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct Term(long Value) : IComparable<Term>
 {
     public static Term Zero => default;

@@ -9,6 +9,7 @@ namespace ShardedKv.Storage;
 /// <summary>A node's identity and what it hosts, on disk. Every change is durable when its method returns. Thread-safe.</summary>
 /// <remarks>Holds LOCK, FORMAT, node.manifest, the journal and a store for each replica. The incarnation is made with the directory:
 /// a node whose directory was lost comes back as another.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class DataDirectory : IDisposable
 {
     private readonly object gate = new();

@@ -9,6 +9,7 @@ namespace ShardedKv.Storage;
 /// <remarks>The store begins as store.db. A staged one is store-ID.db, and takes its place when the small file store.current names it: one
 /// rename, which a crash leaves done or undone. Renaming the store itself would need the old one closed first, and its readers with it;
 /// and a WAL that it left behind would be taken for the new one's.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicaFiles
 {
     private const string PointerSuffix = ".current";

@@ -9,10 +9,12 @@ namespace ShardedKv.Storage;
 /// <param name="Replica">Group and replica, as in the directory's name.</param>
 /// <param name="Rows">That were read and verified.</param>
 /// <param name="Withdrawn">Why the replica fetches another store from its group at the node's next start; null: its store is sound.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record StoreFinding(string Replica, long Rows, string? Withdrawn);
 
 /// <summary>Reads every row of every store of a node that does not run, and withdraws those that are damaged: their replicas keep their journals
 /// and fetch another store.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class StoreRepair
 {
     private const int PageRowsMax = 256;

@@ -4,6 +4,7 @@ namespace ShardedKv.Storage;
 
 /// <summary>The mark that a replica's store must not be used any more, and why: store.withdrawn beside it. The replica's journal stays whole;
 /// another store is fetched from the group, whose snapshot then takes its place.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class WithdrawnStore
 {
     private const string Suffix = ".withdrawn";

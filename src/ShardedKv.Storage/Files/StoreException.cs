@@ -1,6 +1,7 @@
 namespace ShardedKv.Storage;
 
 /// <summary>Names the failure and the file.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreException : Exception
 {
     public StoreException(StoreFailure failure, string path, string detail, Exception? inner = null)

@@ -1,6 +1,7 @@
 namespace ShardedKv.Storage;
 
 /// <summary>Why a store cannot go on, as far as it changes what the caller does.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public enum StoreFailure
 {
     /// <summary>The file is not what was written: the replica must be rebuilt from its peers.</summary>

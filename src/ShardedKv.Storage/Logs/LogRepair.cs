@@ -9,6 +9,7 @@ namespace ShardedKv.Storage;
 /// <summary>Makes a log whose sync failed fit for use again.</summary>
 /// <remarks>Each batch is synced before the next is written, so only the newest segment may hold what is on no disk. It is read, checked and
 /// written again into another file, whose sync means what it says. Damage is reported, never cut away: what it hit was promised to others.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class LogRepair
 {
     /// <exception cref="LogException">It is damaged, in use, or the disk fails.</exception>

@@ -7,5 +7,6 @@ namespace ShardedKv.Storage;
 /// <param name="SyncTime">All syncs of appends together.</param>
 /// <param name="QueuedCalls">That wait for the next batch.</param>
 /// <param name="Failure">What stopped the log; null while it works.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record LogStatus(
     int Segments, long TotalBytes, long LiveBytes, long Batches, TimeSpan SyncTime, int QueuedCalls, LogException? Failure);

@@ -11,6 +11,7 @@ using ShardedKv.Storage.Logs.Writing;
 namespace ShardedKv.Storage;
 
 /// <summary>Events of many persistence ids in one append-only log of segment files. What is acknowledged is synced. Thread-safe.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SegmentedLog : IDisposable
 {
     /// <summary>The longest persistence id, in bytes of UTF-8.</summary>

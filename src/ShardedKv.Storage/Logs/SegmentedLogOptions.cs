@@ -3,6 +3,7 @@ using ShardedKv.Storage.Logs.Format;
 namespace ShardedKv.Storage;
 
 /// <summary>Bounds of a log. It holds at most <see cref="ReadersMax"/> + 4 files open.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SegmentedLogOptions
 {
     /// <summary>Smallest segment.</summary>

@@ -10,6 +10,7 @@ namespace ShardedKv.Storage;
 /// every Write waits until a flush has made room, and one batch of each store may pass it. A failed store's tables do not count,
 /// since it takes no more. Pages: every connection to a file gets an equal share of the bound, at least
 /// <see cref="CacheBytesPerConnectionMin"/>; when stores are opened the others give back within a moment.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreMemory
 {
     /// <summary>Below this SQLite reads its inner pages again and again; with more connections than that, the bound on pages is passed.

@@ -6,12 +6,14 @@ namespace ShardedKv.Storage;
 /// <param name="Rows">Read and verified so far.</param>
 /// <param name="Bytes">Of their keys and values.</param>
 /// <param name="Fraction">Of the store, estimated, 0 to 1; 1 once the pass is complete.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record ScrubProgress(long Rows, long Bytes, double Fraction);
 
 /// <summary>One pass over a store's file: reads every row and verifies it and its pages, slowly and beside everything else, so that damage at rest
 /// is found at this rate, and not only when somebody needs the row.</summary>
 /// <remarks>Rows are read as of their own step, so what is written meanwhile may be read or not. Pages in the system's cache are taken
 /// from there: a disk that rots under a cached page is found once it is read again.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreScrub
 {
     private readonly SqliteOrderedStore store;

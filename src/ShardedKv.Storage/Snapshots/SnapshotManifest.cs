@@ -10,6 +10,7 @@ namespace ShardedKv.Storage.Snapshots;
 /// <param name="ChunkBytes">Of every chunk's body but the last one's, which is the rest.</param>
 /// <param name="Bytes">Of all bodies together.</param>
 /// <param name="Hash">SHA-256 of all bodies in order, in hexadecimal digits.</param>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotManifest(SnapshotId Id, GroupId Group, LogPosition Position, int ChunkBytes, long Bytes, string Hash)
 {
     /// <summary>The longest body of a chunk that a receiver takes, whatever the source's settings say.</summary>

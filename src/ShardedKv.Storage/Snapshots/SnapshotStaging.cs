@@ -4,6 +4,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Storage.Snapshots;
 
 /// <summary>Builds a new store's file from a snapshot's chunks, in their order, beside the store that is in use. One caller.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotStaging : IDisposable
 {
     private readonly SnapshotManifest manifest;

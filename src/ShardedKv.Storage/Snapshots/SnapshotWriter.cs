@@ -9,6 +9,7 @@ namespace ShardedKv.Storage.Snapshots;
 /// <summary>Writes one moment of a store to a file of chunks.</summary>
 /// <remarks>At full speed, on the caller's thread, since the moment pins the store's WAL until all of it is read. The file is not synced:
 /// nobody asks for it after a crash.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SnapshotWriter : IDisposable
 {
     // Above every stored key: those begin with 0x00 or 0x01 (StoreKeys).

@@ -5,6 +5,7 @@ namespace ShardedKv.Storage;
 
 /// <summary>Bounds of one replica's store. Memory held is about (<see cref="FrozenMax"/> + 1) * <see cref="MemtableBytesMax"/>, and
 /// one batch.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OrderedStoreOptions
 {
     /// <summary>The active memtable is frozen and flushed at this size, overhead included; when no other waits, also at an eighth of it in values of 16 KiB and more.

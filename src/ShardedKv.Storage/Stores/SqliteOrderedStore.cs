@@ -12,6 +12,7 @@ namespace ShardedKv.Storage;
 /// by itself where it stopped, losing nothing. Any other failed flush, or a damaged file, stops it for good (<see cref="Failure"/>):
 /// it takes no more writes and reports nothing durable again; memory still reads. Open it again to go on from what is on the disk.
 /// Rows of deleted ranges are removed, and free pages given back, by the flusher while it has no table to flush.</remarks>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class SqliteOrderedStore : IOrderedStore
 {
     private readonly string path;

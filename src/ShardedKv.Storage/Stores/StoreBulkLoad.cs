@@ -7,6 +7,7 @@ namespace ShardedKv.Storage;
 /// <summary>Makes a new store file out of rows in key order, as a snapshot brings them, without memtable, journal or syncs in between.
 /// The file has another name until <see cref="Finish"/>; what a crash or <see cref="Dispose"/> leaves before that is deleted by the next
 /// opening or load of the same path. Used by one thread at a time.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreBulkLoad : IDisposable
 {
     // Bounds what one transaction holds in memory; there is nothing to roll back to, the file is rubbish until it is finished.
