@@ -15,7 +15,7 @@ public sealed class HoconParser
     {
         if (string.IsNullOrWhiteSpace(text))
         {
-            throw new HoconParserException("The text is empty; an empty root is written {}");
+            throw new HoconParserException("The text is empty; write {} for an empty configuration");
         }
 
         var tree = new Grammar(text, includeCallback).Root();

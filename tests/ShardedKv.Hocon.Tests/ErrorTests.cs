@@ -19,8 +19,11 @@ public class ErrorTests
     [InlineData("a = \"\\q\"", 1, 7, "Expected one of \" \\ / b f n r t u after '\\' in a quoted string")]
     [InlineData("a = \"\\u12\"", 1, 7, "Expected four hexadecimal digits after '\\u'")]
     [InlineData("a = ${b", 1, 8, "Expected '}' to close the substitution, found the end of the text")]
-    [InlineData("a = akka.tcp://x", 1, 13, "Expected a value, found ':'; put quotes around a text that holds it")]
-    [InlineData("a = x@y", 1, 6, "Expected a value, found '@'; put quotes around a text that holds it")]
+    [InlineData(
+        "a = akka.tcp://x", 1, 13,
+        "Expected a value, found ':'; put quotes around a string that contains this character")]
+    [InlineData(
+        "a = x@y", 1, 6, "Expected a value, found '@'; put quotes around a string that contains this character")]
     [InlineData("[1, 2]", 1, 1, "Expected an object at the root, found '['")]
     [InlineData("{ a = 1 } b = 2", 1, 11, "Expected the end of the text, found 'b'")]
     [InlineData("include required(\"x\"", 1, 21, "Expected ')' to close the include, found the end of the text")]

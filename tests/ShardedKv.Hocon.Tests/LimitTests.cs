@@ -16,14 +16,28 @@ public class LimitTests
         { string.Concat(Enumerable.Repeat("a{", 100_000)), "more than 256 keys" },
         { "a = " + string.Concat(Enumerable.Repeat("[{a=", 100_000)), "nested more than 256 deep" },
         { string.Join('.', Enumerable.Repeat("a", 100_000)) + " = 1", "more than 256 keys" },
-        { Lines(100_000, n => $"a{n} = ${{a{n + 1}}}") + "a100000 = 1", "Substitutions lead on more than 512 deep" },
+        {
+            Lines(100_000, n => $"a{n} = ${{a{n + 1}}}") + "a100000 = 1", "Substitutions are chained more than 512 deep"
+        },
         { "a0 = {}\n" + Lines(10_000, n => $"a{n + 1} {{ x = ${{a{n}}} }}"), "nested more than 256 deep" },
         { Lines(300, n => $"a{n} = {new string('[', 200)}${{a{n + 1}}}{new string(']', 200)}") + "a300 = 1", "deep" },
-        { "a0 = xxxxxxxxxx\n" + Lines(64, n => $"a{n + 1} = ${{a{n}}}${{a{n}}}"), "substitutions multiply the text" },
-        { "a0 = [1]\n" + Lines(64, n => $"a{n + 1} = ${{a{n}}}${{a{n}}}"), "substitutions multiply the text" },
-        { "a0 = { v = 1 }\n" + Lines(64, n => $"a{n + 1} {{ x = ${{a{n}}}, y = ${{a{n}}} }}"), "substitutions multiply the text" },
-        { Lines(40, n => $"a{n} = ${{a{n + 1}}}") + "a40 = [" + string.Concat(Enumerable.Repeat("x,", 1_000_000)) + "]", "substitutions multiply the text" },
-        { Lines(40, n => $"a{n} = ${{?a{n + 1}}}${{?a{n + 1}}}") + "a40 = ${?a0}", "substitutions multiply the text" },
+        {
+            "a0 = xxxxxxxxxx\n" + Lines(64, n => $"a{n + 1} = ${{a{n}}}${{a{n}}}"),
+            "when its substitutions are resolved"
+        },
+        { "a0 = [1]\n" + Lines(64, n => $"a{n + 1} = ${{a{n}}}${{a{n}}}"), "when its substitutions are resolved" },
+        {
+            "a0 = { v = 1 }\n" + Lines(64, n => $"a{n + 1} {{ x = ${{a{n}}}, y = ${{a{n}}} }}"),
+            "when its substitutions are resolved"
+        },
+        {
+            Lines(40, n => $"a{n} = ${{a{n + 1}}}") + "a40 = [" + string.Concat(
+                Enumerable.Repeat("x,", 1_000_000)) + "]", "when its substitutions are resolved"
+        },
+        {
+            Lines(40, n => $"a{n} = ${{?a{n + 1}}}${{?a{n + 1}}}") + "a40 = ${?a0}",
+            "when its substitutions are resolved"
+        },
         { $"a = \"{new string('x', Limits.TextCharsMax)}\"", "have more than 4194304 characters" },
     };
 

@@ -29,7 +29,8 @@ internal sealed class Extents
         Spend(Limits.CharsPerLook);
         if (++_depth > Limits.ResolveDepthMax)
         {
-            throw new HoconParserException($"Substitutions lead on more than {Limits.ResolveDepthMax} deep, at {where}");
+            throw new HoconParserException(
+                $"Substitutions are chained more than {Limits.ResolveDepthMax} deep, at {where}");
         }
     }
 
@@ -40,7 +41,9 @@ internal sealed class Extents
         _spent += chars;
         if (_spent > Limits.ResolvedCharsMax)
         {
-            throw new HoconParserException($"Resolving takes more than {Limits.ResolvedCharsMax} characters; substitutions multiply the text");
+            throw new HoconParserException(
+                $"The text grows to more than {Limits.ResolvedCharsMax} characters when its "
+                + "substitutions are resolved");
         }
     }
 

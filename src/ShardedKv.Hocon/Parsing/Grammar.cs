@@ -179,7 +179,8 @@ internal sealed class Grammar
         var text = _in.TakeUnquoted(stops: "");
         return text.Length > 0
             ? new Text(at, HoconLiteral.Unquoted(text))
-            : throw at.Error($"Expected a value, found {_in.Found}; put quotes around a text that holds it");
+            : throw at.Error(
+                $"Expected a value, found {_in.Found}; put quotes around a string that contains this character");
     }
 
     private ArrayNode Array(HoconPath path)

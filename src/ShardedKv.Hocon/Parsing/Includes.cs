@@ -12,7 +12,8 @@ internal sealed class Includes(HoconIncludeCallbackAsync? callback)
         _chars += text.Length;
         return _chars <= Limits.TextCharsMax
             ? text
-            : throw new HoconParserException($"The text and what it includes have more than {Limits.TextCharsMax} characters");
+            : throw new HoconParserException(
+                $"The text and its includes have more than {Limits.TextCharsMax} characters");
     }
 
     /// <summary>Null or empty when there is no such text.</summary>
@@ -26,8 +27,10 @@ internal sealed class Includes(HoconIncludeCallbackAsync? callback)
         if (depth >= Limits.IncludeDepthMax || ++_fetched > Limits.IncludesMax)
         {
             throw at.Error(depth >= Limits.IncludeDepthMax
-                ? $"Includes are nested more than {Limits.IncludeDepthMax} deep at '{name}'; a file may include itself"
-                : $"There are more than {Limits.IncludesMax} includes at '{name}'; a file may include itself");
+                ? $"Includes are nested more than {Limits.IncludeDepthMax} deep at '{name}'; "
+                    + "check whether a file includes itself"
+                : $"There are more than {Limits.IncludesMax} includes at '{name}'; "
+                    + "check whether a file includes itself");
         }
 
         try

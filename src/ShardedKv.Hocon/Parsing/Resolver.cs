@@ -247,7 +247,8 @@ internal sealed class Resolver
 
         if (values.Exists(v => v.Type is HoconType.Array or HoconType.Object))
         {
-            throw node.At.Error("Expected pieces of one kind; scalars, arrays and objects cannot be joined with each other");
+            throw node.At.Error(
+                "Expected values of the same type; scalars, arrays and objects cannot be concatenated with each other");
         }
 
         var text = string.Concat(all.Select(p => p.Blanks + p.Value?.Element));
