@@ -52,7 +52,7 @@ public sealed class ConsoleTests(ConsoleCluster console) : IClassFixture<Console
         await Expect(page.Row("s3")).ToContainTextAsync($"g{from}");
 
         await page.Button("Move s3").ClickAsync();
-        await Expect(page.Dialog).ToContainTextAsync("Its data is copied");
+        await Expect(page.Dialog).ToContainTextAsync("Copying its data");
         await page.Dialog.GetByRole(AriaRole.Button, new() { Name = "Move" }).ClickAsync();
 
         await Expect(page.Main.GetByRole(AriaRole.Status)).ToHaveTextAsync($"Move s3 to g{to}: ✓ done");
@@ -73,7 +73,7 @@ public sealed class ConsoleTests(ConsoleCluster console) : IClassFixture<Console
             await route.FulfillAsync(new() { Response = answer, Body = status.ToJsonString() });
         });
 
-        var way = page.Page.GetByRole(AriaRole.Region, new() { Name = "On the way" });
+        var way = page.Page.GetByRole(AriaRole.Region, new() { Name = "Moving shards" });
         await Expect(way).ToContainTextAsync("40 MiB of about 100 MiB copied");
         await Expect(way.GetByRole(AriaRole.Progressbar)).ToHaveAttributeAsync("value", "0.4");
         await page.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
@@ -107,7 +107,7 @@ public sealed class ConsoleTests(ConsoleCluster console) : IClassFixture<Console
             try
             {
                 await says();
-                await Expect(alert).ToContainTextAsync("What you see is old");
+                await Expect(alert).ToContainTextAsync("The data shown is from");
                 await Expect(page.Row("n1")).ToContainTextAsync("answers");
             }
             finally
@@ -161,7 +161,7 @@ public sealed class ConsoleTests(ConsoleCluster console) : IClassFixture<Console
         await first.SaveAsync("first");
         await second.Button("Save").ClickAsync();
 
-        await Expect(second.Main).ToContainTextAsync("Somebody else has changed this key meanwhile");
+        await Expect(second.Main).ToContainTextAsync("Another client has changed this key");
         await Expect(second.Field("Theirs")).ToHaveTextAsync("first");
         await Expect(second.Field("Yours")).ToHaveValueAsync("second");
         Assert.Equal("first", await console.Http.GetStringAsync(console.AddressOf("n3", "page")));
@@ -220,7 +220,7 @@ public sealed class ConsoleTests(ConsoleCluster console) : IClassFixture<Console
         await page.Page.Keyboard.PressAsync("Enter");
         await TabToAsync(page, "Delete");
         await page.Page.Keyboard.PressAsync("Enter");
-        await Expect(page.Main).ToContainTextAsync("There is no such key, or no more.");
+        await Expect(page.Main).ToContainTextAsync("This key does not exist.");
         await TabToAsync(page, "Close");
         await page.Page.Keyboard.PressAsync("Enter");
         await Expect(page.Main).ToContainTextAsync("No such key.");

@@ -51,7 +51,7 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
 
         await page.Page.GotoAsync($"{page.Node}console/#keys?key=cart/1");
 
-        await Expect(page.Field("Open key")).ToContainTextAsync("The answer is 404");
+        await Expect(page.Field("Open key")).ToContainTextAsync("The request failed with status 404");
         await Expect(page.Main).ToContainTextAsync("The keys could not be read.");
         await Expect(page.Main).ToContainTextAsync("The prefixes could not be read.");
         await Expect(page.Main).Not.ToContainTextAsync(EmptyResult());
@@ -83,6 +83,6 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
     [GeneratedRegex(@"Failures[0.]*[1-9]")]
     private static partial Regex Failures();
 
-    [GeneratedRegex("no such key|is empty", RegexOptions.IgnoreCase)]
+    [GeneratedRegex("no such key|does not exist|is empty", RegexOptions.IgnoreCase)]
     private static partial Regex EmptyResult();
 }

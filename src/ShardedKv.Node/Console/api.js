@@ -41,7 +41,12 @@ export async function ask(path, { timeoutMs = 15_000, ...options } = {}) {
   }
 
   const document = await response.json().catch(() => ({}));
-  throw new Problem({ title: `The answer is ${response.status}`, detail: 'The answer has no explanation. Look at the log of the node.', ...document, status: response.status });
+  throw new Problem({
+    title: `The request failed with status ${response.status}`,
+    detail: 'The response has no explanation. Check the log of the node.',
+    ...document,
+    status: response.status,
+  });
 }
 
 /** A new name for a write, under which it is done once, however often it is sent. crypto.randomUUID is missing on pages that come by plain HTTP. */

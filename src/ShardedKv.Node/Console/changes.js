@@ -26,7 +26,8 @@ function open(kind, title, action, content, bodyOf) {
       const text = JSON.stringify(bodyOf(form));
       asked = text === asked.text ? asked : { text, key: newIdempotencyKey() };
       const options = { method: 'POST', headers: { 'Idempotency-Key': asked.key }, body: text };
-      const response = await write(`controller/${kind}?timeout=1s`, options, problem => say(`${problem.title}. Asking again; it is done once at most …`));
+      const response = await write(`controller/${kind}?timeout=1s`, options,
+        problem => say(`${problem.title}. Retrying; the change is applied only once …`));
       lastAsked = (await response.json()).operation;
       goTo('#operations');
     },
@@ -58,8 +59,8 @@ export function askToMove(shard) {
       h('option', { value: each.shard, selected: each.shard === shard }, `s${each.shard}, now in g${each.group}${each.bytes === null ? '' : `, ${size(each.bytes)}`}`)))),
     h('label', null, 'To group', h('select', { name: 'group' }, groups().filter(group => group.group !== from).map(group =>
       h('option', { value: group.group }, `g${group.group}, ${counted(shardsOf(group).length, 'shard')}, led by ${group.leaderNode ?? 'nobody'}`)))),
-    h('p', null, 'It is served all the time, and stays there until groups are added or removed again.'),
-    warning('Its data is copied, which takes disk and network from clients. When it changes hands, writes to it wait for a moment.'),
+    h('p', null, 'The shard stays available. It remains in that group until groups are added or removed.'),
+    warning('Copying its data uses disk and network bandwidth. Writes to it pause briefly at the hand-off.'),
   ], form => ({ shard: Number(form.elements.shard.value), group: Number(form.elements.group.value) }));
 }
 
@@ -73,23 +74,25 @@ export function askToJoin() {
       h('div', { class: 'inner' },
         h('label', null, 'Groups ', h('input', { type: 'number', name: 'count', min: 1, max: 99, value: 1 })), ' ',
         h('label', null, 'Copies of each ', h('input', { type: 'number', name: 'replicas', min: 1, max: 9, value: Math.min(3, nodes.length) }))),
-      h('label', null, h('input', { type: 'radio', name: 'where', value: 'these' }), 'One group on these; an odd number is best'),
+      h('label', null, h('input', { type: 'radio', name: 'where', value: 'these' }),
+        'One group on these nodes (an odd number is best)'),
       h('div', { class: 'inner', onchange: event => { event.target.form.elements.where.value = 'these'; } }, nodes.map(node => box('node', node.name, node.name)))),
     h('p', null, 'New groups get an equal share of the shards.'),
-    warning(`One more group gets about ${counted(Math.floor(shards.length / (groups().length + 1)), 'shard')} of ${shards.length}. They are copied while they are served, which takes disk and network from clients. `,
+    warning(`One more group gets about ${counted(Math.floor(shards.length / (groups().length + 1)), 'shard')} `,
+      `of ${shards.length}. They stay available while they are copied, which uses disk and network bandwidth. `,
       'Shards that were moved by hand may be given to other groups.'),
   ], form => form.elements.where.value === 'any'
     ? { count: Number(form.elements.count.value), replicas: Number(form.elements.replicas.value) }
-    : { groups: [need(chosen(form, 'node'), 'one node at least')] });
+    : { groups: [need(chosen(form, 'node'), 'at least one node')] });
 }
 
 export function askToLeave() {
   open('leave', 'Remove groups', 'Remove', [
     h('fieldset', null, h('legend', null, 'Which?'),
       groups().map(group => box('group', group.group, `g${group.group}: ${counted(shardsOf(group).length, 'shard')}, ${sizeOf(shardsOf(group))}`))),
-    h('p', null, 'The other groups get their shards; then these groups are dissolved. No data is lost.'),
-    warning('The others need room for it on their disks, and copying takes disk and network from clients.'),
-  ], form => ({ groups: need(chosen(form, 'group'), 'one group at least').map(Number) }));
+    h('p', null, 'Their shards move to the other groups, and then these groups are removed. No data is lost.'),
+    warning('The other groups need enough disk space, and copying uses disk and network bandwidth.'),
+  ], form => ({ groups: need(chosen(form, 'group'), 'at least one group').map(Number) }));
 }
 
 export function askToDrain() {
@@ -99,7 +102,8 @@ export function askToDrain() {
     obstacle && warning(obstacle),
     h('fieldset', null, h('legend', null, 'Which?'),
       nodes.map(node => box('node', node.name, `${node.name}: ${counted(node.replicas, 'copy', 'copies')}${node.reachable ? '' : ', does not answer'}${node.self ? ', serves this page' : ''}`))),
-    h('p', null, 'Other nodes get their copies of the data. These nodes then leave the cluster and can be stopped.'),
-    warning('This is not undone by a click: to bring a node back, stop it, empty its data directory and start it. Enough nodes for the copies of each group have to stay.'),
-  ], form => ({ nodes: need(chosen(form, 'node'), 'one node at least') }));
+    h('p', null, 'Their data moves to other nodes. These nodes then leave the cluster and can be stopped.'),
+    warning('This cannot be undone here. To bring a node back, stop it, empty its data directory and start it again. ',
+      'Enough nodes must remain to hold all copies of each group.'),
+  ], form => ({ nodes: need(chosen(form, 'node'), 'at least one node') }));
 }

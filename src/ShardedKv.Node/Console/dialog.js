@@ -22,7 +22,7 @@ export function openDialog({ title, content, action, isGrave, act }) {
   form.onsubmit = async event => {
     event.preventDefault();
     submit.disabled = true;
-    show(message, h('p', null, 'Asked, waiting for the answer …'));
+    show(message, h('p', null, 'Waiting for the response …'));
     try {
       await act(form, text => show(message, h('p', null, text)));
       dialog.close();
@@ -44,6 +44,6 @@ export function problemOf(problem) {
   }
 
   return h('div', { class: 'problem' },
-    h('strong', null, `✕ ${problem.title ?? 'This page has failed'}`),
-    h('p', null, problem.detail ?? `Load it again. ${problem.message}`));
+    h('strong', null, `✕ ${problem.title ?? 'The console hit an error'}`),
+    h('p', null, problem.detail ?? `Reload the page. ${problem.message}`));
 }

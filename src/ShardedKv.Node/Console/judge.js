@@ -75,10 +75,12 @@ export function healthOf(status) {
   const nodes = membersOf(status);
   const reasons = [
     ...nodes.filter(node => !node.reachable).map(node => adviceFor(status, node)),
-    ...nodes.filter(node => node.reachable && isSilent(status, node)).map(node => `${node.name} gave no figures in time. If that goes on, look at its log and its load.`),
+    ...nodes.filter(node => node.reachable && isSilent(status, node))
+      .map(node => `${node.name} did not report its statistics in time. If this persists, check its log and load.`),
     ...nodes.filter(node => node.fault).map(node => `${node.name}: ${node.fault}`),
     ...nodes.filter(node => node.detour).map(node => `${node.name} ${node.detour}`),
-    ...nodes.filter(node => node.isDiskFull).map(node => `The disk of ${node.name} is full. Delete keys or make room.`),
+    ...nodes.filter(node => node.isDiskFull)
+      .map(node => `The disk of ${node.name} is full. Delete keys or add disk space.`),
     ...leaderlessIn(status),
     ...status.groups.filter(group => group.leaderNode).flatMap(group => {
       // A copy that is only moved is not missing: the old one stays until the new one has everything.
@@ -108,7 +110,7 @@ function isSilent(status, node) {
   return replicas.length > 0 && replicas.every(replica => !replica.role);
 }
 
-const whatIsWith = replica => replica.role === 'learner' ? `${replica.node} is still being sent the data`
+const whatIsWith = replica => replica.role === 'learner' ? `${replica.node} is still receiving the data`
   : replica.role === 'fetching' ? `${replica.node} is fetching the data again`
   : `the copy on ${replica.node} has stopped, see its log`;
 
@@ -130,10 +132,10 @@ export function missingFor(status, number, leaving) {
   const behind = groups.filter(group => (group.configuration ?? 0) < number).map(group => `g${group.group}`);
   const frozen = groups.flatMap(group => group.frozen.map(shard => `s${shard} at g${group.group}`));
   const there = groups.filter(group => leaving.includes(group.group)).map(group => `g${group.group}`);
-  return status.configurationNumber < number ? 'waiting for this node to hear of it'
-    : unserved.length > 0 ? `${counted(unserved.length, 'shard')} on the way: ${some(unserved)}`
-    : behind.length > 0 ? `waiting for ${some(behind)} to hear of it`
-    : frozen.length > 0 ? `clearing up where the data was: ${some(frozen)}`
-    : there.length > 0 ? `dissolving ${some(there)}`
+  return status.configurationNumber < number ? 'waiting for this node to receive the change'
+    : unserved.length > 0 ? `${counted(unserved.length, 'shard')} moving: ${some(unserved)}`
+    : behind.length > 0 ? `waiting for ${some(behind)} to receive the change`
+    : frozen.length > 0 ? `removing the old copies: ${some(frozen)}`
+    : there.length > 0 ? `removing ${some(there)}`
     : null;
 }

@@ -91,7 +91,7 @@ function draw(key) {
     h('div', { key: 'head', class: 'title' },
       h('h2', { tabindex: '-1' }, lineOf(from64(key.key64))),
       h('a', { href: key.around.close }, 'Close')),
-    problem?.isAbsent ? h('p', { key: 'gone' }, 'There is no such key, or no more.') : problem && problemOf(problem),
+    problem?.isAbsent ? h('p', { key: 'gone' }, 'This key does not exist.') : problem && problemOf(problem),
     value && problem && h('p', { key: 'old', class: 'hint' }, 'This value may have changed since it was last read.'),
     !value && !problem && h('p', { key: 'loading' }, 'Loading …'),
     value && h('p', { key: 'facts', class: 'facts' },
@@ -113,8 +113,10 @@ function viewOf(key) {
       [['text', 'Text'], ['json', 'JSON'], ['bytes', 'Bytes']].filter(([name]) => forms[name] !== undefined).map(([name, title]) =>
         h('label', null, h('input', { type: 'radio', name: 'form', value: name, checked: name === form, onchange: () => { key.form = name; draw(key); } }), title))),
     value.length === 0 ? h('p', { key: 'empty' }, '(empty)') : h('pre', { key: 'value', tabindex: '0', 'aria-label': 'Value', class: form }, forms[form]),
-    !isWhole && h('p', { key: 'part' }, `The first ${size(value.bytes.length)} of ${size(value.length)}. Values as long as this are not edited here.`),
-    isWhole && !canEdit && h('p', { key: 'fixed', class: 'hint' }, 'A text field would change these bytes, so they are not edited here. "skv put" takes them from a file.'),
+    !isWhole && h('p', { key: 'part' },
+      `The first ${size(value.bytes.length)} of ${size(value.length)}. This value is too large to edit here.`),
+    isWhole && !canEdit && h('p', { key: 'fixed', class: 'hint' },
+      'This value cannot be edited here, because a text field would change its bytes. Use "skv put --file".'),
     h('p', { key: 'buttons', class: 'buttons' },
       canEdit && h('button', { type: 'button', class: 'main', onclick: () => beginEdit(key) }, 'Edit'), ' ',
       h('a', { href: `../v1/kv?key64=${key.key64}`, download: nameOf(key), class: 'button' }, 'Download'), ' ',
@@ -153,7 +155,7 @@ function editorOf(key) {
 function conflictOf(key) {
   const { value } = key;
   return h('div', { key: 'conflict', class: 'problem', role: 'alert' },
-    h('strong', null, value ? '! Somebody else has changed this key meanwhile' : '! Somebody else has deleted this key meanwhile'),
+    h('strong', null, value ? '! Another client has changed this key' : '! Another client has deleted this key'),
     value && h('p', null, `Theirs, revision ${value.revision}:`),
     value && h('pre', { tabindex: '0', 'aria-label': 'Theirs' }, value.seen.forms.text ?? value.seen.forms.bytes));
 }
@@ -193,7 +195,10 @@ function askToDelete(key) {
     isGrave: true,
     act: async () => {
       await write(`kv?key64=${key.key64}`, { method: 'DELETE', headers: { 'If-Match': `"${revision}"` } }).catch(problem => {
-        throw problem.status === 412 ? Object.assign(problem, { title: 'Not deleted: somebody else has changed the key meanwhile', detail: 'Look at its value again.' }) : problem;
+        throw problem.status !== 412 ? problem : Object.assign(problem, {
+          title: 'Not deleted: another client has changed the key',
+          detail: 'Check its new value, then try again.',
+        });
       });
       key.around.changed(key.key64, null);
       await load(key);
@@ -204,7 +209,8 @@ function askToDelete(key) {
 function askExpiry(key) {
   openDialog({
     title: 'When does this key expire?',
-    content: [h('p', { class: 'name' }, lineOf(from64(key.key64))), expiryField(), h('p', { class: 'hint' }, 'Then it is deleted by itself. The time counts only while the cluster runs.')],
+    content: [h('p', { class: 'name' }, lineOf(from64(key.key64))), expiryField(),
+      h('p', { class: 'hint' }, 'The key is deleted after this time, which counts only while the cluster runs.')],
     action: 'Set',
     act: async form => {
       await write(`kv?key64=${key.key64}&op=expire&expires-after=${expiryIn(form) ?? 'never'}`, { method: 'POST' });

@@ -42,7 +42,7 @@ function drawView() {
   if (cluster.status || !view.isOfStatus) {
     view.draw(content, query);
   } else {
-    show(content, h('p', null, cluster.problem ? 'The node has not reported yet.' : 'Asking the node …'));
+    show(content, h('p', null, cluster.problem ? 'The node has not reported yet.' : 'Loading …'));
   }
 }
 
@@ -78,7 +78,7 @@ function drawConnection(self) {
   show(document.getElementById('connection'), problem && h('div', { class: 'problem' },
     h('strong', null, `✕ ${self?.name ?? 'The node'} ${problem.status ? 'does not report' : 'does not answer'}. `),
     problem.status ? `${problem.title}: ${problem.detail} ` : '',
-    seenAt ? `What you see is old, from ${seenAt.toLocaleTimeString('en-GB')}. ` : '', 'Trying again every second.',
+    seenAt ? `The data shown is from ${seenAt.toLocaleTimeString('en-GB')}. ` : '', 'Trying again every second.',
     others.length > 0 && [' Other nodes: ', others.map((node, index) => [index > 0 && ', ', node.name, ' ', consoleOf(node)]), '.']));
 }
 

@@ -8,9 +8,10 @@ import { size } from './words.js';
 export function movesOf(status) {
   const moving = movingIn(status);
   return moving.size === 0 ? null : h('section', { key: 'moves', 'aria-labelledby': 'moves' },
-    h('h2', { id: 'moves' }, 'On the way'),
+    h('h2', { id: 'moves' }, 'Moving shards'),
     h('div', { class: 'scroll' }, h('table', null,
-      h('thead', null, h('tr', null, h('th', null, 'Shard'), h('th', null, 'From'), h('th', null, 'To'), h('th', null, 'How far'))),
+      h('thead', null, h('tr', null,
+        h('th', null, 'Shard'), h('th', null, 'From'), h('th', null, 'To'), h('th', null, 'Progress'))),
       h('tbody', null, status.shards.filter(shard => moving.has(shard.shard)).slice(0, 50).map(shard => {
         const from = shard.copy?.from ?? status.groups.find(group => group.frozen.includes(shard.shard))?.group;
         return h('tr', { key: shard.shard },
@@ -24,7 +25,7 @@ export function movesOf(status) {
 /** The whole size is known about half a minute late, so the bar ends a little before the end until the shard has arrived. */
 function progressOf(shard) {
   if (!shard.copy) {
-    return shard.state === 'Serving' ? 'Arrived; clearing up where it was' : 'Changing hands';
+    return shard.state === 'Serving' ? 'Moved; removing the old copy' : 'Handing off';
   }
 
   const { bytes, isClose } = shard.copy;

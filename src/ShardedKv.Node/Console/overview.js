@@ -50,7 +50,7 @@ function nodesOf(status) {
     h('div', { class: 'scroll' }, h('table', null,
       h('thead', null, h('tr', null,
         h('th', null, 'Node'), h('th', null, 'State'), h('th', { class: 'number' }, 'Requests/s'), h('th', { class: 'number' }, 'Latency, p99'),
-        h('th', { class: 'wide' }, 'Leads'), h('th', { class: 'wide' }, 'Its console'))),
+        h('th', { class: 'wide' }, 'Leads'), h('th', { class: 'wide' }, 'Console'))),
       h('tbody', null, status.nodes.map(node => h('tr', { key: node.name },
         h('th', { scope: 'row' }, node.name),
         h('td', null, stateOf(node)),
@@ -76,7 +76,8 @@ const urlOf = address => /^https?:\/\//.test(address) ? address.replace(/\/$/, '
 function groupsOf(status) {
   return h('section', { key: 'groups', 'aria-labelledby': 'groups' },
     h('h2', { id: 'groups' }, 'Groups'),
-    h('p', { class: 'hint' }, 'Each group keeps its shards on several nodes, which agree on every write. One leads. g0 keeps the map of shards.'),
+    h('p', { class: 'hint' },
+      'Each group replicates its shards on several nodes, one of which is the leader. Group g0 stores the shard map.'),
     status.groups.length === 0 ? h('p', { key: 'unknown' }, 'This node does not know the groups yet.')
     : h('div', { class: 'scroll' }, h('table', null,
       h('thead', null, h('tr', null, h('th', null, 'Group'), h('th', null, 'Leader'), h('th', null, 'Copies on'), h('th', { class: 'number' }, 'Shards'))),
@@ -88,7 +89,7 @@ function groupsOf(status) {
 }
 
 const copyOf = replica => replica.isLeaving ? `${replica.node} (leaving)`
-  : replica.role === 'learner' ? `${replica.node} (being filled)`
+  : replica.role === 'learner' ? `${replica.node} (catching up)`
   : replica.role === 'stopped' || replica.role === null ? [replica.node, ' ', signOf('failure'), replica.role ? ' stopped' : ' away']
   : replica.node;
 

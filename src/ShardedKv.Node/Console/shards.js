@@ -40,7 +40,9 @@ export function showShards(target, query) {
 
   show(target,
     h('h1', { key: 'title' }, 'Shards'),
-    h('p', { key: 'hint', class: 'hint' }, 'Each key belongs to one shard, each shard to one group. Figures are of the last 5 seconds, the latency is their mean.'),
+    h('p', { key: 'hint', class: 'hint' },
+      'Each key belongs to one shard, and each shard to one group. ',
+      'Request rates and mean latency cover the last 5 seconds.'),
     h('p', { key: 'filter' }, h('label', null, 'Group ',
       h('select', { onchange: event => goTo(link({ group: event.target.value })) },
         h('option', { value: '' }, 'all'),
@@ -90,7 +92,7 @@ function stateOf(status, shard) {
   const [level, words] = !isServed(status, shard) ? ['failure', 'not served']
     : status.groups.some(group => group.group === shard.group && group.refusesWrites) ? ['failure', 'writes refused']
     : shard.copy ? ['busy', `moving to g${shard.copy.to}`]
-    : shard.state !== 'Serving' ? ['busy', 'changing hands']
+    : shard.state !== 'Serving' ? ['busy', 'handing off']
     : ['ok', 'served'];
   return [signOf(level), h('span', { class: level === 'ok' ? 'obvious' : null }, ` ${words}`)];
 }
