@@ -112,7 +112,8 @@ internal static class BatchExchange
     {
         if (operation is KvWrite { Id: not null })
         {
-            throw new ArgumentException("an operation has no id of its own; give the id to the whole batch or transaction", nameof(operation));
+            throw new ArgumentException(
+                "An operation cannot have its own id. Set the id on the batch or transaction.", nameof(operation));
         }
 
         var (op, value, condition) = operation switch
@@ -126,7 +127,8 @@ internal static class BatchExchange
             CompareAndDelete delete => ("delete", null, delete.Condition),
             Increment => ("increment", null, null),
             Expire => ("expire", null, null),
-            _ => throw new ArgumentException($"{operation?.GetType().Name ?? "null"} is no operation that a batch or transaction takes", nameof(operation)),
+            _ => throw new ArgumentException(
+                $"{operation?.GetType().Name ?? "null"} is not allowed in a batch or transaction.", nameof(operation)),
         };
         json.WriteString("op", op);
         json.WriteString("key64", Base64Url.EncodeToString(operation.Key.Span));

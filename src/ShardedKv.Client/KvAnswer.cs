@@ -19,7 +19,9 @@ public sealed record KvAnswer(KvReply Reply)
 
 /// <summary>The caller gave a write up while it was under way: it may or may not be done.</summary>
 public sealed class WriteCanceledException(string idempotencyKey, OperationCanceledException inner)
-    : OperationCanceledException("The write was given up while it was under way; it may or may not be done.", inner, inner.CancellationToken)
+    : OperationCanceledException(
+        "The write was canceled while in progress; it may or may not have been applied.",
+        inner, inner.CancellationToken)
 {
     /// <summary>The same write under this key says which.</summary>
     public string IdempotencyKey => idempotencyKey;

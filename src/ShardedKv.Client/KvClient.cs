@@ -39,7 +39,7 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
     {
         if (scan.Content == ScanContent.Count)
         {
-            throw new ArgumentException("a count has no rows: ask for it with AskAsync", nameof(scan));
+            throw new ArgumentException("A scan that only counts returns no rows. Use AskAsync for it.", nameof(scan));
         }
 
         Task<NodeAnswer>? asked = null;

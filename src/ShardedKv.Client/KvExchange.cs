@@ -10,7 +10,8 @@ namespace ShardedKv.Client;
 /// <summary>A key's requests as HTTP has them, and its answers as replies.</summary>
 internal static class KvExchange
 {
-    private const string ForeignAnswer = "the answer is none to this request: whatever gave it is no node of this store, or something between changed it";
+    private const string ForeignAnswer =
+        "the response does not match the request: it did not come from a node of this store, or a proxy changed it";
 
     private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(1);
 
@@ -54,7 +55,8 @@ internal static class KvExchange
             Delete => new NodeRequest(HttpMethod.Delete, target),
             CompareAndSet set => Under(set.Condition, new NodeRequest(HttpMethod.Put, target + ExpiryOf(set.ExpiresAfter), set.Value)),
             CompareAndDelete delete => Under(delete.Condition, new NodeRequest(HttpMethod.Delete, target)),
-            _ => throw new ArgumentException($"{request.GetType().Name} is no request of a key's", nameof(request)),
+            _ => throw new ArgumentException(
+                $"{request.GetType().Name} is not a request for a single key.", nameof(request)),
         };
         return http with { TakesTimeout = true };
     }
@@ -65,7 +67,8 @@ internal static class KvExchange
         IfPresent => request.With("If-Match", "*"),
         IfAbsent => request.With("If-None-Match", "*"),
         IfValue expected => request with { Target = request.Target + "&if-value=" + Base64Url.EncodeToString(expected.Value.Span) },
-        _ => throw new ArgumentException($"{condition.GetType().Name} is no condition that HTTP knows", nameof(condition)),
+        _ => throw new ArgumentException(
+            $"The condition {condition.GetType().Name} is not supported over HTTP.", nameof(condition)),
     };
 
     /// <returns>Null unless the request itself has one.</returns>
@@ -84,7 +87,7 @@ internal static class KvExchange
         NodeAnswer.Lost lost => new KvAnswer(new Unavailable("no node answers: " + lost.Reason)) { Problem = answer.Foreign },
         NodeAnswer.Answered { IsSuccess: true } done => new KvAnswer(Success(request, done)) { SessionToken = done.Token },
         NodeAnswer.Answered { Problem: var problem } refused => new KvAnswer(Refusal(request, problem)) { Problem = problem, SessionToken = refused.Token },
-        _ => throw new InvalidOperationException("an answer that is not known here"),
+        _ => throw new InvalidOperationException("Unexpected kind of answer."),
     };
 
     private static string ExpiryOf(TimeSpan? after) =>
@@ -97,7 +100,8 @@ internal static class KvExchange
         ReadTier.SessionTier => "&read=session",
         ReadTier.BoundedTier bounded => string.Create(CultureInfo.InvariantCulture, $"&read=bounded&max-staleness={(long)bounded.StalenessMax.TotalMilliseconds}ms"),
         ReadTier.EventualTier => "&read=eventual",
-        _ => throw new ArgumentException($"{tier.GetType().Name} is no tier that HTTP knows", nameof(tier)),
+        _ => throw new ArgumentException(
+            $"The read tier {tier.GetType().Name} is not supported over HTTP.", nameof(tier)),
     };
 
     private static KvReply Success(KvRequest request, NodeAnswer.Answered answer)
@@ -116,12 +120,16 @@ internal static class KvExchange
 
         if (request is Batch batch)
         {
-            return BatchExchange.Read(batch, answer.Body, Refusal) is { } done ? done : new OutcomeUnknown("an answer without the replies came: something between changed it");
+            return BatchExchange.Read(batch, answer.Body, Refusal) is { } done
+                ? done
+                : new OutcomeUnknown("the response has no replies; a proxy may have changed it");
         }
 
         if (request is Transaction transaction)
         {
-            return TransactionExchange.Read(transaction, answer.Body, Refusal) is { } done ? done with { Seen = SeenOf(answer) } : new OutcomeUnknown("an answer without the replies came: something between changed it");
+            return TransactionExchange.Read(transaction, answer.Body, Refusal) is { } done
+                ? done with { Seen = SeenOf(answer) }
+                : new OutcomeUnknown("the response has no replies; a proxy may have changed it");
         }
 
         if (request is AcquireLock or RenewLock or ReleaseLock or GetLock)
@@ -140,7 +148,8 @@ internal static class KvExchange
         if (!long.TryParse(answer.ETag.AsSpan().Trim('"'), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
             || (request is Increment && !long.TryParse(answer.Body.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out sum)))
         {
-            const string Foreign = "an answer without a revision came: whatever gave it is no node of this store, or something between changed it";
+            const string Foreign =
+                "the response has no revision: it did not come from a node of this store, or a proxy changed it";
             return request.IsWrite ? new OutcomeUnknown(Foreign) : new Unavailable(Foreign);
         }
 
@@ -164,7 +173,8 @@ internal static class KvExchange
         (var status, "") when ForeignAnswers.IsRefusal(status) =>
             new Rejected(RejectReason.Malformed, problem.ToString()),
         (_, "") => request.IsWrite ? new OutcomeUnknown(ForeignAnswer) : new Unavailable(ForeignAnswer),
-        (404, "no-such-resource") or (400, "unknown-op") => new Rejected(RejectReason.FeatureLevel, "the node runs an earlier version, which does not know the request yet"),
+        (404, "no-such-resource") or (400, "unknown-op") => new Rejected(
+            RejectReason.FeatureLevel, "the node runs an earlier version that does not support this request"),
         (404, "not-found") => new NotFound(),
         (410, "compacted") => new Compacted(),
         (410, _) => new OutcomeUnknown(problem.Detail),

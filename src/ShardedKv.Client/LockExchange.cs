@@ -71,5 +71,7 @@ internal static class LockExchange
     private static TimeSpan ExpiresIn(JsonElement root) => TimeSpan.FromMilliseconds(root.GetProperty("expiresInMs").GetInt64());
 
     private static LockToken TokenOf(JsonElement root, string name) =>
-        LockToken.TryParse(root.GetProperty(name).GetString(), out var token) ? token : throw new FormatException("it is no token of a lock");
+        LockToken.TryParse(root.GetProperty(name).GetString(), out var token)
+            ? token
+            : throw new FormatException("The lock token in the response is invalid.");
 }

@@ -27,7 +27,8 @@ internal static class ManyExchange
             return new ManyAnswered(replies) { Seen = KvExchange.SeenOf(answer) };
         }
 
-        const string Foreign = "an answer without the replies came: whatever gave it is no node of this store, or something between changed it";
+        const string Foreign =
+            "the response has no replies: it did not come from a node of this store, or a proxy changed it";
         return request.IsWrite ? new OutcomeUnknown(Foreign) : new Unavailable(Foreign);
     }
 
@@ -56,7 +57,9 @@ internal static class ManyExchange
     {
         if (put is not { Id: null })
         {
-            throw new ArgumentException(put is null ? "a put is null" : "one of many puts has no id of its own; give the id to the request", nameof(put));
+            throw new ArgumentException(
+                put is null ? "A put is null." : "A put in a PutMany cannot have its own id. Set it on the PutMany.",
+                nameof(put));
         }
 
         json.WriteString("key64", Base64Url.EncodeToString(put.Key.Span));

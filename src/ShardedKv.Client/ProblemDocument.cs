@@ -66,10 +66,10 @@ public sealed record ProblemDocument(int Status, string Name, string Title, stri
     {
         var meaning = status switch
         {
-            401 or 403 or 407 => "The server wants credentials, or does not accept those that were sent.",
+            401 or 403 or 407 => "The server requires credentials, or rejected those that were sent.",
             413 or 414 or 431 => "The request is too large for the server or a proxy.",
             400 or 408 or 429 or >= 500 => "The server or a proxy could not handle the request.",
-            _ => "The answer is not the store's. Check the address and its path prefix.",
+            _ => "The response did not come from the store. Check the address and its path prefix.",
         };
         var said = QuotedText.Excerpt(Encoding.UTF8.GetString(body).Trim(), QuotedText.QuotationCharactersMax);
         return new ProblemDocument(

@@ -17,7 +17,8 @@ internal static class ScanExchange
             ScanContent.Values => "",
             ScanContent.Keys => "&content=keys",
             ScanContent.Count => "&content=count",
-            _ => throw new ArgumentException($"{scan.Content} is no content that HTTP knows", nameof(scan)),
+            _ => throw new ArgumentException(
+                $"The scan content {scan.Content} is not supported over HTTP.", nameof(scan)),
         };
 
         // What lies behind the scan already is left out: three of the longest keys would not fit into a request's line.
@@ -165,7 +166,7 @@ internal static class ScanExchange
     {
         if (!reader.Read() || reader.TokenType != type)
         {
-            throw new JsonException($"{reader.TokenType} in place of {type}");
+            throw new JsonException($"Expected {type}, found {reader.TokenType}.");
         }
     }
 }

@@ -45,7 +45,10 @@ internal static class TransactionExchange
         {
             using var document = JsonDocument.Parse(text);
             var root = document.RootElement;
-            Key? conflict = root.GetProperty("held").GetBoolean() ? null : ReadKey(root, "conflict") ?? throw new FormatException("it does not say which key");
+            Key? conflict = root.GetProperty("held").GetBoolean()
+                ? null
+                : ReadKey(root, "conflict")
+                    ?? throw new FormatException("The response does not name the key whose comparison failed.");
             var operations = conflict is null ? transaction.Then : transaction.Else;
             return BatchExchange.Read(operations.IsDefault ? [] : operations, root.GetProperty("replies"), refused) is { } replies ? new TransactionDone(conflict, replies) : null;
         }
@@ -63,6 +66,8 @@ internal static class TransactionExchange
         var bytes = element.TryGetProperty(name, out var text) ? Encoding.UTF8.GetBytes(text.GetString() ?? "")
             : element.TryGetProperty(name + "64", out var encoded) ? Base64Url.DecodeFromChars(encoded.GetString())
             : null;
-        return bytes is null ? null : Key.TryOf(bytes, out var key) ? key : throw new FormatException("a key of no length, or too long");
+        return bytes is null ? null
+            : Key.TryOf(bytes, out var key) ? key
+            : throw new FormatException("A key in the response is empty or too long.");
     }
 }

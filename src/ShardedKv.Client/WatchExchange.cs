@@ -41,10 +41,11 @@ internal static class WatchExchange
             "put" => ChangeKind.Put,
             "deleted" => ChangeKind.Deleted,
             "expired" => ChangeKind.Expired,
-            var other => throw new FormatException($"'{other}' is no kind of change that is known here"),
+            var other => throw new FormatException($"'{other}' is not a known kind of change."),
         };
         var at = new ShardMark(new ShardId(change.GetProperty("shard").GetInt32()), new Revision(change.GetProperty("revision").GetInt64()), next.Cluster);
-        return new KeyChange(kind, Key.Of(BytesOf(change, "key") ?? throw new FormatException("a change without a key")), BytesOf(change, "value"), at);
+        var key = BytesOf(change, "key") ?? throw new FormatException("A change in the response has no key.");
+        return new KeyChange(kind, Key.Of(key), BytesOf(change, "value"), at);
     }
 
     /// <returns>Null: there are none.</returns>

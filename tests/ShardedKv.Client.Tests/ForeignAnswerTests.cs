@@ -86,7 +86,7 @@ public class ForeignAnswerTests
 
         var refused = Assert.IsType<Rejected>((await client.AskAsync(new Get(K))).Reply);
 
-        Assert.StartsWith("status 401: The server wants credentials", refused.Detail, StringComparison.Ordinal);
+        Assert.StartsWith("status 401: The server requires credentials", refused.Detail, StringComparison.Ordinal);
     }
 
     private static Task<AnyServer> StartAsync(int status, string body) => AnyServer.StartAsync(context =>

@@ -92,7 +92,7 @@ internal sealed class ClusterHttp : IDisposable
             {
                 if (!retries.IsWorthSending(attempt))
                 {
-                    return new Verdict<NodeAnswer>.Elsewhere("the time is over");
+                    return new Verdict<NodeAnswer>.Elsewhere("the timeout expired");
                 }
 
                 var answer = await Http.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false);
@@ -103,7 +103,7 @@ internal sealed class ClusterHttp : IDisposable
 
                 return retries.After(attempt, answer) is { } final
                     ? new Verdict<NodeAnswer>.Settled(final)
-                    : new Verdict<NodeAnswer>.Elsewhere("it is sent again");
+                    : new Verdict<NodeAnswer>.Elsewhere("the request is being retried");
             },
             cancellation).ConfigureAwait(false);
         return verdict is Verdict<NodeAnswer>.Settled settled ? settled.Value : retries.Outcome;

@@ -24,7 +24,7 @@ internal sealed record ClusterMap(ImmutableArray<NodePlace> Nodes, ImmutableArra
     public static ClusterMap Read(ReadOnlySpan<byte> json) =>
         JsonSerializer.Deserialize(json, ClusterMapContext.Default.ClusterMap) is { Nodes.IsDefault: false, Groups.IsDefault: false, Shards.IsDefault: false } map
             ? map
-            : throw new JsonException("The report lacks a part.");
+            : throw new JsonException("The status report is incomplete.");
 
     private static Uri? AddressOf(NodePlace? node) => node?.HttpAddress is { } text && NodeAddress.TryParse(text, out var address) ? NodeAddress.RootOf(address) : null;
 }

@@ -27,7 +27,7 @@ internal static class ExtraHeaders
 
         if (Reserved.Contains(name) || name.StartsWith("Content-", StringComparison.OrdinalIgnoreCase))
         {
-            return $"The header {QuotedText.Excerpt(name)} belongs to single requests, and cannot be added to all.";
+            return $"The header {QuotedText.Excerpt(name)} is set per request and cannot be added to all requests.";
         }
 
         return value is null || value.AsSpan().ContainsAnyExceptInRange(' ', '~')

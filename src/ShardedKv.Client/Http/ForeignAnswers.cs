@@ -40,7 +40,7 @@ internal static class ForeignAnswers
     /// <summary>Whoever has answered may have passed the request on.</summary>
     public static NodeAnswer Success(Uri node, int status)
     {
-        var detail = $"{node}: the answer is not the store's. Check the address and its path prefix.";
+        var detail = $"{node}: the response did not come from the store. Check the address and its path prefix.";
         var foreign = new ProblemDocument(status, "", $"status {status}", detail);
         return new NodeAnswer.Lost(foreign.ToString()) { Foreign = foreign, IsLasting = true };
     }

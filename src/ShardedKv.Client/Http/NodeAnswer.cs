@@ -56,6 +56,6 @@ internal abstract record NodeAnswer
         Answered answered => answered.Problem.ToString(),
         Unreachable unreachable => unreachable.Reason,
         Lost lost => lost.Reason,
-        _ => throw new InvalidOperationException("an answer that is not known here"),
+        _ => throw new InvalidOperationException("Unexpected kind of answer."),
     };
 }

@@ -69,7 +69,7 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
                 _partial = _isOpen ? null : answer;
                 _isOpen |= HasStatus(parts, "504"u8);
                 _mayLearnOutcome |= _isOpen;
-                _reasons[attempt.Node] = "some of the keys could not be answered";
+                _reasons[attempt.Node] = "the request failed for some of the keys";
                 return IsOver(attempt, answer) ? Outcome : null;
             case NodeAnswer.Answered:
                 return answer;

@@ -69,7 +69,7 @@ public sealed class ConnectionOptionsTests : IClassFixture<GuardedApplications>,
         var ran = await RunAsync([.. line.Split(' '), "-a", $"{_url}/page"]);
 
         Assert.Equal(code, ran.Code);
-        Assert.Contains("the answer is not the store's", ran.Error, StringComparison.Ordinal);
+        Assert.Contains("the response did not come from the store", ran.Error, StringComparison.Ordinal);
     }
 
     private Task<(int Code, string Output, string Error)> RunAsync(params string[] arguments) =>
