@@ -4,7 +4,10 @@ namespace ShardedKv.Node;
 
 /// <summary>Something else listens where this node was told to.</summary>
 public sealed class PortInUseException(string use, IPEndPoint endPoint, Exception? inner = null)
-    : Exception($"Port {endPoint.Port} of {endPoint.Address}, wanted for {use}, is in use. Stop what listens there, or choose another port.", inner)
+    : Exception(
+        $"Port {endPoint.Port} of {endPoint.Address}, needed for {use}, is in use. "
+        + "Stop the process that listens on it, or choose another port.",
+        inner)
 {
     public IPEndPoint EndPoint { get; } = endPoint;
 }

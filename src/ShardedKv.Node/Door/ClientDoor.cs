@@ -19,7 +19,8 @@ internal sealed class ClientDoor(ShardedKvClientNode client) : IStoreDoor, IDisp
 {
     private readonly MeterCollector _metrics = new(client.Meter);
 
-    private static NotSupportedException NoNode => new("Only a node of the store can answer this, not a client.");
+    private static NotSupportedException NoNode => new(
+        "This application is only a client of the store. Send this request to a node.");
 
     public Task<KvReply> AskAsync(
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
@@ -33,7 +34,7 @@ internal sealed class ClientDoor(ShardedKvClientNode client) : IStoreDoor, IDisp
         }
         catch (AskTimeoutException)
         {
-            return new NodeHealth.NotServing("The client's actor does not answer.");
+            return new NodeHealth.NotServing("The client's actor did not respond.");
         }
     }
 

@@ -32,8 +32,8 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, 
         catch (TimeoutException)
         {
             return request.IsWrite
-                ? new OutcomeUnknown("The region did not answer; the write may have been done.")
-                : new Unavailable("The region did not answer.");
+                ? new OutcomeUnknown("The node's request router did not respond; the write may have been applied.")
+                : new Unavailable("The node's request router did not respond.");
         }
     }
 
@@ -77,7 +77,7 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, 
         }
         catch (AskTimeoutException)
         {
-            return new NodeHealth.NotServing("The node's actor does not answer.");
+            return new NodeHealth.NotServing("The node's actor did not respond.");
         }
     }
 

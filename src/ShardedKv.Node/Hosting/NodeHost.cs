@@ -77,10 +77,12 @@ public sealed class NodeHost
             var http = settings.Http with { Budget = budget };
             var listener = await StoreListener.StartAsync(http, door, loggers, cancellation).ConfigureAwait(false);
             system.Log.Info(
-                "The memory budget is {0} MiB, and up to {1} HTTP connections are served{2}",
+                "The memory budget is {0} MiB, and the node accepts up to {1} HTTP connections{2}",
                 budget.Memory.Plan.Budget >> 20,
                 listener.ConnectionsMax,
-                listener.ConnectionsMax < http.ConnectionsMax ? "; more need more memory or file descriptors" : "");
+                listener.ConnectionsMax < http.ConnectionsMax
+                    ? "; a higher limit needs more memory or file descriptors"
+                    : "");
             return new NodeHost(system, extension, door, listener, telemetry);
         }
         catch
@@ -122,7 +124,8 @@ public sealed class NodeHost
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
-            throw new NodeSettingsException($"The actor system does not start with these settings under akka: {Reason(failure)}", failure);
+            throw new NodeSettingsException(
+                $"The actor system cannot start. Check the settings under akka: {Reason(failure)}", failure);
         }
     }
 
@@ -155,7 +158,8 @@ public sealed class NodeHost
         catch (SocketException failure)
         {
             throw new NodeSettingsException(
-                $"akka.remote.dot-netty.tcp.hostname: '{settings.RemotingHost}' has no address: {failure.Message}. Name an address of this machine that the other nodes reach.",
+                $"akka.remote.dot-netty.tcp.hostname: '{settings.RemotingHost}' cannot be resolved: {failure.Message}. "
+                + "Use an address of this machine that the other nodes can reach.",
                 failure);
         }
 

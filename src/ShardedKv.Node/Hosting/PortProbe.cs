@@ -21,8 +21,9 @@ public static class PortProbe
         catch (SocketException failure) when (failure.SocketErrorCode is SocketError.AddressNotAvailable or SocketError.AccessDenied)
         {
             throw new Settings.NodeSettingsException(
-                $"Port {endPoint.Port} of {endPoint.Address}, wanted for {use}, cannot be bound: {failure.Message}. "
-                + "Name an address of this machine and a port that this user may take.", failure);
+                $"Cannot bind port {endPoint.Port} of {endPoint.Address} for {use}: {failure.Message}. "
+                + "Use an address of this machine and a port that this user may bind.",
+                failure);
         }
     }
 }

@@ -9,7 +9,9 @@ public static class BatchJson
     /// <summary>Of the list: room for a batch of the greatest size with all of its bytes in base64url, or most of them escaped.</summary>
     public const int TextBytesMax = 4 * Batch.BytesMax;
 
-    private const string Form = "a batch is a list such as [{\"op\":\"put\",\"key\":\"owner\",\"value\":\"dave\"},{\"op\":\"get\",\"key\":\"owner\"}]";
+    private const string Form =
+        "a batch must be a list such as "
+        + "[{\"op\":\"put\",\"key\":\"owner\",\"value\":\"dave\"},{\"op\":\"get\",\"key\":\"owner\"}]";
 
     /// <param name="text">UTF-8.</param>
     /// <exception cref="FormatException">The text is no batch; says what is wrong with which operation.</exception>

@@ -21,7 +21,9 @@ internal static class BatchOperationJson
     public static KvRequest ReadAsWritten(JsonFields fields)
     {
         fields.MustBeObject();
-        var op = fields.Element.TryGetProperty("op", out var name) && name.ValueKind == JsonValueKind.String ? name.GetString()! : throw fields.Wrong($"has no op; there are {Operations}");
+        var op = fields.Element.TryGetProperty("op", out var name) && name.ValueKind == JsonValueKind.String
+            ? name.GetString()!
+            : throw fields.Wrong($"has no op; the valid ops are {Operations}");
         var own = op switch
         {
             "get" => "",
@@ -30,7 +32,7 @@ internal static class BatchOperationJson
             "append" or "puthash" => "value value64",
             "increment" => "by",
             "expire" => "expiresAfterMs",
-            _ => throw fields.Wrong($"has the op '{Excerpt(op)}'; there are {Operations}"),
+            _ => throw fields.Wrong($"has the unknown op '{Excerpt(op)}'; the valid ops are {Operations}"),
         };
         fields.MustHaveOnly(op, $"key key64 {own}".Split(' ', StringSplitOptions.RemoveEmptyEntries), "op");
         var key = fields.Key();

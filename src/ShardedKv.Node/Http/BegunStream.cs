@@ -32,7 +32,8 @@ internal sealed class BegunStream(ReadOnlyMemory<byte> begun, Stream rest) : Str
         return new ValueTask<int>(read);
     }
 
-    public override int Read(byte[] buffer, int offset, int count) => throw new NotSupportedException("the body is read without waiting");
+    public override int Read(byte[] buffer, int offset, int count) =>
+        throw new NotSupportedException("The request body can only be read asynchronously.");
 
     public override void Flush()
     {

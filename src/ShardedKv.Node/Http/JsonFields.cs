@@ -21,7 +21,9 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
     /// <param name="form">What the text should be, with an example.</param>
     /// <exception cref="FormatException">The text is no such list; says what is wrong with which element.</exception>
     public static ImmutableArray<T> ReadList<T>(ReadOnlyMemory<byte> text, string form, string what, Func<JsonFields, T> read) => Read(text, form, root =>
-        root.ValueKind == JsonValueKind.Array ? ListOf(root, what, read) : throw new FormatException($"The text is no list: {form}."));
+        root.ValueKind == JsonValueKind.Array
+            ? ListOf(root, what, read)
+            : throw new FormatException($"The JSON is not a list: {form}."));
 
     /// <param name="list">An array.</param>
     /// <exception cref="FormatException">Says what is wrong with which element.</exception>
@@ -47,12 +49,15 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
         }
         catch (JsonException failure)
         {
-            throw new FormatException($"The text is not JSON: {Excerpt(failure.Message, QuotationCharactersMax)} It takes {form}.", failure);
+            throw new FormatException(
+                $"The text is not JSON: {Excerpt(failure.Message, QuotationCharactersMax)} Note that {form}.", failure);
         }
         catch (InvalidOperationException failure)
         {
             // Half of a pair of surrogates, in an escape sequence.
-            throw new FormatException($"A text in it is not Unicode: {Excerpt(failure.Message, QuotationCharactersMax)}", failure);
+            throw new FormatException(
+                $"A string in the JSON is not valid Unicode: {Excerpt(failure.Message, QuotationCharactersMax)}",
+                failure);
         }
     }
 
@@ -70,7 +75,10 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
         }
         catch (InvalidOperationException failure)
         {
-            throw new FormatException($"{what} {place} has a text that is not Unicode: {Excerpt(failure.Message, QuotationCharactersMax)}", failure);
+            throw new FormatException(
+                $"{what} {place} has a string that is not valid Unicode: "
+                + $"{Excerpt(failure.Message, QuotationCharactersMax)}",
+                failure);
         }
     }
 
@@ -78,7 +86,7 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
     {
         if (element.ValueKind != JsonValueKind.Object)
         {
-            throw Wrong($"is no object but {Excerpt(element.GetRawText())}");
+            throw Wrong($"must be an object, not {Excerpt(element.GetRawText())}");
         }
     }
 
@@ -90,14 +98,17 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
         {
             if (!fields.Contains(field.Name) && !other.Contains(field.Name))
             {
-                throw Wrong($"has '{Excerpt(field.Name)}'; {owner} takes {string.Join(", ", fields)}");
+                throw Wrong(
+                    $"has the unknown field '{Excerpt(field.Name)}'; {owner} takes {string.Join(", ", fields)}");
             }
         }
     }
 
     public Key Key() => KeyOf(Bytes("key") ?? throw Wrong("has no key"));
 
-    public Key KeyOf(byte[] bytes) => Core.Keys.Key.TryOf(bytes, out var key) ? key : throw Wrong($"has a key of {bytes.Length} bytes; a key has 1 to {Core.Keys.Key.BytesMax}");
+    public Key KeyOf(byte[] bytes) => Core.Keys.Key.TryOf(bytes, out var key)
+        ? key
+        : throw Wrong($"has a key of {bytes.Length} bytes; a key must have 1 to {Core.Keys.Key.BytesMax} bytes");
 
     public byte[] Value() => Bytes("value") ?? throw Wrong("has no value");
 
@@ -121,7 +132,7 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
 
     public long? Number(string name) => !element.TryGetProperty(name, out var number) ? null
         : number.ValueKind == JsonValueKind.Number && number.TryGetInt64(out var value) ? value
-        : throw Wrong($"has a {name} that is no whole number of 64 bits but {Excerpt(number.GetRawText())}");
+        : throw Wrong($"has an invalid {name}: it must be a 64-bit integer, not {Excerpt(number.GetRawText())}");
 
     /// <summary>What is out of bounds stays so, for the store to refuse.</summary>
     public TimeSpan? ExpiresAfter() => Number("expiresAfterMs") is { } milliseconds
@@ -131,10 +142,12 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
     /// <returns>Null: there is none.</returns>
     public bool? Flag(string name) => !element.TryGetProperty(name, out var flag) ? null
         : flag.ValueKind is JsonValueKind.True or JsonValueKind.False ? flag.GetBoolean()
-        : throw Wrong($"has a {name} that is neither true nor false but {Excerpt(flag.GetRawText())}");
+        : throw Wrong($"has an invalid {name}: it must be true or false, not {Excerpt(flag.GetRawText())}");
 
     public FormatException Wrong(string fault) => new($"{what} {place} {fault}.");
 
     private string Text(string name, JsonElement text) =>
-        text.ValueKind == JsonValueKind.String ? text.GetString()! : throw Wrong($"has a {name} that is no text but {Excerpt(text.GetRawText())}; put it in quotes");
+        text.ValueKind == JsonValueKind.String
+            ? text.GetString()!
+            : throw Wrong($"has an invalid {name}: it must be a string in quotes, not {Excerpt(text.GetRawText())}");
 }

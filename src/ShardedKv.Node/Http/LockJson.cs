@@ -12,7 +12,8 @@ internal static class LockJson
     /// <summary>Room for the longest name there is, all of it escaped, and a holder's.</summary>
     public const int TextBytesMax = 64 * 1024;
 
-    private const string Form = "a request for a lock is an object such as {\"op\":\"acquire\",\"lock\":\"backup\",\"holder\":\"job 17\"}";
+    private const string Form =
+        "a lock request must be an object such as {\"op\":\"acquire\",\"lock\":\"backup\",\"holder\":\"job 17\"}";
     private const string Ops = "acquire, renew, release and get";
 
     /// <param name="text">UTF-8.</param>
@@ -21,23 +22,25 @@ internal static class LockJson
     {
         var fields = new JsonFields(root, "Request", 1);
         fields.MustBeObject();
-        var op = fields.Text("op") ?? throw fields.Wrong($"has no op; there are {Ops}");
+        var op = fields.Text("op") ?? throw fields.Wrong($"has no op; the valid ops are {Ops}");
         var own = op switch
         {
             "acquire" => "holder expiresAfterMs wait",
             "renew" => "holder expiresAfterMs",
             "release" => "holder",
             "get" => "",
-            _ => throw fields.Wrong($"has the op '{Excerpt(op)}'; there are {Ops}"),
+            _ => throw fields.Wrong($"has the unknown op '{Excerpt(op)}'; the valid ops are {Ops}"),
         };
         fields.MustHaveOnly(op, $"lock lock64 {own}".Split(' ', StringSplitOptions.RemoveEmptyEntries), "op");
-        var name = fields.KeyOf(fields.Bytes("lock") ?? throw fields.Wrong("has no lock, which is its name"));
+        var name = fields.KeyOf(fields.Bytes("lock") ?? throw fields.Wrong("has no lock; set it to the lock's name"));
         if (op == "get")
         {
             return new GetLock(name);
         }
 
-        var holder = LockHolder.FromText(fields.Text("holder") is { Length: > 0 } who ? who : throw fields.Wrong("has no holder: a text that nobody else uses who asks for the lock"));
+        var holder = LockHolder.FromText(fields.Text("holder") is { Length: > 0 } who
+            ? who
+            : throw fields.Wrong("has no holder; set it to a string that no other client of the lock uses"));
         var lasts = fields.ExpiresAfter() ?? KvStoreLocks.Usual;
         return op switch
         {

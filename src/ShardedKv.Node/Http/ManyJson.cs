@@ -14,8 +14,10 @@ internal static class ManyJson
     /// <summary>The same for a <see cref="PutMany"/>.</summary>
     public const int PutsTextBytesMax = 2 * PutMany.BytesMax;
 
-    private const string KeysForm = "keys are a list such as [\"owner\",\"cart/17\",{\"key64\":\"_w\"}]";
-    private const string PutsForm = "puts are a list such as [{\"key\":\"owner\",\"value\":\"dave\"},{\"key\":\"login\",\"value\":\"4711\",\"expiresAfterMs\":600000}]";
+    private const string KeysForm = "the keys must be a list such as [\"owner\",\"cart/17\",{\"key64\":\"_w\"}]";
+    private const string PutsForm =
+        "the puts must be a list such as "
+        + "[{\"key\":\"owner\",\"value\":\"dave\"},{\"key\":\"login\",\"value\":\"4711\",\"expiresAfterMs\":600000}]";
 
     private static readonly string[] KeyFields = ["key", "key64"];
     private static readonly string[] PutFields = [.. KeyFields, "value", "value64", "expiresAfterMs"];

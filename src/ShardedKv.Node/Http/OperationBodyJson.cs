@@ -23,7 +23,7 @@ public static class OperationBodyJson
         Leave => "leave",
         Move => "move",
         Drain => "drain",
-        _ => throw new ArgumentOutOfRangeException(nameof(body), body, "not an operation that HTTP knows"),
+        _ => throw new ArgumentOutOfRangeException(nameof(body), body, "Unknown kind of operation."),
     };
 
     public static byte[] Write(OperationBody body)
@@ -63,7 +63,7 @@ public static class OperationBodyJson
                 "leave" => ReadLeave(root),
                 "move" => ReadMove(root),
                 "drain" => ReadDrain(root),
-                _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "not an operation that HTTP knows"),
+                _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Unknown kind of operation."),
             };
         }
         catch (JsonException failure)
@@ -73,7 +73,7 @@ public static class OperationBodyJson
         catch (InvalidOperationException failure)
         {
             throw new FormatException(
-                "The body has a string with half of a surrogate pair, which is not Unicode.", failure);
+                "The body has a string with an unpaired surrogate, which is not valid Unicode.", failure);
         }
     }
 
@@ -112,7 +112,7 @@ public static class OperationBodyJson
                 Write(json, drain.Nodes);
                 break;
             default:
-                throw new ArgumentOutOfRangeException(nameof(body), body, "not an operation that HTTP knows");
+                throw new ArgumentOutOfRangeException(nameof(body), body, "Unknown kind of operation.");
         }
     }
 
@@ -140,14 +140,16 @@ public static class OperationBodyJson
 
         return counted && !named
             ? new JoinAuto(Number(count, "count", 1, Forms), Number(replicas, "replicas", 1, Forms))
-            : throw new FormatException(named ? $"Both forms at once: {Forms}." : $"Neither form: {Forms}.");
+            : throw new FormatException(
+                named ? $"The two forms cannot be combined: {Forms}." : $"Required fields are missing: {Forms}.");
     }
 
     private static ImmutableArray<NodeName> Nodes(JsonElement nodes, string name, string forms) =>
     [
         .. Items(nodes, name, forms).Select(node => node.ValueKind == JsonValueKind.String && node.GetString() is { Length: > 0 } text
             ? new NodeName(text)
-            : throw new FormatException($"A node is a name, not {Excerpt(node.GetRawText())}: {forms}.")),
+            : throw new FormatException(
+                $"A node must be given by its name, not {Excerpt(node.GetRawText())}: {forms}.")),
     ];
 
     private static Leave ReadLeave(JsonElement root)
@@ -181,20 +183,21 @@ public static class OperationBodyJson
         {
             if (!known.Contains(field.Name))
             {
-                throw new FormatException($"'{Excerpt(field.Name)}' is not known: {forms}.");
+                throw new FormatException($"The field '{Excerpt(field.Name)}' is unknown: {forms}.");
             }
         }
     }
 
     private static JsonElement.ArrayEnumerator Items(JsonElement list, string name, string forms) => list.ValueKind == JsonValueKind.Array
         ? list.EnumerateArray()
-        : throw new FormatException($"{name} takes a list, not {Excerpt(list.GetRawText())}: {forms}.");
+        : throw new FormatException($"{name} must be a list, not {Excerpt(list.GetRawText())}: {forms}.");
 
     /// <param name="element">Undefined when the field is not there.</param>
     private static int Number(JsonElement element, string name, int min, string forms) => element.ValueKind switch
     {
         JsonValueKind.Undefined => throw new FormatException($"{name} is missing: {forms}."),
         JsonValueKind.Number when element.TryGetInt32(out var number) && number >= min => number,
-        _ => throw new FormatException($"{name} takes a whole number from {min}, not {Excerpt(element.GetRawText())}: {forms}."),
+        _ => throw new FormatException(
+            $"{name} must be an integer from {min} to {int.MaxValue}, not {Excerpt(element.GetRawText())}: {forms}."),
     };
 }

@@ -28,7 +28,7 @@ public static class OperationJson
             OperationPending => document with { State = "pending" },
             OperationDone done => document with { State = "done", Number = done.Number.Value },
             OperationRefused refused => document with { State = "refused", Reason = refused.Reason },
-            _ => throw new ArgumentOutOfRangeException(nameof(operation), operation.Outcome, "not an outcome that HTTP knows"),
+            _ => throw new ArgumentOutOfRangeException(nameof(operation), operation.Outcome, "Unknown outcome."),
         };
     }
 

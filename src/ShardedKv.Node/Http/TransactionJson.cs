@@ -14,7 +14,10 @@ internal static class TransactionJson
     public const int TextBytesMax = 4 * Transaction.BytesMax;
 
     private const string Form =
-        "a transaction is an object such as {\"if\":[{\"key\":\"owner\",\"ifValue\":\"dave\"}],\"then\":[{\"op\":\"put\",\"key\":\"owner\",\"value\":\"eve\"}],\"else\":[{\"op\":\"get\",\"key\":\"owner\"}]}";
+        "a transaction must be an object such as "
+        + "{\"if\":[{\"key\":\"owner\",\"ifValue\":\"dave\"}],"
+        + "\"then\":[{\"op\":\"put\",\"key\":\"owner\",\"value\":\"eve\"}],"
+        + "\"else\":[{\"op\":\"get\",\"key\":\"owner\"}]}";
 
     private static readonly JsonEncodedText Conflict = JsonEncodedText.Encode("conflict");
     private static readonly JsonEncodedText Conflict64 = JsonEncodedText.Encode("conflict64");
@@ -32,12 +35,14 @@ internal static class TransactionJson
     {
         if (root.ValueKind != JsonValueKind.Object)
         {
-            throw new FormatException($"The text is no object: {Form}.");
+            throw new FormatException($"The JSON is not an object: {Form}.");
         }
 
         if (root.EnumerateObject().FirstOrDefault(member => member.Name is not ("if" or "then" or "else")) is { Value.ValueKind: not JsonValueKind.Undefined } other)
         {
-            throw new FormatException($"The transaction has '{Excerpt(other.Name)}'; it takes if, then and else.");
+            throw new FormatException(
+                $"The transaction has the unknown field '{Excerpt(other.Name)}'; "
+                + "the valid fields are if, then and else.");
         }
 
         return new Transaction(
@@ -70,12 +75,13 @@ internal static class TransactionJson
 
     private static ImmutableArray<T> List<T>(JsonElement root, string name, string what, Func<JsonFields, T> read) => !root.TryGetProperty(name, out var list) ? []
         : list.ValueKind == JsonValueKind.Array ? JsonFields.ListOf(list, $"In {name}, {what}", read)
-        : throw new FormatException($"The transaction's {name} is no list: {Form}.");
+        : throw new FormatException($"The transaction's {name} field is not a list: {Form}.");
 
     private static Compare ReadCompare(JsonFields fields)
     {
         fields.MustBeObject();
         fields.MustHaveOnly("a comparison", ["key", "key64", "ifRevision", "ifValue", "ifValue64", "ifAbsent", "ifPresent"]);
-        return new Compare(fields.Key(), BatchOperationJson.Condition(fields) ?? throw fields.Wrong("has no condition; there are ifRevision, ifValue, ifAbsent and ifPresent"));
+        return new Compare(fields.Key(), BatchOperationJson.Condition(fields) ?? throw fields.Wrong(
+            "has no condition; use ifRevision, ifValue, ifAbsent or ifPresent"));
     }
 }

@@ -49,7 +49,7 @@ internal static class WatchJson
             ChangeKind.Put => "put"u8,
             ChangeKind.Deleted => "deleted"u8,
             ChangeKind.Expired => "expired"u8,
-            _ => throw new ArgumentException($"{change.Kind} is no kind of change that HTTP knows", nameof(change)),
+            _ => throw new ArgumentException($"Unknown kind of change: {change.Kind}.", nameof(change)),
         });
         BytesJson.Write(json, Key, Key64, change.Key.Span);
         json.WriteNumber(Revision, change.Revision.Value);

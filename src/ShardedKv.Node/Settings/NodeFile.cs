@@ -36,7 +36,7 @@ public static class NodeFile
         }
         catch (Exception failure) when (failure is HoconParserException or HoconException)
         {
-            throw new NodeSettingsException($"The file {file} is not right: {failure.Message}", failure);
+            throw new NodeSettingsException($"The file {file} is invalid: {failure.Message}", failure);
         }
     }
 
@@ -55,7 +55,8 @@ public static class NodeFile
         }
         catch (Exception failure) when (failure is HoconParserException or HoconException)
         {
-            throw new NodeSettingsException($"'{text}' is not HOCON: {failure.Message}; text with special characters stands in quotes.", failure);
+            throw new NodeSettingsException(
+                $"'{text}' is not HOCON: {failure.Message}; put quotes around text with special characters.", failure);
         }
 
         return line;

@@ -22,10 +22,12 @@ public static class NodeSettingsReader
         RefuseUnknown(file, defaults);
 
         var config = AkkaConfig.From(file.Value.GetObject()).WithFallback(defaults);
-        var name = Text(config, Section + ".node.name", "Give each node a name of its own, such as n1.");
-        var directory = Path.GetFullPath(Text(config, Section + ".node.data-directory", "Name a directory of this node's own."));
+        var name = Text(config, Section + ".node.name", "Give each node a unique name, such as n1.");
+        var directory = Path.GetFullPath(Text(config, Section + ".node.data-directory",
+            "Choose a directory that only this node uses."));
         var http = Http(config);
-        var remotingHost = Text(config, Remoting + "hostname", "Name the address that the other nodes reach this one by.");
+        var remotingHost = Text(config, Remoting + "hostname",
+            "Use the address at which the other nodes can reach this node.");
         var remotingPort = Number(config, Remoting + "port", 1, IPEndPoint.MaxPort);
         RefuseSharedPort(http.EndPoint, remotingHost, remotingPort);
         if (config.GetString(Section + ".node.http-address", "").Length == 0)
@@ -51,10 +53,11 @@ public static class NodeSettingsReader
 
     private static HttpSettings Http(Config config)
     {
-        var host = Text(config, Section + ".http.host", "Name an IP address to listen on.");
+        var host = Text(config, Section + ".http.host", "Choose an IP address to listen on.");
         if (!IPAddress.TryParse(host, out var address))
         {
-            throw new NodeSettingsException($"{Section}.http.host: '{host}' is not an IP address; 0.0.0.0 listens on all.");
+            throw new NodeSettingsException(
+                $"{Section}.http.host: '{host}' is not an IP address; 0.0.0.0 listens on all interfaces.");
         }
 
         return new HttpSettings(
@@ -82,7 +85,8 @@ public static class NodeSettingsReader
         var remoting = remotingHost == "localhost" ? IPAddress.Loopback : IPAddress.TryParse(remotingHost, out var address) ? address : null;
         if (http.Port == remotingPort && (http.Address.Equals(IPAddress.Any) || http.Address.Equals(remoting) || IPAddress.Any.Equals(remoting)))
         {
-            throw new NodeSettingsException($"{Section}.http.port: {http.Port} is {Remoting}port, too; give each a port of its own.");
+            throw new NodeSettingsException(
+                $"{Section}.http.port: {http.Port} is also used by {Remoting}port; choose different ports.");
         }
     }
 
@@ -91,7 +95,8 @@ public static class NodeSettingsReader
     {
         var links = LinkSettings.Read(config);
         return links.Port == 0 || links.Port != httpPort ? config
-            : links.IsPortFixed ? throw new NodeSettingsException($"{LinkSettings.Section}.port: {httpPort} is {Section}.http.port, too; give each a port of its own.")
+            : links.IsPortFixed ? throw new NodeSettingsException(
+                $"{LinkSettings.Section}.port: {httpPort} is also used by {Section}.http.port; choose different ports.")
             : config.WithText($"{LinkSettings.Section}.port", "0");
     }
 
@@ -99,7 +104,7 @@ public static class NodeSettingsReader
     {
         var word = Get(config, path, p => config.GetString(p, ""));
         return LogLevelWord.Read(word)
-            ?? throw new NodeSettingsException($"{path}: must be DEBUG, INFO, WARNING, ERROR or OFF, is '{word}'.");
+            ?? throw new NodeSettingsException($"{path}: must be DEBUG, INFO, WARNING, ERROR or OFF, but is '{word}'.");
     }
 
     /// <summary>A misspelt setting would else be ignored in silence. The SQL journals' sections belong to their plugin, which has settings
@@ -141,10 +146,13 @@ public static class NodeSettingsReader
         }
         catch (Exception failure) when (failure is FormatException or OverflowException or ConfigurationException)
         {
-            throw new NodeSettingsException($"{path}: must be a whole number from {min} to {max}, is '{text}'.", failure);
+            throw new NodeSettingsException(
+                $"{path}: must be a whole number from {min} to {max}, but is '{text}'.", failure);
         }
 
-        return number >= min && number <= max ? number : throw new NodeSettingsException($"{path}: must be {min} to {max}, is {number}.");
+        return number >= min && number <= max
+            ? number
+            : throw new NodeSettingsException($"{path}: must be {min} to {max}, but is {number}.");
     }
 
     private static T Get<T>(Config config, string path, Func<string, T> read)

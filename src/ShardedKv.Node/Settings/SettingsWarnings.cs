@@ -29,12 +29,13 @@ internal static class SettingsWarnings
                 var named = Texts(field.Value).ToHashSet(StringComparer.Ordinal);
                 foreach (var path in SettingsTree.Leaves(akka, key).Where(path => !KnownSettings.All.Has(path) && !IsIn(named, path)))
                 {
-                    yield return $"{path}: nobody reads such a setting{DidYouMean(KnownSettings.All.Nearest(path))}";
+                    yield return $"{path}: "
+                        + $"this setting is unknown and has no effect{DidYouMean(KnownSettings.All.Nearest(path))}";
                 }
             }
             else if (!_sections.Contains(key) && _sections.FirstOrDefault(section => IsMisspelt(key, section)) is { } meant)
             {
-                yield return $"{key}: nobody reads this section{DidYouMean(meant)}";
+                yield return $"{key}: this section is unknown and has no effect{DidYouMean(meant)}";
             }
         }
     }
@@ -73,12 +74,14 @@ internal static class SettingsWarnings
         {
             if (parts[0] == node && parts[1] != address)
             {
-                yield return $"{Nodes} has {node} at {parts[1]}, but {Remoting} has it at {address}: the others look for it where it is not, and the status shows a wrong address. "
-                    + "Give both the same host and port.";
+                yield return $"{Nodes} has {node} at {parts[1]}, but {Remoting} has it at {address}. "
+                    + "The other nodes will connect to the wrong address, and the status will show it. "
+                    + "Use the same host and port in both.";
             }
             else if (parts[0] != node && parts[1] == address)
             {
-                yield return $"{Nodes} has {parts[0]} at {address}, where this node, {node}, listens: give each node an address of its own, and this one its right name.";
+                yield return $"{Nodes} has {parts[0]} at {address}, but this node, {node}, listens there. "
+                    + "Check this node's name, and give each node a different address.";
             }
         }
 

@@ -15,11 +15,11 @@ internal static partial class CommandLineReplies
     /// <summary>The titles of problem documents, which skv prints.</summary>
     private static readonly (string Title, RejectReason Reason)[] Refusals =
     [
-        ("The lock is lost", RejectReason.LockLost),
-        ("The value is no number", RejectReason.NotANumber),
-        ("The sum is beyond 64 bits", RejectReason.NumberRange),
-        ("The value is too large for that", RejectReason.IsObject),
-        ("Keys of several shards", RejectReason.SeveralShards),
+        ("The lock was lost", RejectReason.LockLost),
+        ("The value is not a number", RejectReason.NotANumber),
+        ("The sum does not fit in 64 bits", RejectReason.NumberRange),
+        ("Not supported for large values", RejectReason.IsObject),
+        ("The keys are in different shards", RejectReason.SeveralShards),
     ];
 
     /// <returns>Null: this is no reply to the request.</returns>

@@ -53,7 +53,7 @@ public sealed class ConnectionLimitTests : IAsyncLifetime
         var refused = await (await SendAsync("/v1/watch")).ReadAsync();
 
         Assert.Equal((503, "1"), (refused.Status, refused.Header("Retry-After")));
-        Assert.Contains("as many watches", refused.Body);
+        Assert.Contains("its limit of watches", refused.Body);
         _answer.SetResult(new NotFound());
         Assert.Equal(404, (await (await SendAsync("/v1/kv/a")).ReadAsync()).Status);
     }

@@ -57,21 +57,28 @@ public abstract class BatchEndpointTests(Serving serving)
 
     [Theory]
     [InlineData("", "The text is not JSON")]
-    [InlineData("{}", "The text is no list")]
-    [InlineData("[1]", "Operation 1 is no object but 1.")]
-    [InlineData("""[{"op":"get","key":"k"},{"key":"k"}]""", "Operation 2 has no op; there are get, put,")]
-    [InlineData("""[{"op":"set","key":"k"}]""", "Operation 1 has the op 'set'; there are get, put,")]
+    [InlineData("{}", "The JSON is not a list")]
+    [InlineData("[1]", "Operation 1 must be an object, not 1.")]
+    [InlineData("""[{"op":"get","key":"k"},{"key":"k"}]""", "Operation 2 has no op; the valid ops are get, put,")]
+    [InlineData("""[{"op":"set","key":"k"}]""", "Operation 1 has the unknown op 'set'; the valid ops are get, put,")]
     [InlineData("""[{"op":"get"}]""", "Operation 1 has no key.")]
-    [InlineData("""[{"op":"get","key":""}]""", "Operation 1 has a key of 0 bytes; a key has 1 to 4096.")]
+    [InlineData("""[{"op":"get","key":""}]""", "Operation 1 has a key of 0 bytes; a key must have 1 to 4096 bytes.")]
     [InlineData("""[{"op":"get","key":"k","key64":"aw"}]""", "Operation 1 has both key and key64.")]
     [InlineData("""[{"op":"get","key64":"k$"}]""", "Operation 1 has a key64 that is not base64url")]
-    [InlineData("""[{"op":"get","key":"\ud800"}]""", "A text in it is not Unicode")]
+    [InlineData("""[{"op":"get","key":"\ud800"}]""", "A string in the JSON is not valid Unicode")]
     [InlineData("""[{"op":"put","key":"k"}]""", "Operation 1 has no value.")]
-    [InlineData("""[{"op":"put","key":"k","value":1}]""", "Operation 1 has a value that is no text but 1; put it in quotes.")]
-    [InlineData("""[{"op":"get","key":"k","value":"v"}]""", "Operation 1 has 'value'; get takes key, key64.")]
-    [InlineData("""[{"op":"increment","key":"k","by":1.5}]""", "Operation 1 has a by that is no whole number of 64 bits but 1.5.")]
+    [InlineData(
+        """[{"op":"put","key":"k","value":1}]""",
+        "Operation 1 has an invalid value: it must be a string in quotes, not 1.")]
+    [InlineData(
+        """[{"op":"get","key":"k","value":"v"}]""", "Operation 1 has the unknown field 'value'; get takes key, key64.")]
+    [InlineData(
+        """[{"op":"increment","key":"k","by":1.5}]""",
+        "Operation 1 has an invalid by: it must be a 64-bit integer, not 1.5.")]
     [InlineData("""[{"op":"put","key":"k","value":"v","ifAbsent":true,"ifRevision":1}]""", "Operation 1 has more than one condition.")]
-    [InlineData("""[{"op":"put","key":"k","value":"v","ifAbsent":"yes"}]""", "Operation 1 has a ifAbsent that is neither true nor false")]
+    [InlineData(
+        """[{"op":"put","key":"k","value":"v","ifAbsent":"yes"}]""",
+        "Operation 1 has an invalid ifAbsent: it must be true or false")]
     public async Task What_is_no_batch_is_named_with_its_place(string body, string detail)
     {
         await using var served = await ServedDoor.StartAsync(serving);

@@ -28,28 +28,31 @@ public abstract class ChangeEndpointTests(Serving serving)
         { "join", "{", "The body is not JSON: " },
         { "join", Named + "x", "The body is not JSON: " },
         { "join", "[]", "The body is not a JSON object." },
-        { "join", "{}", "Neither form: join takes either groups, " },
-        { "join", """{"groups":[["n1"]],"count":1,"replicas":3}""", "Both forms at once: " },
-        { "join", """{"groups":[["n1"]],"replicas":3}""", "Both forms at once: " },
-        { "join", """{"groups":[["n1"]],"weight":3}""", "'weight' is not known: " },
+        { "join", "{}", "Required fields are missing: join takes either groups, " },
+        { "join", """{"groups":[["n1"]],"count":1,"replicas":3}""", "The two forms cannot be combined: " },
+        { "join", """{"groups":[["n1"]],"replicas":3}""", "The two forms cannot be combined: " },
+        { "join", """{"groups":[["n1"]],"weight":3}""", "The field 'weight' is unknown: " },
         { "join", """{"groups":[["n1"]],"groups":[["n2"]]}""", "The body is not JSON: " },
-        { "join", """{"groups":["n1"]}""", "a group takes a list, not \"n1\"" },
-        { "join", """{"groups":"n1"}""", "groups takes a list, not " },
-        { "join", """{"groups":[[1]]}""", "A node is a name, not 1" },
-        { "join", """{"groups":[[""]]}""", "A node is a name, not " },
+        { "join", """{"groups":["n1"]}""", "a group must be a list, not \"n1\"" },
+        { "join", """{"groups":"n1"}""", "groups must be a list, not " },
+        { "join", """{"groups":[[1]]}""", "A node must be given by its name, not 1" },
+        { "join", """{"groups":[[""]]}""", "A node must be given by its name, not " },
         { "join", """{"count":2}""", "replicas is missing: " },
-        { "join", """{"count":0,"replicas":3}""", "count takes a whole number from 1, not 0" },
-        { "join", """{"count":1.5,"replicas":3}""", "count takes a whole number from 1, not 1.5" },
+        { "join", """{"count":0,"replicas":3}""", "count must be an integer from 1 to 2147483647, not 0" },
+        { "join", """{"count":1.5,"replicas":3}""", "count must be an integer from 1 to 2147483647, not 1.5" },
         { "leave", "{}", "groups is missing: leave takes groups" },
-        { "leave", """{"groups":["g1"]}""", "a group takes a whole number from 0, not " },
-        { "leave", """{"groups":[-1]}""", "a group takes a whole number from 0, not -1" },
+        { "leave", """{"groups":["g1"]}""", "a group must be an integer from 0 to 2147483647, not " },
+        { "leave", """{"groups":[-1]}""", "a group must be an integer from 0 to 2147483647, not -1" },
         { "move", """{"shard":7}""", "group is missing: move takes shard and group" },
-        { "move", """{"shard":"7","group":2}""", "shard takes a whole number from 0, not " },
-        { "move", """{"shard":7,"group":99999999999}""", "group takes a whole number from 0, not 99999999999" },
-        { "move", """{"shard":7,"group":2,"number":3}""", "'number' is not known: " },
+        { "move", """{"shard":"7","group":2}""", "shard must be an integer from 0 to 2147483647, not " },
+        {
+            "move", """{"shard":7,"group":99999999999}""",
+            "group must be an integer from 0 to 2147483647, not 99999999999"
+        },
+        { "move", """{"shard":7,"group":2,"number":3}""", "The field 'number' is unknown: " },
         { "drain", "{}", "nodes is missing: drain takes nodes" },
-        { "drain", """{"nodes":"n4"}""", "nodes takes a list, not \"n4\"" },
-        { "drain", """{"nodes":[4]}""", "A node is a name, not 4" },
+        { "drain", """{"nodes":"n4"}""", "nodes must be a list, not \"n4\"" },
+        { "drain", """{"nodes":[4]}""", "A node must be given by its name, not 4" },
     };
 
     [Theory]
@@ -107,8 +110,9 @@ public abstract class ChangeEndpointTests(Serving serving)
         Assert.Contains("urn:sharded-kv:problem:refused\"", refused.Body, StringComparison.Ordinal);
         Assert.Equal((503, "1"), (unknown.Status, unknown.Header("Retry-After")));
         Assert.Equal(
-            "No leader of g0 has taken it in time. With the same Idempotency-Key it may be sent again, to any node; without one, see "
-            + $"/v1/controller/operations/{served.Door.Changes[1].Id} before.",
+            "No leader of g0 has taken it in time. It is safe to retry with the same Idempotency-Key, on any node. "
+            + "If the request had none, check "
+            + $"/v1/controller/operations/{served.Door.Changes[1].Id} before you retry.",
             Detail(unknown));
     }
 

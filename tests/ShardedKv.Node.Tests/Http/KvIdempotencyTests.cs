@@ -102,7 +102,10 @@ public abstract class KvIdempotencyTests(Serving serving)
     }
 
     [Theory]
-    [InlineData(Header, "\"the deadline passed. With the same Idempotency-Key it may be sent again, to any node, and is done once.\"")]
+    [InlineData(
+        Header,
+        "\"the deadline passed. It is safe to retry with the same Idempotency-Key, on any node: "
+        + "the write is applied only once.\"")]
     [InlineData("Host: x\r\n", "\"the deadline passed\"")]
     public async Task Where_the_outcome_is_unknown_it_is_said_that_the_key_may_be_sent_again(string header, string detail)
     {

@@ -58,13 +58,17 @@ public abstract class LockEndpointTests(Serving serving)
 
     [Theory]
     [InlineData("", "The text is not JSON")]
-    [InlineData("[]", "Request 1 is no object")]
-    [InlineData("""{"lock":"l"}""", "Request 1 has no op; there are acquire, renew, release and get.")]
-    [InlineData("""{"op":"take","lock":"l"}""", "Request 1 has the op 'take'; there are acquire,")]
-    [InlineData("""{"op":"acquire","holder":"a"}""", "Request 1 has no lock, which is its name.")]
-    [InlineData("""{"op":"acquire","lock":"l"}""", "Request 1 has no holder: ")]
-    [InlineData("""{"op":"release","lock":"l","holder":"a","wait":true}""", "Request 1 has 'wait'; release takes lock, lock64, holder.")]
-    [InlineData("""{"op":"acquire","lock":"l","holder":"a","expiresAfterMs":"5s"}""", "Request 1 has a expiresAfterMs that is no whole number")]
+    [InlineData("[]", "Request 1 must be an object")]
+    [InlineData("""{"lock":"l"}""", "Request 1 has no op; the valid ops are acquire, renew, release and get.")]
+    [InlineData("""{"op":"take","lock":"l"}""", "Request 1 has the unknown op 'take'; the valid ops are acquire,")]
+    [InlineData("""{"op":"acquire","holder":"a"}""", "Request 1 has no lock; set it to the lock's name.")]
+    [InlineData("""{"op":"acquire","lock":"l"}""", "Request 1 has no holder; set it to")]
+    [InlineData(
+        """{"op":"release","lock":"l","holder":"a","wait":true}""",
+        "Request 1 has the unknown field 'wait'; release takes lock, lock64, holder.")]
+    [InlineData(
+        """{"op":"acquire","lock":"l","holder":"a","expiresAfterMs":"5s"}""",
+        "Request 1 has an invalid expiresAfterMs: it must be a 64-bit integer")]
     public async Task What_is_no_request_for_a_lock_says_why(string body, string detail)
     {
         await using var served = await StartAsync();

@@ -48,20 +48,26 @@ public abstract class ManyEndpointTests(Serving serving)
 
         Assert.Equal(200, answer.Status);
         Assert.Contains("{\"revision\":1,\"value\":\"v\",\"expiresInMs\":3000}", answer.Body, StringComparison.Ordinal);
-        Assert.Contains("\"status\":504,\"detail\":\"who knows. With the same Idempotency-Key it may be sent again", answer.Body, StringComparison.Ordinal);
+        Assert.Contains(
+            "\"status\":504,\"detail\":\"who knows. It is safe to retry with the same Idempotency-Key", answer.Body,
+            StringComparison.Ordinal);
         Assert.Contains("\"status\":503,\"detail\":\"nobody\"", answer.Body, StringComparison.Ordinal);
     }
 
     [Theory]
-    [InlineData("get-many", "{}", 400, "The text is no list: keys are a list such as")]
-    [InlineData("get-many", "[1]", 400, "Element 1 is no object but 1.")]
-    [InlineData("get-many", """["a",""]""", 400, "Element 2 has a key of 0 bytes; a key has 1 to 4096.")]
-    [InlineData("get-many", """[{"key":"a","value":"v"}]""", 400, "Element 1 has 'value'; a key takes key, key64.")]
+    [InlineData("get-many", "{}", 400, "The JSON is not a list: the keys must be a list such as")]
+    [InlineData("get-many", "[1]", 400, "Element 1 must be an object, not 1.")]
+    [InlineData("get-many", """["a",""]""", 400, "Element 2 has a key of 0 bytes; a key must have 1 to 4096 bytes.")]
+    [InlineData(
+        "get-many", """[{"key":"a","value":"v"}]""", 400,
+        "Element 1 has the unknown field 'value'; a key takes key, key64.")]
     [InlineData("get-many?op=get", "[]", 400, "/v1/get-many takes timeout, read and max-staleness.")]
     [InlineData("put-many", """[{"key":"a","value":"v"},{"key":"a"}]""", 400, "Put 2 has no value.")]
-    [InlineData("put-many", """[{"op":"put","key":"a","value":"v"}]""", 400, "Put 1 has 'op'; a put takes key, key64, value, value64, expiresAfterMs.")]
-    [InlineData("put-many", """[{"key":"\ud800","value":"v"}]""", 400, "A text in it is not Unicode")]
-    [InlineData("put-many?read=lease", "[]", 400, "/v1/put-many takes timeout alone.")]
+    [InlineData(
+        "put-many", """[{"op":"put","key":"a","value":"v"}]""", 400,
+        "Put 1 has the unknown field 'op'; a put takes key, key64, value, value64, expiresAfterMs.")]
+    [InlineData("put-many", """[{"key":"\ud800","value":"v"}]""", 400, "A string in the JSON is not valid Unicode")]
+    [InlineData("put-many?read=lease", "[]", 400, "/v1/put-many takes only timeout.")]
     public async Task What_is_not_understood_is_named_with_its_place(string target, string body, int status, string detail)
     {
         await using var served = await ServedDoor.StartAsync(serving);

@@ -14,7 +14,7 @@ public class ReadableJsonTests
 
         var answer = await served.AskAsync("GET /v1/kv/k?foo=1 HTTP/1.1\r\nHost: x\r\n\r\n");
 
-        Assert.Contains("\"detail\":\"'foo' is not known;", answer.Body, StringComparison.Ordinal);
+        Assert.Contains("\"detail\":\"'foo' is not a valid parameter;", answer.Body, StringComparison.Ordinal);
     }
 
     /// <summary>A page that shows the text must not run it.</summary>

@@ -75,7 +75,7 @@ public class StandAloneTargetTests
         var long2 = await served.AskAsync($"POST /v1/put-many HTTP/1.1\r\nHost: x\r\nContent-Length: {(2 * PutMany.BytesMax) + 1}\r\n\r\n[");
 
         Assert.Equal((413, 413), (long1.Status, long2.Status));
-        Assert.Contains("at most 16777216 bytes; send less at once", long2.Body, StringComparison.Ordinal);
+        Assert.Contains("at most 16777216 bytes. Split it into smaller requests", long2.Body, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -73,7 +73,7 @@ public abstract class StatusEndpointTests(Serving serving)
         var answer = await served.AskAsync("GET /v1/status HTTP/1.1\r\nHost: x\r\n\r\n");
 
         Assert.Equal((503, "1"), (answer.Status, answer.Header("Retry-After")));
-        Assert.Contains("No status: the node has ended.", answer.Body, StringComparison.Ordinal);
+        Assert.Contains("The status is unavailable: the node has ended.", answer.Body, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -86,6 +86,6 @@ public abstract class StatusEndpointTests(Serving serving)
         var known = await served.AskAsync("GET /v1/status?timeout=700ms HTTP/1.1\r\nHost: x\r\n\r\n");
 
         Assert.Equal((400, 400, 200), (unknown.Status, misplaced.Status, known.Status));
-        Assert.Contains("takes timeout alone", misplaced.Body, StringComparison.Ordinal);
+        Assert.Contains("takes only timeout", misplaced.Body, StringComparison.Ordinal);
     }
 }

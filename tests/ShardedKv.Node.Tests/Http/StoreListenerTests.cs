@@ -33,6 +33,7 @@ public class StoreListenerTests
             new HttpSettings(endPoint, TimeSpan.FromSeconds(1)), new MemoryDoor(), NullLoggerFactory.Instance));
 
         Assert.Equal(
-            $"Port {endPoint.Port} of 127.0.0.1, wanted for HTTP, is in use. Stop what listens there, or choose another port.", failure.Message);
+            $"Port {endPoint.Port} of 127.0.0.1, needed for HTTP, is in use. "
+            + "Stop the process that listens on it, or choose another port.", failure.Message);
     }
 }

@@ -74,13 +74,20 @@ public abstract class TransactionEndpointTests(Serving serving)
 
     [Theory]
     [InlineData("", "The text is not JSON")]
-    [InlineData("[]", "The text is no object: a transaction is an object such as")]
-    [InlineData("""{"when":[]}""", "The transaction has 'when'; it takes if, then and else.")]
-    [InlineData("""{"then":{"op":"get","key":"k"}}""", "The transaction's then is no list")]
-    [InlineData("""{"if":[{"key":"k"}]}""", "In if, comparison 1 has no condition; there are ifRevision, ifValue, ifAbsent and ifPresent.")]
-    [InlineData("""{"if":[{"key":"k","value":"v"}]}""", "In if, comparison 1 has 'value'; a comparison takes key, key64, ifRevision,")]
+    [InlineData("[]", "The JSON is not an object: a transaction must be an object such as")]
+    [InlineData(
+        """{"when":[]}""", "The transaction has the unknown field 'when'; the valid fields are if, then and else.")]
+    [InlineData("""{"then":{"op":"get","key":"k"}}""", "The transaction's then field is not a list")]
+    [InlineData(
+        """{"if":[{"key":"k"}]}""",
+        "In if, comparison 1 has no condition; use ifRevision, ifValue, ifAbsent or ifPresent.")]
+    [InlineData(
+        """{"if":[{"key":"k","value":"v"}]}""",
+        "In if, comparison 1 has the unknown field 'value'; a comparison takes key, key64, ifRevision,")]
     [InlineData("""{"if":[{"key":"k","ifAbsent":true,"ifRevision":1}]}""", "In if, comparison 1 has more than one condition.")]
-    [InlineData("""{"then":[{"op":"get","key":"k"},{"key":"k"}]}""", "In then, operation 2 has no op; there are get, put,")]
+    [InlineData(
+        """{"then":[{"op":"get","key":"k"},{"key":"k"}]}""",
+        "In then, operation 2 has no op; the valid ops are get, put,")]
     [InlineData("""{"else":[{"op":"get"}]}""", "In else, operation 1 has no key.")]
     public async Task What_is_no_transaction_is_named_with_its_place(string body, string detail)
     {

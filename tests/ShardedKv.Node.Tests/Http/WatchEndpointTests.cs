@@ -157,7 +157,7 @@ public abstract class WatchEndpointTests(Serving serving) : IAsyncLifetime
         using var last = await Events.OpenAsync(_served.Address, lastId: again.LastId);
 
         Assert.Equal("compacted", told?.Event);
-        Assert.Contains("List anew what you watch", told?.Data, StringComparison.Ordinal);
+        Assert.Contains("List the watched keys again", told?.Data, StringComparison.Ordinal);
         Assert.Equal(HttpStatusCode.NoContent, last.Response.StatusCode);
     }
 

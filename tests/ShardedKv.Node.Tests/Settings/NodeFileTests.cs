@@ -66,12 +66,24 @@ public sealed class NodeFileTests : IDisposable
     [InlineData("sharded-kv { node { name = n1, data-directory = d }, htttp.port = 1 }", "sharded-kv.htttp.port: there is no such setting; did you mean sharded-kv.http.port?")]
     [InlineData("sharded-kv { node { name = n1, data-directory = d }, port = 1 }", "sharded-kv.port: there is no such setting; did you mean sharded-kv.http.port or sharded-kv.links.port?")]
     [InlineData("sharded-kv { node { name = n1, data-directory = d }, colour = 1 }", "sharded-kv.colour: there is no such setting.")]
-    [InlineData("sharded-kv { node { name = n1, data-directory = d }, http.port = abc }", "sharded-kv.http.port: must be a whole number from 0 to 65535, is 'abc'.")]
-    [InlineData("sharded-kv { node { name = n1, data-directory = d }, http.port = 9080 }", "sharded-kv.http.port: 9080 is akka.remote.dot-netty.tcp.port, too")]
-    [InlineData("sharded-kv { node { name = n1, data-directory = d }, links.port = 8080 }", "sharded-kv.links.port: 8080 is sharded-kv.http.port, too")]
-    [InlineData("sharded-kv.node { name = n1, data-directory = d }, akka.loglevel = loud", "akka.loglevel: must be DEBUG, INFO, WARNING, ERROR or OFF, is 'loud'.")]
-    [InlineData("sharded-kv.node { name = n1, data-directory = d }, akka.stdout-loglevel = 3", "akka.stdout-loglevel: must be DEBUG, INFO, WARNING, ERROR or OFF, is '3'.")]
-    [InlineData("sharded-kv { node { name = n1, data-directory = d }, http.port = 70000 }", "sharded-kv.http.port: must be 0 to 65535, is 70000.")]
+    [InlineData(
+        "sharded-kv { node { name = n1, data-directory = d }, http.port = abc }",
+        "sharded-kv.http.port: must be a whole number from 0 to 65535, but is 'abc'.")]
+    [InlineData(
+        "sharded-kv { node { name = n1, data-directory = d }, http.port = 9080 }",
+        "sharded-kv.http.port: 9080 is also used by akka.remote.dot-netty.tcp.port")]
+    [InlineData(
+        "sharded-kv { node { name = n1, data-directory = d }, links.port = 8080 }",
+        "sharded-kv.links.port: 8080 is also used by sharded-kv.http.port")]
+    [InlineData(
+        "sharded-kv.node { name = n1, data-directory = d }, akka.loglevel = loud",
+        "akka.loglevel: must be DEBUG, INFO, WARNING, ERROR or OFF, but is 'loud'.")]
+    [InlineData(
+        "sharded-kv.node { name = n1, data-directory = d }, akka.stdout-loglevel = 3",
+        "akka.stdout-loglevel: must be DEBUG, INFO, WARNING, ERROR or OFF, but is '3'.")]
+    [InlineData(
+        "sharded-kv { node { name = n1, data-directory = d }, http.port = 70000 }",
+        "sharded-kv.http.port: must be 0 to 65535, but is 70000.")]
     [InlineData("sharded-kv { node { name = n1, data-directory = d }, http.host = home }", "sharded-kv.http.host: 'home' is not an IP address")]
     [InlineData("akka {}", "The file has no section sharded-kv.")]
     public void What_is_wrong_is_named_by_its_path(string text, string message)

@@ -11,11 +11,18 @@ public class SettingsWarningsTests
     private const string Node = "sharded-kv { node { name = n1, data-directory = d }, bootstrap.nodes = [\"n1@127.0.0.1:9080\", \"n2@127.0.0.1:9081\"] }\n";
 
     [Theory]
-    [InlineData("akka.remot.dot-netty.tcp.port = 24090", "akka.remot.dot-netty.tcp.port: nobody reads such a setting; did you mean akka.remote.dot-netty.tcp.port?")]
-    [InlineData("akka.remote.maximum-frame-size = 1MiB", "akka.remote.maximum-frame-size: nobody reads such a setting; did you mean akka.remote.dot-netty.tcp.maximum-frame-size?")]
-    [InlineData("akka.colour = red", "akka.colour: nobody reads such a setting.")]
-    [InlineData("shardedkv.http.port = 1", "shardedkv: nobody reads this section; did you mean sharded-kv?")]
-    [InlineData("aka.loglevel = INFO", "aka: nobody reads this section; did you mean akka?")]
+    [InlineData(
+        "akka.remot.dot-netty.tcp.port = 24090",
+        "akka.remot.dot-netty.tcp.port: this setting is unknown and has no effect; "
+        + "did you mean akka.remote.dot-netty.tcp.port?")]
+    [InlineData(
+        "akka.remote.maximum-frame-size = 1MiB",
+        "akka.remote.maximum-frame-size: this setting is unknown and has no effect; "
+        + "did you mean akka.remote.dot-netty.tcp.maximum-frame-size?")]
+    [InlineData("akka.colour = red", "akka.colour: this setting is unknown and has no effect.")]
+    [InlineData(
+        "shardedkv.http.port = 1", "shardedkv: this section is unknown and has no effect; did you mean sharded-kv?")]
+    [InlineData("aka.loglevel = INFO", "aka: this section is unknown and has no effect; did you mean akka?")]
     public void What_nobody_reads_is_named_with_what_was_probably_meant(string line, string warning) =>
         Assert.Equal(warning, Assert.Single(Warnings(Node + line)));
 
@@ -34,7 +41,9 @@ public class SettingsWarningsTests
     [Theory]
     [InlineData("akka.remote.dot-netty.tcp.port = 24090", "sharded-kv.bootstrap.nodes has n1 at 127.0.0.1:9080, but akka.remote.dot-netty.tcp has it at 127.0.0.1:24090")]
     [InlineData("akka.remote.dot-netty.tcp.hostname = localhost", "sharded-kv.bootstrap.nodes has n1 at 127.0.0.1:9080, but akka.remote.dot-netty.tcp has it at localhost:9080")]
-    [InlineData("sharded-kv.node.name = n4", "sharded-kv.bootstrap.nodes has n1 at 127.0.0.1:9080, where this node, n4, listens")]
+    [InlineData(
+        "sharded-kv.node.name = n4",
+        "sharded-kv.bootstrap.nodes has n1 at 127.0.0.1:9080, but this node, n4, listens there")]
     [InlineData("sharded-kv.bootstrap.nodes = [\"n1@127.0.0.1:9080\", \"n2@h:1\", \"n3@h:1\"]", "sharded-kv.bootstrap.nodes has n2 and n3 at the same address, h:1")]
     public void An_address_that_is_not_the_nodes_is_named(string line, string warning) =>
         Assert.StartsWith(warning, Assert.Single(Warnings(Node + line)), StringComparison.Ordinal);

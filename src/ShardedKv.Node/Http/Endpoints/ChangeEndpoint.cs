@@ -69,7 +69,7 @@ internal sealed class ChangeEndpoint(IClusterOperator cluster)
                 await exchange.ProblemAsync(ControllerProblems.NotKnownTaken(id, unknown.Reason)).ConfigureAwait(false);
                 break;
             default:
-                throw new InvalidOperationException("an answer that this endpoint does not know");
+                throw new InvalidOperationException("Unexpected kind of answer.");
         }
     }
 }

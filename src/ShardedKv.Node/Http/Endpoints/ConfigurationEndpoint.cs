@@ -14,7 +14,8 @@ internal sealed class ConfigurationEndpoint(IClusterOperator cluster)
         }
         else
         {
-            await exchange.ProblemAsync(ReplyProblems.NotServing("This node knows no configuration yet.")).ConfigureAwait(false);
+            await exchange.ProblemAsync(ReplyProblems.NotServing(
+                "This node has not received the cluster's configuration yet.")).ConfigureAwait(false);
         }
     }
 }

@@ -33,7 +33,7 @@ internal static class ConsoleFiles
         ".css" => "text/css; charset=utf-8",
         ".js" => "text/javascript; charset=utf-8",
         ".svg" => "image/svg+xml",
-        var other => throw new InvalidOperationException($"the console has a file of a kind that has no media type here: {other}"),
+        var other => throw new InvalidOperationException($"No media type is known for the console file type {other}."),
     };
 }
 

@@ -27,7 +27,10 @@ internal sealed record JsonForm(
 
         if (await RequestBody.ReadAsync(exchange, TextBytesMax).ConfigureAwait(false) is not { } text)
         {
-            await exchange.ProblemAsync(new Problem(413, "batch-too-large", $"The {Name} is too large", $"The body has at most {TextBytesMax} bytes; send less at once.") { Close = true }).ConfigureAwait(false);
+            await exchange.ProblemAsync(new Problem(
+                413, "batch-too-large", $"The {Name} is too large",
+                $"The body can have at most {TextBytesMax} bytes. Split it into smaller requests.")
+            { Close = true }).ConfigureAwait(false);
             return;
         }
 
@@ -45,7 +48,8 @@ internal sealed record JsonForm(
         }
         catch (FormatException failure)
         {
-            await exchange.ProblemAsync(new Problem(400, Malformed, $"The {Name} is not understood", failure.Message)).ConfigureAwait(false);
+            await exchange.ProblemAsync(new Problem(400, Malformed, $"The {Name} is invalid", failure.Message))
+                .ConfigureAwait(false);
             return;
         }
 

@@ -124,7 +124,7 @@ internal sealed class ObjectTransfer(IKvStore store)
     {
         Rejected { Reason: RejectReason.FeatureLevel } or ReadOnly => ReplyProblems.Of(failure.Reply),
         OutcomeUnknown or { MaySendAgain: true } => new Problem(
-            503, "upload-broken", "The upload broke off", failure.Message)
+            503, "upload-broken", "The upload was interrupted", failure.Message)
         { RetryAfter = TimeSpan.FromSeconds(1) },
         _ => RequestProblems.UploadRefused(failure.Message),
     };

@@ -16,7 +16,8 @@ internal sealed class RecordReader(IClusterOperator cluster, HttpSettings settin
             var known = await cluster.KnownRecordAsync().ConfigureAwait(false);
             if (known is null)
             {
-                await exchange.ProblemAsync(ReplyProblems.NotServing("This node knows nothing of its cluster yet.")).ConfigureAwait(false);
+                await exchange.ProblemAsync(ReplyProblems.NotServing(
+                    "This node has not received the cluster's metadata yet.")).ConfigureAwait(false);
             }
 
             return known;
@@ -30,7 +31,7 @@ internal sealed class RecordReader(IClusterOperator cluster, HttpSettings settin
                 await exchange.ProblemAsync(ControllerProblems.NotConfirmed(not.Reason)).ConfigureAwait(false);
                 return null;
             default:
-                throw new InvalidOperationException("an answer that this endpoint does not know");
+                throw new InvalidOperationException("Unexpected kind of answer.");
         }
     }
 }

@@ -27,20 +27,22 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
     public const int ReadBytes = 64 * 1024;
 
     private static readonly Problem TooManyExports = new(
-        503, "busy", "Busy", $"{ExportsMax} exports run on this node; nothing was done.")
+        503, "busy", "Busy",
+        $"This node is already running its limit of {ExportsMax} exports; nothing was done. Retry later.")
     { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static readonly Problem ShardGone = new(
-        503, "wrong-shard", "The shard is moving", "The shard is not served here now.")
+        503, "wrong-shard", "The shard is moving", "This node does not serve the shard at the moment. Retry later.")
     { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static readonly Problem NobodyKnown = new(
-        503, "no-leader", "No leader", "The shard's group is on other nodes, and none with an HTTP address is known. "
-        + "Ask another node, or set sharded-kv.node.http-address on every node.")
+        503, "no-leader", "No leader",
+        "The shard's group is on other nodes, and none of them has a known HTTP address. "
+        + "Send the request to another node, or set sharded-kv.node.http-address on every node.")
     { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static readonly Problem OtherShard = new(
-        400, "malformed", "Not understood", "The body is of another shard than the path.");
+        400, "malformed", "Invalid request", "The shard in the body does not match the shard in the path.");
 
     private static readonly Problem BodyTooLong = RequestProblems.BodyTooLong(RestoreCodec.BytesCeiling);
 
@@ -53,7 +55,7 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         404, "no-such-shard", "No such shard", $"The newest configuration has no shard {shard.Value}; see /v1/configuration.");
 
     private static Problem Elsewhere(ShardId shard, string address) => new(
-        307, "elsewhere", "Another node leads the shard's group", $"Ask {address}.")
+        307, "elsewhere", "Another node leads the shard's group", $"Send the request to {address}.")
     {
         Location = string.Create(CultureInfo.InvariantCulture, $"{UrlOf(address)}/v1/shards/{shard.Value}/export"),
     };
@@ -90,7 +92,7 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
                 ExportAnswer.Elsewhere { HttpAddress: { } address } => Elsewhere(shard, exchange.Mount?.AddressOf(address) ?? address),
                 ExportAnswer.Elsewhere => NobodyKnown,
                 ExportAnswer.Later later => ReplyProblems.NotServing(later.Reason),
-                _ => throw new InvalidOperationException("an answer that this endpoint does not know"),
+                _ => throw new InvalidOperationException("Unexpected kind of answer."),
             };
             if (refusal.Location is not { } url || !await ExportRelay.TryAsync(exchange, url).ConfigureAwait(false))
             {
@@ -180,7 +182,8 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         }
         catch (CoreFormatException failure)
         {
-            await exchange.ProblemAsync(new Problem(400, "malformed", "Not understood", $"The body is no part of a restore: {failure.Message}."))
+            await exchange.ProblemAsync(new Problem(
+                400, "malformed", "Invalid request", $"The body is not a valid restore message: {failure.Message}."))
                 .ConfigureAwait(false);
             return;
         }

@@ -72,7 +72,8 @@ internal sealed class StatusEndpoint(IStoreDoor door)
         }
         catch (TimeoutException silence)
         {
-            await exchange.ProblemAsync(ReplyProblems.NotServing($"No status: {silence.Message}.")).ConfigureAwait(false);
+            await exchange.ProblemAsync(ReplyProblems.NotServing($"The status is unavailable: {silence.Message}."))
+                .ConfigureAwait(false);
             return;
         }
 
@@ -99,7 +100,7 @@ internal sealed class StatusEndpoint(IStoreDoor door)
                 await exchange.ProblemAsync(ReplyProblems.NotServing(not.Reason)).ConfigureAwait(false);
                 break;
             default:
-                throw new InvalidOperationException("a health that this endpoint does not know");
+                throw new InvalidOperationException("Unexpected health state.");
         }
     }
 }

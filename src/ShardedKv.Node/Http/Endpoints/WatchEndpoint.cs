@@ -13,7 +13,8 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
     /// <summary>How long a stream that goes on waits for a refusal before it says that it has begun: the first change can be hours away.</summary>
     private static readonly TimeSpan RefusalTimeMax = TimeSpan.FromMilliseconds(250);
 
-    private static readonly Problem Stopping = ReplyProblems.NotServing("The node is stopping, and nothing has changed yet. Ask again, another node if you can.");
+    private static readonly Problem Stopping = ReplyProblems.NotServing(
+        "The node is stopping, and there were no changes to report. Retry, on another node if possible.");
 
     private readonly CancellationTokenSource _leaving = new();
 

@@ -19,7 +19,8 @@ internal static class ReplyProblems
 
     public static Problem Compacted { get; } = new(
         410, "compacted", "Changes are missing",
-        "The store does not keep all changes any more that were to come next. List anew what you watch (GET /v1/kv?prefix=...), and go on with since={the Session-Token of its first answer}.");
+        "The store no longer has all changes since this token. List the watched keys again (GET /v1/kv?prefix=...), "
+        + "then watch with since={the Session-Token of the first page}.");
 
     private static Problem ConditionOnAbsent { get; } = new(
         412, "condition-failed", "The condition failed", "The key is absent; nothing was changed.");
@@ -45,10 +46,16 @@ internal static class ReplyProblems
         NotFound => KeyAbsent,
         Core.Requests.Compacted => Compacted,
         Busy busy => new Problem(503, "busy", "Busy", BusyDetail) { RetryAfter = busy.RetryAfter },
-        NotLeader => Later("no-leader", "No leader", "The key's group has no leader that could be reached; this attempt did nothing."),
+        NotLeader => Later(
+            "no-leader", "No leader",
+            "The leader of the key's group cannot be reached; this attempt did nothing. Retry later."),
         WrongShard wrong => Later(
-            "wrong-shard", "The shard is moving", $"The key's shard is not served at {wrong.Number}; this attempt did nothing."),
-        TooStale => Later("too-stale", "Too stale", "No replica as new as the read asks for could be reached."),
+            "wrong-shard", "The shard is moving",
+            $"The key's group does not serve its shard in configuration {wrong.Number.Value}; "
+            + "this attempt did nothing. Retry later."),
+        TooStale => Later(
+            "too-stale", "Too stale",
+            "No reachable replica is recent enough for this read. Retry later, or allow an older value."),
         Unavailable unavailable => Later("unavailable", "Unavailable", unavailable.Reason),
         ReadOnly readOnly => new Problem(507, "read-only", "Writes are refused", readOnly.Reason) { RetryAfter = OperatorTime },
         OutcomeUnknown unknown => Open(unknown.Reason, isIdentified),
@@ -58,28 +65,39 @@ internal static class ReplyProblems
             $"The key is at revision {current.Revision.Value}; nothing was changed.")
         { Current = current },
         TransactionRefused refused => Of(refused.Why, isIdentified).Concerning(refused.Key),
-        Rejected { Reason: RejectReason.FeatureLevel } rejected => new Problem(501, "feature-level", "Not known everywhere yet", rejected.Detail),
+        Rejected { Reason: RejectReason.FeatureLevel } rejected => new Problem(
+            501, "feature-level", "Unsupported until all nodes are upgraded", rejected.Detail),
         Rejected { Reason: RejectReason.KeyBounds } rejected => new Problem(413, "key-too-large", "The key is too large", rejected.Detail),
         Rejected { Reason: RejectReason.ValueBounds } rejected => new Problem(
             413, "value-too-large", "The value is too large", rejected.Detail),
         Rejected { Reason: RejectReason.ShardWritten } rejected => new Problem(409, "shard-written", "The shard was written to", rejected.Detail),
-        Rejected { Reason: RejectReason.NotANumber } rejected => new Problem(409, "not-a-number", "The value is no number", rejected.Detail),
-        Rejected { Reason: RejectReason.LockLost } rejected => new Problem(409, "lock-lost", "The lock is lost", rejected.Detail),
-        Rejected { Reason: RejectReason.IsObject } rejected => new Problem(409, "is-object", "The value is too large for that", rejected.Detail),
-        Rejected { Reason: RejectReason.LockLine } rejected => new Problem(409, "lock-line", "Too many wait for the lock", rejected.Detail),
-        Rejected { Reason: RejectReason.SeveralShards } rejected => new Problem(400, "several-shards", "Keys of several shards", rejected.Detail),
+        Rejected { Reason: RejectReason.NotANumber } rejected => new Problem(
+            409, "not-a-number", "The value is not a number", rejected.Detail),
+        Rejected { Reason: RejectReason.LockLost } rejected => new Problem(
+            409, "lock-lost", "The lock was lost", rejected.Detail),
+        Rejected { Reason: RejectReason.IsObject } rejected => new Problem(
+            409, "is-object", "Not supported for large values", rejected.Detail),
+        Rejected { Reason: RejectReason.LockLine } rejected => new Problem(
+            409, "lock-line", "Too many clients are waiting for the lock", rejected.Detail),
+        Rejected { Reason: RejectReason.SeveralShards } rejected => new Problem(
+            400, "several-shards", "The keys are in different shards", rejected.Detail),
         Rejected { Reason: RejectReason.BatchBounds } rejected => new Problem(413, "batch-too-large", "The batch is too large", rejected.Detail),
-        Rejected { Reason: RejectReason.NumberRange } rejected => new Problem(409, "number-range", "The sum is beyond 64 bits", rejected.Detail),
-        Rejected { Reason: RejectReason.OtherCluster } rejected => new Problem(409, "other-cluster", "A token of another cluster", rejected.Detail),
+        Rejected { Reason: RejectReason.NumberRange } rejected => new Problem(
+            409, "number-range", "The sum does not fit in 64 bits", rejected.Detail),
+        Rejected { Reason: RejectReason.OtherCluster } rejected => new Problem(
+            409, "other-cluster", "The token belongs to another cluster", rejected.Detail),
         Rejected { Reason: RejectReason.RequestIdReused } => new Problem(
-            422, "idempotency-key-reused", "The Idempotency-Key was used for something else",
-            "Another write of this key was asked for under this Idempotency-Key; a new one needs a new one."),
+            422, "idempotency-key-reused", "The Idempotency-Key was used for a different request",
+            "This Idempotency-Key was already used for a different write to this key. "
+            + "Use a new Idempotency-Key for each write."),
         Rejected { Reason: RejectReason.ExpiryBounds } => RequestProblems.MalformedExpiry,
-        Rejected { Reason: RejectReason.Malformed } rejected => new Problem(400, "malformed", "Not understood", rejected.Detail),
+        Rejected { Reason: RejectReason.Malformed } rejected => new Problem(
+            400, "malformed", "Invalid request", rejected.Detail),
 
         // Only a client that numbers its writes is told so, and it has said that it has the answer, or the shard had no room for it.
         Rejected { Reason: RejectReason.SessionWindow } when isIdentified => new Problem(
-            410, "answer-forgotten", "The answer is forgotten", "The write was sent before, and its answer is not kept any more; this attempt did nothing."),
+            410, "answer-forgotten", "The response is no longer available",
+            "This write was sent before, and the store no longer has its response; this attempt did nothing."),
 
         // The session is the region's own. An earlier try under it may have been applied before it was refused.
         Rejected rejected => Open(rejected.Detail, isIdentified),
@@ -88,7 +106,10 @@ internal static class ReplyProblems
 
     private static Problem Open(string reason, bool isIdentified) => new(
         504, "outcome-unknown", "Outcome unknown",
-        isIdentified ? $"{reason.TrimEnd('.')}. With the same Idempotency-Key it may be sent again, to any node, and is done once." : reason);
+        isIdentified
+            ? $"{reason.TrimEnd('.')}. It is safe to retry with the same Idempotency-Key, on any node: "
+                + "the write is applied only once."
+            : reason);
 
     public static Problem NotServing(string reason) => Later("not-ready", "Not ready", reason);
 

@@ -48,6 +48,6 @@ internal static class KeyParameter
         "prefix" => KeyRange.Prefix(key),
         "from" => new KeyRange(key, null),
         "to" => new KeyRange(null, key),
-        _ => throw new ArgumentException($"'{word}' is no bound", nameof(word)),
+        _ => throw new ArgumentException($"'{word}' is not a key parameter.", nameof(word)),
     });
 }

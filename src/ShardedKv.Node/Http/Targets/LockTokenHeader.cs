@@ -13,6 +13,9 @@ internal static class LockTokenHeader
         holding = header.Count == 1 && LockToken.TryParse(header.ToString(), out var token) ? token : null;
         return header.Count == 0 || holding is not null
             ? null
-            : new Rejected(RejectReason.Malformed, "Lock-Token takes one token, as the answer had it that gave the lock: Lock-Token: 17@backup.");
+            : new Rejected(
+                RejectReason.Malformed,
+                "Lock-Token must be a single token as returned when the lock was acquired, "
+                + "such as Lock-Token: 17@backup.");
     }
 }

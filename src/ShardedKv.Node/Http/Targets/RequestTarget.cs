@@ -98,7 +98,7 @@ internal readonly record struct RequestTarget(
 
         // Scrapers and probes add parameters of their own, and nothing here depends on one.
         return query.IsEmpty || resource is Resource.Metrics or Resource.Live or Resource.Ready ? null : new Problem(
-            400, "unknown-parameter", "Unknown query parameter", $"{path} takes no query.");
+            400, "unknown-parameter", "Unknown query parameter", $"{path} takes no query parameters.");
     }
 
     private static Problem? ParseController(ControllerTarget controller, ReadOnlySpan<char> query, out RequestTarget target)
@@ -130,7 +130,8 @@ internal readonly record struct RequestTarget(
         var isRead = resource == Resource.GetMany;
         var known = new KvQuery { Timeout = query.Timeout, Read = isRead ? query.Read : null, StalenessMax = isRead ? query.StalenessMax : null };
         return fault ?? (query == known ? null : new Problem(
-            400, "unknown-parameter", "Unknown query parameter", $"{path} takes {(isRead ? "timeout, read and max-staleness" : "timeout alone")}."));
+            400, "unknown-parameter", "Unknown query parameter",
+            $"{path} takes {(isRead ? "timeout, read and max-staleness" : "only timeout")}."));
     }
 
     private static Problem? ParseKv(ReadOnlySpan<char> keyText, ReadOnlySpan<char> queryText, out RequestTarget target)
