@@ -83,7 +83,7 @@ internal static class CommandLine
         {
             await ErrorOutput.WarnAsync(
                 $"'{word}' is not an option of 'skv {parsed.CommandResult.Command.Name}', "
-                + "so it is taken as an argument. Put -- before it if that is what you mean.").ConfigureAwait(false);
+                + "so it is treated as an argument. Put -- before it if that is what you mean.").ConfigureAwait(false);
         }
 
         using var interruption = OwnSignals.Contains(parsed.CommandResult.Command.Name) ? null : new Interruption();

@@ -49,7 +49,8 @@ public class ClusterTests(ITestOutputHelper output)
         var witness = cluster.Addresses.First(address => address != cluster.AddressOf(busiest));
         await cluster.WaitForAsync(witness, $"{busiest} catches up", status => StatusClient.CaughtUp(status, busiest));
         Assert.NotEqual(killed, cluster.NodeProcessId(busiest));
-        Assert.Contains($"{busiest} ended with code 137; it is started again in 1 s", cluster.Output, StringComparison.Ordinal);
+        Assert.Contains(
+            $"{busiest} ended with code 137; restarting it in 1 s", cluster.Output, StringComparison.Ordinal);
         Assert.Empty(await writers.MissingAsync());
     }
 

@@ -18,8 +18,16 @@ public class StartErrorTests
         var http = await SkvProcess.RunAsync("up", "--nodes", "1", "--data", folder.Sub("a"), "--http-port", $"{port}", "--remote-port", $"{other}");
         var remoting = await SkvProcess.RunAsync("up", "--nodes", "1", "--data", folder.Sub("b"), "--http-port", $"{other}", "--remote-port", $"{port}");
 
-        Assert.Equal((6, $"skv: Port {port} of 127.0.0.1, wanted for HTTP, is in use. Stop what listens there, or choose another port.\n"), (http.Code, http.Error));
-        Assert.Equal((6, $"skv: Port {port} of 127.0.0.1, wanted for remoting, is in use. Stop what listens there, or choose another port.\n"), (remoting.Code, remoting.Error));
+        Assert.Equal(
+            (6,
+                $"skv: Port {port} of 127.0.0.1, needed for HTTP, is in use. "
+                + "Stop the process that listens on it, or choose another port.\n"),
+            (http.Code, http.Error));
+        Assert.Equal(
+            (6,
+                $"skv: Port {port} of 127.0.0.1, needed for remoting, is in use. "
+                + "Stop the process that listens on it, or choose another port.\n"),
+            (remoting.Code, remoting.Error));
     }
 
     [Fact]
@@ -45,7 +53,11 @@ public class StartErrorTests
 
         var (code, _, error) = await SkvProcess.RunAsync("up", "--data", folder.Path);
 
-        Assert.Equal((7, $"skv: The directory {folder.Path} holds files, but no cluster that skv up made. Choose an empty or new directory with --data.\n"), (code, error));
+        Assert.Equal(
+            (7,
+                $"skv: The directory {folder.Path} is not empty and was not created by skv up. "
+                + "Choose an empty or new directory with --data.\n"),
+            (code, error));
     }
 
     [Fact]

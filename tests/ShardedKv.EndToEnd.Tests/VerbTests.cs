@@ -27,7 +27,8 @@ public class VerbTests
         Assert.Equal((0, "6\n", ""), await skv("delete", []));
         Assert.Equal((9, "", "skv: The condition failed: The key is absent; nothing was changed.\n"), await skv("cas", ["b", "--if-revision", "5"]));
         Assert.Equal(
-            (2, "", "skv: Give one of --if-revision, --if-value, --if-value64 and --if-absent.\n"), await skv("cas", ["b", "--if-absent", "--if-revision", "5"]));
+            (2, "", "skv: Give exactly one of --if-revision, --if-value, --if-value64 and --if-absent.\n"),
+            await skv("cas", ["b", "--if-absent", "--if-revision", "5"]));
     }
 
     private static async Task SessionAsync(Func<string, string[], Task<(int Code, string Output, string Error)>> skv)

@@ -19,7 +19,8 @@ internal sealed class BackupDirectory(string path)
         {
             if (File.Exists(full) || (Directory.Exists(full) && Directory.EnumerateFileSystemEntries(full).Any()))
             {
-                throw new TransferException(ExitCode.DataDirectory, $"{full} is there and not empty; name a new directory.");
+                throw new TransferException(
+                    ExitCode.DataDirectory, $"{full} exists and is not empty; choose a new directory.");
             }
 
             Durably.CreateDirectory(full);
@@ -38,7 +39,9 @@ internal sealed class BackupDirectory(string path)
         return File.Exists(directory.ManifestFile)
             ? directory
             : throw new TransferException(
-                ExitCode.Damaged, $"{directory.Path} has no {BackupManifest.FileName}: it is no backup, or one that was broken off.");
+                ExitCode.Damaged,
+                $"{directory.Path} has no {BackupManifest.FileName}: "
+                + "it is not a backup, or the backup was interrupted.");
     }
 
     /// <summary>Calls <paramref name="fill"/> with an empty file, which has its name and its bytes for good when this returns.</summary>

@@ -39,7 +39,7 @@ internal sealed record BackupManifest(
         var end = bytes.Length - SealBytes;
         if (end < 0 || !bytes[end..].SequenceEqual(Encoding.UTF8.GetBytes(SealOf(bytes[..end]))))
         {
-            throw new DamagedBackupException(file, Math.Max(0, end), "its checksum does not fit its bytes");
+            throw new DamagedBackupException(file, Math.Max(0, end), "its checksum does not match its content");
         }
 
         try

@@ -40,7 +40,7 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
         if (missing.Count > 0)
         {
             var parts = new MissingParts(cluster, directory);
-            await ForEachAsync("adding large values that came meanwhile", [.. missing.Select(rows => rows.Key)], async (shard, token) =>
+            await ForEachAsync("adding new large values", [.. missing.Select(rows => rows.Key)], async (shard, token) =>
             {
                 var (file, header) = files[shard.Shard];
                 header = header with { Revision = new Revision(Math.Max(1, header.Revision.Value)) };
@@ -127,7 +127,8 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
         if (header.Cluster.Value != configuration.Cluster || header.Shard.Value != shard.Shard || header.Range != shard.Range)
         {
             throw new TransferException(
-                ExitCode.Unavailable, $"shard {shard.Shard} is not what it was when the backup began: the shard map has changed. Make the backup again.");
+                ExitCode.Unavailable,
+                $"shard {shard.Shard} changed during the backup because the shard map changed. Run the backup again.");
         }
     }
 }

@@ -18,7 +18,8 @@ internal static class BackupVerification
     {
         if (new FileInfo(directory.ManifestFile).Length > BackupManifest.BytesMax)
         {
-            throw new DamagedBackupException(directory.ManifestFile, BackupManifest.BytesMax, "it is longer than any manifest");
+            throw new DamagedBackupException(
+                directory.ManifestFile, BackupManifest.BytesMax, "it is too large to be a manifest");
         }
 
         var bytes = await File.ReadAllBytesAsync(directory.ManifestFile, cancellation).ConfigureAwait(false);
@@ -43,12 +44,12 @@ internal static class BackupVerification
             [.. manifest.Configuration.Shards.Select(shard => new ShardAssignment(shard.Range, new ShardId(shard.Shard), new GroupId(shard.Group)))]);
         if (fault is null && !manifest.Shards.Select(file => file.Shard).Order().SequenceEqual(manifest.Configuration.Shards.Select(shard => shard.Shard).Order()))
         {
-            fault = "the files are not those of the configuration's shards";
+            fault = "its list of files does not match the shards in its configuration";
         }
 
         if (fault is null && manifest.Shards.Any(file => file.File != BackupFile.NameOf(file.Shard)))
         {
-            fault = "a file has another name than its shard's";
+            fault = "a file name does not match its shard";
         }
 
         if (fault is not null)
@@ -99,12 +100,13 @@ internal static class BackupVerification
         if (header.Cluster.Value != manifest.Configuration.Cluster || header.Shard.Value != file.Shard || header.Range != shard.Range
             || header.Revision.Value != file.Revision || sum.Rows != file.Rows || BackupFile.HashOf(sum) != file.Hash)
         {
-            throw new DamagedBackupException(path, 0, "it is whole, but not the file that the manifest names");
+            throw new DamagedBackupException(
+                path, 0, "it is intact, but it is not the file that the manifest describes");
         }
 
         if (Convert.ToHexStringLower(sha.GetHashAndReset()) != file.Sha256)
         {
-            throw new DamagedBackupException(path, 0, "its SHA-256 is not the manifest's");
+            throw new DamagedBackupException(path, 0, "its SHA-256 does not match the manifest");
         }
     }
 

@@ -93,7 +93,10 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     {
         { Reply: Found found } => found,
         { Reply: NotFound } => null,
-        var answer => throw new TransferException(ExitCode.Unavailable, $"the key {key} cannot be had from any node for {patience.TotalSeconds} s: {answer.Problem?.ToString() ?? answer.Reply.ToString()}"),
+        var answer => throw new TransferException(
+            ExitCode.Unavailable,
+            $"the key {key} could not be read from any node within {patience.TotalSeconds} s: "
+            + $"{answer.Problem?.ToString() ?? answer.Reply.ToString()}"),
     };
 
     /// <summary>Waits for a node that is deleting parts of large values, and keeps all nodes from doing so until the

@@ -40,7 +40,7 @@ internal sealed class ExportReader(Stream stream, string name)
             {
                 return await stream.ReadAsync(new byte[1], cancellation).ConfigureAwait(false) == 0
                     ? false
-                    : throw new CoreFormatException("bytes after the trailer");
+                    : throw new CoreFormatException("there is data after the trailer");
             }
 
             await BlockAsync(cancellation).ConfigureAwait(false);
@@ -48,7 +48,7 @@ internal sealed class ExportReader(Stream stream, string name)
         }
         catch (EndOfStreamException)
         {
-            throw new DamagedBackupException(name, Position, "it ends here, before its trailer");
+            throw new DamagedBackupException(name, Position, "it is truncated before its trailer");
         }
         catch (CoreFormatException failure)
         {
@@ -61,7 +61,9 @@ internal sealed class ExportReader(Stream stream, string name)
         var mark = new byte[BackupBlock.FileMark.Length];
         await stream.ReadExactlyAsync(mark, cancellation).ConfigureAwait(false);
         Took(mark, []);
-        return mark.AsSpan().SequenceEqual(BackupBlock.FileMark) ? true : throw new CoreFormatException("it is no exported shard");
+        return mark.AsSpan().SequenceEqual(BackupBlock.FileMark)
+            ? true
+            : throw new CoreFormatException("it is not a shard export");
     }
 
     private async ValueTask BlockAsync(CancellationToken cancellation)

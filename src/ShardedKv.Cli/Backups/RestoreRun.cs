@@ -32,8 +32,9 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         {
             throw new TransferException(
                 ExitCode.Refused,
-                $"the cluster was written to: {written.Count} of its {plans.Length} shards (shard {written[0]} is one) hold more than a new cluster's. "
-                + "Nothing was changed. Restore into a new cluster, or give --overwrite to replace the keys that the backup has.");
+                $"the cluster is not empty: {written.Count} of its {plans.Length} shards (such as shard {written[0]}) "
+                + "have been written to. Nothing was changed. "
+                + "Restore into a new cluster, or use --overwrite to replace the keys that are in the backup.");
         }
 
         // A node may be about to delete the very parts that the restore brings back.
@@ -51,7 +52,8 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         {
             throw new TransferException(
                 ExitCode.Refused,
-                $"the cluster is at feature level {target.FeatureLevel}, and a restore needs {FeatureLevels.Restores}: not every node of it knows restores yet.");
+                $"the cluster is at feature level {target.FeatureLevel}, "
+                + $"and a restore needs level {FeatureLevels.Restores}. Upgrade all nodes first.");
         }
 
         if (backup.KeyBytes > target.Limits.KeyBytesMax || backup.ValueBytes > target.Limits.ValueBytesMax)
@@ -59,7 +61,7 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
             throw new TransferException(
                 ExitCode.Refused,
                 $"the backup has keys of up to {backup.KeyBytes} and values of up to {backup.ValueBytes} bytes; "
-                + $"the cluster takes {target.Limits.KeyBytesMax} and {target.Limits.ValueBytesMax}.");
+                + $"the cluster allows only {target.Limits.KeyBytesMax} and {target.Limits.ValueBytesMax} bytes.");
         }
     }
 

@@ -96,7 +96,8 @@ internal sealed class ShardRestorer(ClusterClient cluster, BackupDirectory backu
             {
                 throw new TransferException(
                     ExitCode.Refused,
-                    $"shard {plan.Target.Shard} has {now} rows of this restore, and had {before}: another restore has begun there since.");
+                    $"shard {plan.Target.Shard} reports {now} rows of this restore after {before} were sent: "
+                    + "another restore has started on that shard.");
             }
 
             // A second run of the same restore may have come in between; then the shard has more than was sent here.

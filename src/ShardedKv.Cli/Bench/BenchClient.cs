@@ -22,7 +22,8 @@ internal sealed class BenchClient(Uri address, IBenchConnection connection, Benc
             {
                 if (attempt == tries)
                 {
-                    throw new BenchException($"The keys could not be filled in before the run: {address} answered '{error}' {tries} times.");
+                    throw new BenchException(
+                        $"The keys could not be written before the run: {address} answered '{error}' {tries} times.");
                 }
 
                 await Task.Delay(FillPause, cancellation).ConfigureAwait(false);

@@ -19,8 +19,9 @@ internal static class CompletionVerb
         shell.AcceptOnlyFromAmong([.. Shells.Keys]);
         var command = new Command(
             "completion",
-            "Print a script that completes skv's command lines. bash: 'source <(skv completion bash)' in ~/.bashrc. zsh: the same with zsh in ~/.zshrc, after compinit. "
-            + "fish: 'skv completion fish > ~/.config/fish/completions/skv.fish'.")
+            "Print a shell completion script. For bash, add 'source <(skv completion bash)' to ~/.bashrc. "
+            + "For zsh, add 'source <(skv completion zsh)' to ~/.zshrc, after compinit. "
+            + "For fish, run 'skv completion fish > ~/.config/fish/completions/skv.fish'.")
         {
             shell,
         };

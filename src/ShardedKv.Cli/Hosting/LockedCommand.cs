@@ -53,7 +53,8 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
                 Task.Delay(grace + GuardDelayMax, CancellationToken.None)).ConfigureAwait(false);
             await guard.EndAsync(TimeSpan.Zero).ConfigureAwait(false);
             await ErrorOutput.LineAsync(
-                "The lock could not be renewed in time, and somebody else may get it; the command is ended.")
+                "The lock could not be renewed in time and another client may acquire it, "
+                + "so the command is being stopped.")
                 .ConfigureAwait(false);
             return (int)ExitCode.LockTaken;
         }

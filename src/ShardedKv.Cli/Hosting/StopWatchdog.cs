@@ -11,7 +11,7 @@ internal sealed class StopWatchdog : IDisposable
     private readonly Timer _timer = new(
         static _ =>
         {
-            Console.Error.WriteLine($"skv: the node did not stop within {StopTimeMax.TotalSeconds} s; it is killed.");
+            Console.Error.WriteLine($"skv: the node did not stop within {StopTimeMax.TotalSeconds} s; killing it.");
             Process.GetCurrentProcess().Kill();
         },
         null, StopTimeMax, Timeout.InfiniteTimeSpan);

@@ -43,13 +43,14 @@ internal sealed class ChangeClient(ClusterHttp cluster)
                     case NodeAnswer.Answered { Status: 202 }:
                         // The same again waits on for it.
                         known = Known.Taken;
-                        return new Verdict<OperationDocument>.Again("it is taken and not done yet");
+                        return new Verdict<OperationDocument>.Again(
+                            "the operation was accepted and is still in progress");
                     case NodeAnswer.Unreachable { IsLasting: true } when known == Known.NotSent && attempt.IsLast:
                         throw new ChangeFailedException(ExitCode.Unavailable, answer.Words);
                     case NodeAnswer.Lost { IsLasting: true } when known != Known.Taken && attempt.IsLast:
                         throw new ChangeFailedException(
                             ExitCode.OutcomeUnknown,
-                            $"{answer.Words} The same command with --key {key} says whether it was done.");
+                            $"{answer.Words} Run the same command with --key {key} to finish it or get its result.");
                     case NodeAnswer.Answered { Problem.Name: "" } when known != Known.NotSent:
                         // Somebody else's refusal of this attempt says nothing about an earlier one.
                         return new Verdict<OperationDocument>.Elsewhere(answer.Words);
@@ -72,9 +73,13 @@ internal sealed class ChangeClient(ClusterHttp cluster)
         var (code, words) = known switch
         {
             Known.NotSent => (ExitCode.Unavailable, "nothing was done"),
-            Known.Sent => (ExitCode.OutcomeUnknown, $"it may or may not be done; the same command with --key {key} says which"),
-            _ => (ExitCode.OutcomeUnknown, $"the cluster has it and goes on; the same command with --key {key} waits for it again"),
+            Known.Sent => (ExitCode.OutcomeUnknown,
+                $"the outcome is unknown; run the same command with --key {key} to finish it or get its result"),
+            _ => (ExitCode.OutcomeUnknown,
+                $"the cluster is still working on it; run the same command with --key {key} to keep waiting"),
         };
-        return new ChangeFailedException(code, string.Create(CultureInfo.InvariantCulture, $"not done within {patience.TotalSeconds} s: {words}. The last word: {said}"));
+        return new ChangeFailedException(code, string.Create(
+            CultureInfo.InvariantCulture,
+            $"not done within {patience.TotalSeconds} s: {words}. Last response: {said}"));
     }
 }

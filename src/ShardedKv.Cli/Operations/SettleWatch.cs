@@ -34,7 +34,7 @@ internal sealed class SettleWatch(StatusReader statuses, ProgressView view, Time
 
                 if (made is { } number)
                 {
-                    var missing = status is null ? "no node gives its status" : awaited.Missing(status, number);
+                    var missing = status is null ? "no node reports its status" : awaited.Missing(status, number);
                     if (missing is null)
                     {
                         return;
@@ -44,7 +44,9 @@ internal sealed class SettleWatch(StatusReader statuses, ProgressView view, Time
                     {
                         throw new ChangeFailedException(
                             ExitCode.Failed,
-                            string.Create(CultureInfo.InvariantCulture, $"configuration {number} is in force, and after {patience.TotalSeconds} s {missing}"));
+                            string.Create(
+                                CultureInfo.InvariantCulture,
+                                $"configuration {number} is in effect, but after {patience.TotalSeconds} s {missing}"));
                     }
                 }
 

@@ -20,7 +20,7 @@ internal static class Settling
     {
         if (status.ConfigurationNumber < number)
         {
-            return $"the node that was asked knows configuration {status.ConfigurationNumber} only";
+            return $"the node that responded is still at configuration {status.ConfigurationNumber}";
         }
 
         var unserved = status.Shards.Where(shard => shard.State != "Serving").Select(shard => $"s{shard.Shard}").ToArray();
@@ -33,17 +33,17 @@ internal static class Settling
         var behind = status.Groups.Where(group => group.Group != 0 && (group.Configuration ?? 0) < number).Select(group => $"g{group.Group}").ToArray();
         if (behind.Length > 0)
         {
-            return $"configuration {number} has not come to {Some(behind)}";
+            return $"configuration {number} has not reached {Some(behind)}";
         }
 
         var frozen = status.Groups.SelectMany(group => group.Frozen.Select(shard => $"s{shard} at g{group.Group}")).ToArray();
         if (frozen.Length > 0)
         {
-            return $"{frozen.Length} shards are still where they were as well: {Some(frozen)}";
+            return $"{frozen.Length} shards have not been removed from their old groups: {Some(frozen)}";
         }
 
         var there = status.Groups.Where(group => leaving.Contains(group.Group)).Select(group => $"g{group.Group}").ToArray();
-        return there.Length > 0 ? $"{Some(there)} is empty and not dissolved yet" : null;
+        return there.Length > 0 ? $"{Some(there)} is empty but not removed yet" : null;
     }
 
     private static string Some(string[] names) => string.Join(", ", names.Take(8)) + (names.Length > 8 ? ", ..." : "");

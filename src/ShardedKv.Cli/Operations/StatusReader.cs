@@ -35,7 +35,7 @@ internal sealed class StatusReader(ClusterHttp cluster)
         }
         catch (JsonException)
         {
-            Failure = "The answer is not a status of the store.";
+            Failure = "The response is not a status report of the store.";
             return null;
         }
     }

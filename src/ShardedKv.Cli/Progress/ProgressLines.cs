@@ -52,7 +52,7 @@ internal sealed class ProgressLines(TextWriter console, TimeProvider time) : Pro
                 var done = unit == "bytes" ? Amount.Of(_done, unit) : _done.ToString(CultureInfo.InvariantCulture);
                 console.WriteLine((_done, _total) switch
                 {
-                    (0, 0) => $"{what}: nothing was to be done",
+                    (0, 0) => $"{what}: nothing to do",
                     (_, 0) => $"{what}: {Amount.Of(_done, unit)} ({Amount.Of(rate, unit)}/s)",
                     _ => $"{what}: {done} of {Amount.Of(_total, unit)} ({Amount.Of(rate, unit)}/s)",
                 });

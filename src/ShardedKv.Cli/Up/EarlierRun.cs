@@ -35,7 +35,8 @@ internal static class EarlierRun
             catch (OperationCanceledException)
             {
                 throw new UpDirectoryException(
-                    $"{plan.Name} of an earlier run still works on {plan.Directory} as process {process.Id}. Stop that process.");
+                    $"{plan.Name} of an earlier run is still using {plan.Directory} as process {process.Id}. "
+                    + "Stop that process.");
             }
         }
     }

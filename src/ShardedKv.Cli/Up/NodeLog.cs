@@ -66,7 +66,8 @@ internal sealed class NodeLog : IDisposable
         _file ??= Open();
         if (_lost > 0)
         {
-            _file.Write(Encoding.UTF8.GetBytes($"({_lost} lines are missing here: the disk refused them)\n"));
+            _file.Write(Encoding.UTF8.GetBytes(
+                $"({_lost} lines are missing here: they could not be written to disk)\n"));
             _lost = 0;
         }
 

@@ -21,12 +21,15 @@ internal sealed record NodePlan(string Name, string Directory, IPEndPoint Http, 
         if (Math.Abs(settings.RemotePort - settings.HttpPort) < count)
         {
             throw new UsageException(
-                $"{count} nodes take the HTTP ports from {settings.HttpPort} and the remoting ports from {settings.RemotePort}: these overlap. Set --remote-port.");
+                $"With {count} nodes, the HTTP ports from {settings.HttpPort} and the remoting ports from "
+                + $"{settings.RemotePort} overlap. Set --remote-port.");
         }
 
         if (Math.Max(settings.HttpPort, settings.RemotePort) + count - 1 > IPEndPoint.MaxPort)
         {
-            throw new UsageException($"{count} nodes do not fit between the first port and {IPEndPoint.MaxPort}. Set --http-port or --remote-port.");
+            throw new UsageException(
+                $"The ports for {count} nodes would exceed {IPEndPoint.MaxPort}. "
+                + "Set a lower --http-port or --remote-port.");
         }
 
         var names = Enumerable.Range(1, count).Select(number => $"n{number}").ToArray();

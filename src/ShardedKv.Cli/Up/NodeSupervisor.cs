@@ -47,7 +47,8 @@ internal sealed class NodeSupervisor(NodePlan plan, IReadOnlyList<string> overri
             }
 
             pause = Stopwatch.GetElapsedTime(started) > SteadyTime ? PauseFirst : pause;
-            await console.WriteLineAsync($"{plan.Name} ended with code {code}; it is started again in {pause.TotalSeconds} s").ConfigureAwait(false);
+            await console.WriteLineAsync($"{plan.Name} ended with code {code}; restarting it in {pause.TotalSeconds} s")
+                .ConfigureAwait(false);
             await Task.Delay(pause, _stop.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             pause = TimeSpan.FromTicks(Math.Min(pause.Ticks * 2, PauseMax.Ticks));
         }
@@ -64,7 +65,8 @@ internal sealed class NodeSupervisor(NodePlan plan, IReadOnlyList<string> overri
 
         if (await Task.WhenAny(running, Task.Delay(StopTimeMax)).ConfigureAwait(false) != running)
         {
-            await console.WriteLineAsync($"{plan.Name} did not stop within {StopTimeMax.TotalSeconds} s; it is killed").ConfigureAwait(false);
+            await console.WriteLineAsync($"{plan.Name} did not stop within {StopTimeMax.TotalSeconds} s; killing it")
+                .ConfigureAwait(false);
             lock (_gate)
             {
                 _process?.Kill();

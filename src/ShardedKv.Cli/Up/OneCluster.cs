@@ -24,8 +24,9 @@ internal static class OneCluster
                 throw new DataDirectoryException(
                     DataDirectoryRefusal.OtherCluster,
                     node.Data,
-                    $"it belongs to cluster {node.Cluster}, that of {found[0].Name} to cluster {found[0].Cluster}",
-                    "Put the directory of this cluster back, or choose another directory with --data");
+                    $"it belongs to cluster {node.Cluster}, "
+                    + $"but the directory of {found[0].Name} belongs to cluster {found[0].Cluster}",
+                    "Restore the node's original directory, or choose another directory with --data");
             }
         }
     }

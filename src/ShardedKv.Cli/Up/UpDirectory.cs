@@ -54,7 +54,8 @@ internal sealed class UpDirectory : IDisposable
         if (!known && Directory.EnumerateFileSystemEntries(path).Any())
         {
             throw new UpDirectoryException(
-                $"The directory {path} holds files, but no cluster that skv up made. Choose an empty or new directory with --data.");
+                $"The directory {path} is not empty and was not created by skv up. "
+                + "Choose an empty or new directory with --data.");
         }
     }
 
@@ -102,7 +103,9 @@ internal sealed class UpDirectory : IDisposable
         }
         catch (FormatException failure)
         {
-            throw new UpDirectoryException($"The file {file} is not what skv up wrote: {failure.Message} Restore it, or choose another directory with --data.");
+            throw new UpDirectoryException(
+                $"The file {file} is damaged or was edited: "
+                + $"{failure.Message} Restore it, or choose another directory with --data.");
         }
     }
 
@@ -111,7 +114,8 @@ internal sealed class UpDirectory : IDisposable
         if (!EqualityComparer<T>.Default.Equals(made, asked))
         {
             throw new UpDirectoryException(
-                $"The cluster in {path} was made with --{what} {made}, which later starts do not change. Leave --{what} out, or choose another directory with --data.");
+                $"The cluster in {path} was created with --{what} {made}, which a later start cannot change. "
+                + $"Omit --{what}, or choose another directory with --data.");
         }
     }
 }

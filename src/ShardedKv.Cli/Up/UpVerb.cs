@@ -16,23 +16,38 @@ internal static class UpVerb
     {
         var data = new Option<string>("--data", "-d")
         {
-            Description = "Directory of the cluster: made when absent, found again at the next start.",
+            Description = "The cluster's data directory. "
+                + "It is created if it does not exist, and reused at the next start.",
             DefaultValueFactory = _ => "./skv-data",
             HelpName = "path",
         };
-        var nodes = WholeNumber.Option<int>("--nodes", "Node processes, 1 to 9 (3 for a new cluster).", 1, 9);
-        var shards = WholeNumber.Option<int>("--shards", "Shards that the key space is cut into, 1 to 4096 (64 for a new cluster).", 1, 4096);
-        var groups = new Option<string?>("--groups") { Description = "Replica groups: a number, or auto for as many as nodes.", HelpName = "n" };
-        var http = WholeNumber.Option<int>("--http-port", $"HTTP port of the first node; the others follow ({HttpPortDefault}).", 1, IPEndPoint.MaxPort, help: "port");
-        var remote = WholeNumber.Option<int>("--remote-port", $"Port of the nodes' own traffic, first node (HTTP port + {RemotePortDistance}).", 1, IPEndPoint.MaxPort, help: "port");
+        var nodes = WholeNumber.Option<int>(
+            "--nodes", "Number of node processes, 1 to 9 (3 for a new cluster).", 1, 9);
+        var shards = WholeNumber.Option<int>(
+            "--shards", "Number of shards, 1 to 4096 (64 for a new cluster).", 1, 4096);
+        var groups = new Option<string?>("--groups")
+        {
+            Description = "Number of replica groups, or auto for one group per node.",
+            HelpName = "n",
+        };
+        var http = WholeNumber.Option<int>(
+            "--http-port",
+            $"HTTP port of the first node; the other nodes use the next ports ({HttpPortDefault} by default).",
+            1, IPEndPoint.MaxPort, help: "port");
+        var remote = WholeNumber.Option<int>(
+            "--remote-port",
+            $"Port of the first node for traffic between nodes (its HTTP port plus {RemotePortDistance} by default).",
+            1, IPEndPoint.MaxPort, help: "port");
         var bind = new Option<string>("--bind")
         {
-            Description = "IP address that HTTP listens on. The interface has no authentication: keep it on loopback or a closed network.",
+            Description = "IP address for HTTP to listen on. "
+                + "The API has no authentication, so use loopback or a private network.",
             DefaultValueFactory = _ => "127.0.0.1",
             HelpName = "address",
         };
         var set = SharedOptions.Set();
-        var command = new Command("up", "Run a cluster on this machine, a process per node, until Ctrl-C or SIGTERM.")
+        var command = new Command(
+            "up", "Run a cluster on this machine, with one process per node, until Ctrl-C or SIGTERM.")
         {
             data, nodes, shards, groups, http, remote, bind, set,
         };
@@ -47,7 +62,9 @@ internal static class UpVerb
                     Groups(arguments.GetValue(groups)),
                     IPAddress.TryParse(arguments.GetValue(bind), out var address)
                         ? address
-                        : throw new UsageException($"--bind '{arguments.GetValue(bind)}' is not an IP address; 0.0.0.0 listens on all."),
+                        : throw new UsageException(
+                            $"--bind '{arguments.GetValue(bind)}' is not an IP address; "
+                            + "0.0.0.0 listens on all interfaces."),
                     httpPort,
                     arguments.GetValue(remote) ?? httpPort + RemotePortDistance,
                     arguments.GetValue(set)!),

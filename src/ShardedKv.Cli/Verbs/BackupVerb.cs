@@ -12,16 +12,19 @@ internal static class BackupVerb
     public static Command Create()
     {
         var connection = new ConnectionOptions();
-        var timeout = SharedOptions.Timeout("How long to keep trying while a shard cannot be had, as during an election.", TransferVerb.PatienceDefault);
+        var timeout = SharedOptions.Timeout(
+            "How long to retry while a shard is unavailable, for example during an election.",
+            TransferVerb.PatienceDefault);
         var output = new Option<string>("--out", "-o")
         {
-            Description = "The directory to make; one that is there has to be empty.",
+            Description = "The directory to write the backup to. It must be new or empty.",
             Required = true,
             HelpName = "path",
         };
         var command = new Command(
             "backup",
-            "Copy every key with its revision to a new directory, while the cluster serves. Every write that was acknowledged before the command began is in it.")
+            "Back up a running cluster to a new directory. The backup has every key with its revision, "
+            + "and includes every write that was acknowledged before the command started.")
         {
             output,
         };
@@ -46,7 +49,9 @@ internal static class BackupVerb
             + $"in {time.GetElapsedTime(began).TotalSeconds:f1} s: backup {manifest.Backup} in {Path.GetFullPath(path)}")).ConfigureAwait(false);
         foreach (var key in run.Incomplete)
         {
-            await ErrorOutput.LineAsync($"The backup lacks parts of the large value of {key}, which was replaced or deleted hours ago while the backup ran. Make it again.")
+            await ErrorOutput.LineAsync(
+                $"The backup is missing parts of the large value of {key}, "
+                + "which was replaced or deleted hours ago while the backup was running. Run the backup again.")
                 .ConfigureAwait(false);
         }
 

@@ -12,8 +12,10 @@ internal static class BatchVerb
         var input = new TextInput("batch", "operations");
         var command = new Command(
             "batch",
-            "Do operations on keys of one shard together, in their order. They are a JSON list such as [{\"op\":\"get\",\"key\":\"owner\"},{\"op\":\"put\",\"key\":\"owner\",\"value\":\"dave\"}]; "
-            + "the ops are get, put, append, increment, puthash, expire and delete. Prints a list of their replies. Exit code 0 when all are done, else that of the first that is not.");
+            "Run several operations on keys of one shard, in order and in one step. The input is a JSON list such as "
+            + "[{\"op\":\"get\",\"key\":\"owner\"},{\"op\":\"put\",\"key\":\"owner\",\"value\":\"dave\"}]. "
+            + "The ops are get, put, append, increment, puthash, expire and delete. Prints a list of their replies. "
+            + "Exits with 0 if all succeed, and otherwise with the code of the first that failed.");
         verb.AddTo(command);
         input.AddTo(command);
         command.SetAction(async (arguments, cancellation) =>

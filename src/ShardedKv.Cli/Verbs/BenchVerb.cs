@@ -11,14 +11,19 @@ internal static class BenchVerb
     public static Command Create()
     {
         var connection = new ConnectionOptions(withProxy: false);
-        var clients = Number("--clients", 64, 1, 100_000, "Connections, each with one request under way; spread over all addresses.");
-        var op = Choice("--op", "put", ["put", "get", "mixed"], "What the clients do; get and mixed put the keys there first.");
-        var value = Number("--value", 256, 0, 1 << 20, "Bytes of a value.");
-        var keys = Number("--keys", 10_000, 1, int.MaxValue, "How many different keys; each request picks one at random.");
-        var seconds = Number("--seconds", 10, 1, 86_400, "Length of the measurement.");
-        var warmup = Number("--warmup", 2, 0, 86_400, "Seconds before the measurement that do not count.");
-        var target = Choice("--target", "skv", ["skv", "etcd"], "etcd: through its HTTP gateway (v3 API).");
-        var json = new Option<bool>("--json") { Description = "Print the figures as JSON." };
+        var clients = Number(
+            "--clients", 64, 1, 100_000,
+            "Number of connections, spread over all addresses. Each has one request in flight.");
+        var op = Choice("--op", "put", ["put", "get", "mixed"],
+            "The operation to measure; get and mixed write the keys first.");
+        var value = Number("--value", 256, 0, 1 << 20, "Size of each value in bytes.");
+        var keys = Number(
+            "--keys", 10_000, 1, int.MaxValue, "Number of distinct keys; each request picks one at random.");
+        var seconds = Number("--seconds", 10, 1, 86_400, "Duration of the measurement in seconds.");
+        var warmup = Number("--warmup", 2, 0, 86_400, "Seconds of warm-up before the measurement starts.");
+        var target = Choice("--target", "skv", ["skv", "etcd"],
+            "The system to measure. etcd is called through its HTTP gateway (v3 API).");
+        var json = new Option<bool>("--json") { Description = "Print the results as JSON." };
         var command = new Command("bench", "Measure throughput and latency. It writes keys named bench-0000000000 and so on: use a test cluster.")
         {
             clients, op, value, keys, seconds, warmup, target, json,

@@ -13,25 +13,33 @@ namespace ShardedKv.Cli.Verbs;
 internal sealed class ChangeVerb
 {
     /// <summary>Ends every description.</summary>
-    public const string Codes = " Exit codes: 0 done, 1 done and shards are still on their way after --timeout, 3 refused, 4 nothing was done, 5 it may be done, or goes on.";
+    public const string Codes =
+        " Exit codes: 0 done; 1 done, but data was still moving after --timeout; 3 refused; 4 nothing was done; "
+        + "5 the outcome is unknown, or the change is still in progress.";
 
     private readonly ConnectionOptions _connection = new();
 
-    private readonly Option<bool> _json = new("--json") { Description = "Print the answer as the node gave it, as JSON." };
+    private readonly Option<bool> _json = new("--json") { Description = "Print the node's response as JSON." };
 
     private readonly Option<bool> _wait;
 
     private readonly Option<string> _timeout = SharedOptions.Timeout(
-        "How long to wait; with --wait, as long again for the data to arrive. The cluster finishes what it has begun, also after that.", "5m");
+        "How long to wait for the change. With --wait, skv then waits as long again for the data to move. "
+        + "A timeout does not cancel the change.",
+        "5m");
 
     private readonly Option<string?> _key = new("--key", "--idempotency-key")
     {
-        Description = "A name for this change. Run again with the same name, the command changes nothing new and prints the first run's answer. Random by default.",
+        Description = "Idempotency key for this change. Repeating the command with the same key makes no second change "
+            + "and prints the first result. Random by default.",
         HelpName = "text",
     };
 
     /// <param name="wait">What --wait waits for.</param>
-    public ChangeVerb(string wait) => _wait = new("--wait", "-w") { Description = $"Show progress, and end only when {wait}." };
+    public ChangeVerb(string wait) => _wait = new("--wait", "-w")
+    {
+        Description = $"Show progress and wait until {wait}.",
+    };
 
     public void AddTo(Command command)
     {
@@ -66,7 +74,9 @@ internal sealed class ChangeVerb
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            await ErrorOutput.LineAsync($"Interrupted: the cluster finishes what it has begun. The same command with --key {key} says what became of it.")
+            await ErrorOutput.LineAsync(
+                "Interrupted. The cluster finishes the change if it has started it. "
+                + $"Run the same command with --key {key} to get the result.")
                 .ConfigureAwait(false);
             return (int)ExitCode.OutcomeUnknown;
         }
@@ -84,7 +94,8 @@ internal sealed class ChangeVerb
         ParseResult arguments, ChangeClient client, OperationBody body, string key, TimeSpan patience, CancellationToken cancellation)
     {
         var document = await client.RunAsync(body, key, patience, cancellation).ConfigureAwait(false);
-        var number = document.Number ?? throw new ChangeFailedException(ExitCode.Failed, "the node's answer has no number");
+        var number = document.Number ?? throw new ChangeFailedException(
+            ExitCode.Failed, "the node's response has no configuration number");
         await Output.LineAsync(arguments.GetValue(_json)
             ? Encoding.UTF8.GetString(OperationJson.Write(document))
             : number.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);

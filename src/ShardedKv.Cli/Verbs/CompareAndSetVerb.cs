@@ -12,11 +12,24 @@ internal static class CompareAndSetVerb
     public static Command Create()
     {
         var (verb, value, expiry) = (new StoreVerb(new WriteOptions()), new ValueInput(), new ExpiryOption());
-        var revision = WholeNumber.Option<long>("--if-revision", "The key was last written at this revision, as put or 'get --with-revision' printed it.", min: 0);
-        var expected = new Option<string?>("--if-value") { Description = "The key has this value, as UTF-8 text.", HelpName = "text" };
-        var expected64 = new Option<string?>("--if-value64") { Description = "The key has this value, given in base64url.", HelpName = "base64url" };
-        var absent = new Option<bool>("--if-absent") { Description = "The key is absent." };
-        var command = new Command("cas", "Compare and set: set a key's value if a condition holds; prints its new revision. Exit code 9 when it does not hold.");
+        var revision = WholeNumber.Option<long>(
+            "--if-revision",
+            "Write only if the key is at this revision, as printed by put or 'get --with-revision'.", min: 0);
+        var expected = new Option<string?>("--if-value")
+        {
+            Description = "Write only if the key has this value, given as UTF-8 text.",
+            HelpName = "text",
+        };
+        var expected64 = new Option<string?>("--if-value64")
+        {
+            Description = "Write only if the key has this value, given in base64url.",
+            HelpName = "base64url",
+        };
+        var absent = new Option<bool>("--if-absent") { Description = "Write only if the key does not exist." };
+        var command = new Command(
+            "cas",
+            "Compare and set: set a key's value if a condition holds. Prints the new revision. "
+            + "Exit code 9 if the condition fails.");
         verb.AddTo(command);
         value.AddTo(command);
         command.Options.Add(revision);
@@ -52,6 +65,7 @@ internal static class CompareAndSetVerb
                 ? new IfValue(Base64Url.DecodeFromChars(text))
                 : throw new UsageException($"'{text}' is not base64url."),
             (null, null, null, true) => new IfAbsent(),
-            _ => throw new UsageException("Give one of --if-revision, --if-value, --if-value64 and --if-absent."),
+            _ => throw new UsageException(
+                "Give exactly one of --if-revision, --if-value, --if-value64 and --if-absent."),
         };
 }

@@ -15,14 +15,16 @@ internal sealed class ConnectionOptions(bool withProxy = true)
 
     private readonly Option<string[]> _address = new("--address", "-a")
     {
-        Description = $"Nodes to ask, as 'skv nodes' lists them: host:port, or an http or https URL with the store's path prefix. Several are given with commas or repeated. When one cannot answer, the next is asked. Without it: {Variable}.",
+        Description = "Addresses of the nodes to contact, as 'skv nodes' lists them. "
+            + "Each is host:port, or an http or https URL with the store's path prefix. Separate several with commas "
+            + $"or repeat the option; if one fails, skv tries the next. Can also be set in {Variable}.",
         DefaultValueFactory = _ => [FromEnvironment() ?? AddressDefault],
         HelpName = "host:port",
     };
 
     private readonly Option<string?> _proxy = new("--proxy")
     {
-        Description = "Reach the nodes through this HTTP proxy. Without it they are reached directly, whatever HTTP_PROXY says.",
+        Description = "Connect through this HTTP proxy. By default skv connects directly and ignores HTTP_PROXY.",
         HelpName = "http://host:port",
     };
 

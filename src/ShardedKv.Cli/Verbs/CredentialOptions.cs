@@ -13,15 +13,15 @@ internal sealed class CredentialOptions
 
     private readonly Option<string[]> _header = new("--header")
     {
-        Description = "Add a header to every request, such as 'Authorization: Bearer ...'. May be repeated. "
-            + $"Without it: the lines of {HeadersVariable}, which other users cannot see in the list of processes.",
+        Description = "Add a header to every request, such as 'Authorization: Bearer ...'. May be repeated. Can also "
+            + $"be set in {HeadersVariable}, one header per line, which keeps secrets out of the process list.",
         HelpName = "name: value",
     };
 
     private readonly Option<string?> _authority = new("--cacert")
     {
         Description = "For https, trust the root certificates in this PEM file instead of the system's. "
-            + $"Without it: {AuthorityVariable}.",
+            + $"Can also be set in {AuthorityVariable}.",
         HelpName = "file",
     };
 

@@ -9,12 +9,17 @@ internal static class DrainVerb
 {
     public static Command Create()
     {
-        var verb = new ChangeVerb("nothing is left on the nodes");
-        var nodes = new Argument<string[]>("nodes") { Description = "The nodes, such as n4 n5.", Arity = ArgumentArity.OneOrMore };
+        var verb = new ChangeVerb("the nodes hold no more replicas");
+        var nodes = new Argument<string[]>("nodes")
+        {
+            Description = "The nodes to drain, such as n4 n5.",
+            Arity = ArgumentArity.OneOrMore,
+        };
         var command = new Command(
             "drain",
-            "Move everything away from nodes while the cluster serves, and take the nodes out of it; then they can be stopped. Prints the number of the last shard map. "
-            + "Of nodes that were drained before, it is done at once." + ChangeVerb.Codes)
+            "Move all data off nodes and remove them from the cluster, so that they can be stopped. "
+            + "The cluster keeps serving requests. Prints the number of the latest shard map. "
+            + "Returns at once for nodes that are already drained." + ChangeVerb.Codes)
         {
             nodes,
         };

@@ -9,7 +9,8 @@ internal static class DurationOption
 
     /// <exception cref="UsageException">It is not of that form, is zero, or more than a day.</exception>
     public static TimeSpan Read(string name, string text, ExitCode refusal = ExitCode.Usage) => Read(text, PatienceMax)
-        ?? throw new UsageException($"{name} takes a whole number with its unit, such as 500ms, 30s or 5m, and not '{text}'.", refusal);
+        ?? throw new UsageException(
+            $"{name} takes a whole number with a unit, such as 500ms, 30s or 5m, not '{text}'.", refusal);
 
     /// <returns>Null: it is not of that form, is zero, or more than that.</returns>
     public static TimeSpan? Read(string text, TimeSpan max)

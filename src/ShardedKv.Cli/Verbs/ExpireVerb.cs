@@ -11,8 +11,15 @@ internal static class ExpireVerb
     public static Command Create()
     {
         var verb = new StoreVerb(new WriteOptions());
-        var after = new Argument<string>("after") { Description = $"The time after which the key is deleted, such as 30s, 10m, 12h or 7d; '{Never}': it stays." };
-        var command = new Command("expire", "Say anew how long a key stays, whatever its value; prints its new revision. Exit code 1 when the key is absent.");
+        var after = new Argument<string>("after")
+        {
+            Description = "The time after which the key is deleted, such as 30s, 10m, 12h or 7d. "
+                + $"'{Never}' removes the TTL.",
+        };
+        var command = new Command(
+            "expire",
+            "Set or remove a key's time to live (TTL) without changing its value. Prints the new revision. "
+            + "Exit code 1 if the key is absent.");
         verb.AddTo(command);
         command.Arguments.Add(after);
         command.SetAction((arguments, cancellation) =>

@@ -8,7 +8,8 @@ internal sealed class ExpiryOption
 {
     private readonly Option<string?> _after = new("--expires-after")
     {
-        Description = "Delete the key after this time, such as 30s, 10m, 12h or 7d. Without it the key stays, also when it was to expire before.",
+        Description = "Delete the key after this time, such as 30s, 10m, 12h or 7d. "
+            + "Without this option the key never expires, even if it had a TTL before.",
         HelpName = "time",
     };
 
@@ -20,5 +21,6 @@ internal sealed class ExpiryOption
 
     /// <exception cref="UsageException">It is no such time.</exception>
     public static TimeSpan Read(string name, string text) => DurationOption.Read(text, ExpiryBounds.Max)
-        ?? throw new UsageException($"{name} takes a whole number with its unit, from 1ms to 36525d, such as 30s, 10m, 12h or 7d, and not '{text}'.");
+        ?? throw new UsageException(
+            $"{name} takes a whole number with a unit, from 1ms to 36525d, such as 30s, 10m, 12h or 7d, not '{text}'.");
 }

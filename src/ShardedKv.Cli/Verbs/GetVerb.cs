@@ -12,21 +12,31 @@ internal static class GetVerb
         var (verb, read) = (new StoreVerb(write: null), new ReadOptions());
         var revision = new Option<bool>("--with-revision")
         {
-            Description = "Print the revision first, on a line of its own, then the value: what 'cas --if-revision' takes.",
+            Description = "Print the revision on its own line before the value, for use with 'cas --if-revision'.",
         };
         var expiry = new Option<bool>("--with-expiry")
         {
-            Description = "Print how long the key stays on a line of its own before the value, such as 599980ms, or 'never'; after the revision, with that.",
+            Description = "Print the remaining TTL on its own line before the value, such as 599980ms or 'never'. "
+                + "With --with-revision, the revision comes first.",
         };
-        var more = new Argument<string[]>("more") { Description = "Further keys. All are printed as 'scan' does then: a key, a tab and its value on each line.", Arity = ArgumentArity.ZeroOrMore };
+        var more = new Argument<string[]>("more")
+        {
+            Description = "More keys to read. With several keys, each output line has a key, "
+                + "a tab and its value, as in 'scan'.",
+            Arity = ArgumentArity.ZeroOrMore,
+        };
         var output = new Option<string?>("--output", "-o")
         {
-            Description = "Write the value to this path. A file is replaced once the whole value is there, and "
-                + "keeps its mode. Symbolic links are followed; pipes and devices are written to.",
+            Description = "Write the value to this path. "
+                + "An existing file is replaced only after the whole value has arrived, and keeps its mode. "
+                + "Symbolic links are followed; pipes and devices are written to directly.",
             HelpName = "path",
         };
         var json = new Option<bool>("--json") { Description = "Print each key as a line of JSON, as 'scan --json' does." };
-        var command = new Command("get", "Print a key's value, byte for byte. Exit code 1 when the key is absent. Of several keys, those that are there are printed, and the code is that of the first other one.");
+        var command = new Command(
+            "get",
+            "Print a key's value, byte for byte. Exit code 1 if the key is absent. "
+            + "With several keys, prints those that were found and exits with the code of the first that was not.");
         verb.AddTo(command);
         read.AddTo(command);
         command.Options.Add(revision);
@@ -59,12 +69,14 @@ internal static class GetVerb
         {
             if (arguments.GetValue(output) is not null)
             {
-                throw new UsageException("--output is for one key's value.");
+                throw new UsageException("--output works only for a single key, without --json.");
             }
 
             if (arguments.GetValue(revision) || arguments.GetValue(expiry))
             {
-                throw new UsageException("--with-revision and --with-expiry are for one key's value; --json has the revisions of several.");
+                throw new UsageException(
+                    "--with-revision and --with-expiry work only for a single key, without --json. "
+                    + "The output of --json already includes revisions.");
             }
 
             var keys = verb.KeysOf(arguments, arguments.GetValue(more) ?? []);

@@ -13,12 +13,12 @@ internal static class HealthVerb
     public static Command Create()
     {
         var connection = new ConnectionOptions();
-        var timeout = SharedOptions.Timeout("How long to wait for an answer of the cluster, and then of each node.", "5s");
+        var timeout = SharedOptions.Timeout("How long to wait for the cluster's status, and then for each node.", "5s");
         var command = new Command(
             "health",
-            "Tell whether the cluster serves. Exit codes: 0 every shard is served, every node is ready and every copy is whole; 1 every shard is served, and a node or a copy is missing, "
-            + "or a disk is full; "
-            + "4 a shard is not served, or no node answers.");
+            "Check the health of the cluster. Exit codes: "
+            + "0 all shards are served, all nodes are ready and all replicas are complete; 1 all shards are served, "
+            + "but a node or a replica is missing or a disk is full; 4 a shard is not served, or no node responds.");
         connection.AddTo(command);
         command.Options.Add(timeout);
         command.SetAction((arguments, cancellation) =>

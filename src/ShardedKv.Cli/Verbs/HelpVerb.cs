@@ -9,7 +9,7 @@ internal static class HelpVerb
     {
         var verb = new Argument<string?>("verb")
         {
-            Description = "Whose options to show; without it, all verbs.",
+            Description = "The verb to show help for. By default all verbs are listed.",
             Arity = ArgumentArity.ZeroOrOne,
 
             // Else all that complete it stand there, in a column as wide.

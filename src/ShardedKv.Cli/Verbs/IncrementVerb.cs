@@ -11,11 +11,12 @@ internal static class IncrementVerb
         var verb = new StoreVerb(new WriteOptions());
         var by = new Argument<long?>("by")
         {
-            Description = "The number to add, 1 by default; a negative one is subtracted.",
+            Description = "The number to add, 1 by default. Use a negative number to subtract.",
             Arity = ArgumentArity.ZeroOrOne,
             CustomParser = result => WholeNumber.Read(result, "increment", long.MinValue, long.MaxValue),
         };
-        var command = new Command("increment", "Add to a key's value, which is a whole number; prints the sum. An absent key counts as 0.");
+        var command = new Command(
+            "increment", "Add to a key's integer value and print the sum. An absent key counts as 0.");
         verb.AddTo(command);
         command.Arguments.Add(by);
         command.SetAction((arguments, cancellation) => verb.RunAsync(

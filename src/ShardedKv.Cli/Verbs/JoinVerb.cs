@@ -12,17 +12,21 @@ internal static class JoinVerb
 
     public static Command Create()
     {
-        var verb = new ChangeVerb("every shard is served by its new group, and gone from the old one");
+        var verb = new ChangeVerb("all shards have moved to their new groups and are removed from the old ones");
         var nodes = new Option<string[]>("--nodes", "-n")
         {
-            Description = "Form a group with a replica on each of these nodes; the first is to lead it. Repeat it for more groups.",
+            Description = "Create a group with a replica on each of these nodes. "
+                + "The first node is the preferred leader. Repeat the option for more groups.",
             HelpName = "n1,n2,n3",
         };
-        var count = WholeNumber.Option<int>("--count", "Form this many groups, on nodes that the cluster chooses.", min: 1);
-        var replicas = WholeNumber.Option<int>("--replicas", $"With --count: replicas of each group ({ReplicasDefault}).", min: 1);
+        var count = WholeNumber.Option<int>(
+            "--count", "Create this many groups, on nodes that the cluster chooses.", min: 1);
+        var replicas = WholeNumber.Option<int>(
+            "--replicas", $"With --count, the number of replicas per group ({ReplicasDefault} by default).", min: 1);
         var command = new Command(
             "join",
-            "Add groups of replicas and give them their share of the shards, while the cluster serves. Prints the number of the new shard map." + ChangeVerb.Codes)
+            "Add replica groups and move a share of the shards to them. The cluster keeps serving requests. "
+            + "Prints the number of the new shard map." + ChangeVerb.Codes)
         {
             nodes, count, replicas,
         };

@@ -9,11 +9,16 @@ internal static class LeaveVerb
 {
     public static Command Create()
     {
-        var verb = new ChangeVerb("every shard is served by its new group and these groups are gone");
-        var groups = new Argument<string[]>("groups") { Description = "The groups, such as g1 g2.", Arity = ArgumentArity.OneOrMore };
+        var verb = new ChangeVerb("all shards have moved to their new groups and these groups are removed");
+        var groups = new Argument<string[]>("groups")
+        {
+            Description = "The groups to remove, such as g1 g2.",
+            Arity = ArgumentArity.OneOrMore,
+        };
         var command = new Command(
             "leave",
-            "Give the shards of groups to the others and dissolve the groups, while the cluster serves. Prints the number of the new shard map." + ChangeVerb.Codes)
+            "Remove replica groups and move their shards to the remaining groups. The cluster keeps serving requests. "
+            + "Prints the number of the new shard map." + ChangeVerb.Codes)
         {
             groups,
         };

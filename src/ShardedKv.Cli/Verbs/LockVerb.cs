@@ -9,23 +9,41 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary><c>skv lock NAME -- COMMAND</c>: runs a command while it holds a lock; without a command, says who has it.</summary>
 internal sealed class LockVerb
 {
-    private readonly Argument<string> _name = new("name") { Description = "The lock's name, as UTF-8 text. A key of the same name is something else." };
+    private readonly Argument<string> _name = new("name")
+    {
+        Description = "The lock's name, as UTF-8 text. A lock is unrelated to a key of the same name.",
+    };
+
     private readonly Argument<string[]> _command = new("command")
     {
-        Description = "After --: what to run, with its arguments. It finds the lock's token in SKV_LOCK_TOKEN. Without it: print who has the lock.",
+        Description = "The command to run and its arguments, after --. It receives the fencing token in "
+            + "SKV_LOCK_TOKEN. Without a command, skv prints the lock's current holder.",
         Arity = ArgumentArity.ZeroOrMore,
     };
 
     private readonly Option<string> _for = new("--for")
     {
-        Description = "How long the lock outlasts this machine, if it fails. It is renewed in a third of that.",
+        Description = "The lock's time to live (TTL). If this machine fails, the lock is released after this time. "
+            + "skv renews the lock every third of the TTL.",
         DefaultValueFactory = _ => "15s",
         HelpName = "duration",
     };
 
-    private readonly Option<string?> _wait = new("--wait") { Description = "Give up when the lock does not come within this time, with exit code 14. Without it: wait for as long as it takes.", HelpName = "duration" };
-    private readonly Option<bool> _try = new("--no-wait") { Description = "Do not wait at all." };
-    private readonly Option<string> _timeout = SharedOptions.Timeout("How long to ask one node after the other who has the lock, before it waits.");
+    private readonly Option<string?> _wait = new("--wait")
+    {
+        Description = "Give up with exit code 14 if the lock is not acquired within this time. "
+            + "By default skv waits indefinitely.",
+        HelpName = "duration",
+    };
+
+    private readonly Option<bool> _try = new("--no-wait")
+    {
+        Description = "Exit at once with code 14 if another client holds the lock.",
+    };
+
+    private readonly Option<string> _timeout = SharedOptions.Timeout(
+        "How long to retry the first request, trying each node in turn. "
+        + "This does not limit the wait for the lock; see --wait.");
     private readonly ConnectionOptions _connection = new();
 
     public static Command Create() => new LockVerb().Command();
@@ -34,9 +52,10 @@ internal sealed class LockVerb
     {
         var command = new Command(
             "lock",
-            "Run a command while holding a lock, as in: skv lock nightly -- ./report.sh. Whoever waits gets it in the order of arrival. "
-            + "If skv is killed, the command and its child processes are ended. Exits with the command's code, "
-            + "or with 14 if skv could not get the lock, or lost it and ended the command.")
+            "Run a command while holding a lock. Example: skv lock nightly -- ./report.sh. "
+            + "Waiting clients get the lock in order of arrival. "
+            + "If skv is killed, the command and its child processes are stopped. Exits with the command's exit code, "
+            + "or with 14 if skv could not acquire the lock, or lost it and stopped the command.")
         {
             _name, _command, _for, _wait, _try, _timeout,
         };
@@ -62,7 +81,7 @@ internal sealed class LockVerb
             var held = await GetAsync(client, name, lasts, patience, signals.Interrupted).ConfigureAwait(false);
             if (held is null)
             {
-                await ErrorOutput.LineAsync($"Somebody else has the lock {name}.").ConfigureAwait(false);
+                await ErrorOutput.LineAsync($"Another client holds the lock {name}.").ConfigureAwait(false);
                 return (int)ExitCode.LockTaken;
             }
 

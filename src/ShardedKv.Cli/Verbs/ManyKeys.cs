@@ -31,7 +31,7 @@ internal static class ManyKeys
 
         if (failed.Length > NamedMax)
         {
-            await ErrorOutput.LineAsync($"and {failed.Length - NamedMax} keys more").ConfigureAwait(false);
+            await ErrorOutput.LineAsync($"and {failed.Length - NamedMax} more keys").ConfigureAwait(false);
         }
 
         return failed.Length == 0 ? ExitCode.Ok : StoreVerb.Code(failed[0].Reply);
@@ -49,7 +49,7 @@ internal static class ManyKeys
         OutcomeUnknown unknown => unknown.Reason,
         ReadOnly readOnly => readOnly.Reason,
         Rejected rejected => rejected.Detail,
-        Busy => "The cluster is busy; nothing was done.",
+        Busy => "The cluster is busy; nothing was done. Try again later.",
         _ => "Nothing was done.",
     };
 }

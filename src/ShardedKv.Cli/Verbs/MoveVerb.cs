@@ -10,12 +10,13 @@ internal static class MoveVerb
 {
     public static Command Create()
     {
-        var verb = new ChangeVerb("the shard is served by its new group, and gone from the old one");
+        var verb = new ChangeVerb("the shard has moved to its new group and is removed from the old one");
         var shard = new Argument<string>("shard") { Description = "The shard, such as s7." };
-        var group = new Argument<string>("group") { Description = "The group that gets it, such as g2." };
+        var group = new Argument<string>("group") { Description = "The destination group, such as g2." };
         var command = new Command(
             "move",
-            "Move a shard to a group, where it stays until the next join or leave, while the cluster serves. Prints the number of the new shard map." + ChangeVerb.Codes)
+            "Move a shard to another group. It stays there until the next join or leave. "
+            + "The cluster keeps serving requests. Prints the number of the new shard map." + ChangeVerb.Codes)
         {
             shard, group,
         };

@@ -22,8 +22,15 @@ internal static class NodeVerb
             HelpName = "path",
         };
         var set = SharedOptions.Set();
-        var check = new Option<bool>("--check") { Description = "Only read the file and check its settings. Nothing is started; exit code 8 when one is wrong." };
-        var supervised = new Option<bool>(SupervisedOption) { Description = "End when standard input ends.", Hidden = true };
+        var check = new Option<bool>("--check")
+        {
+            Description = "Check the settings without starting the node. Exit code 8 if a setting is invalid.",
+        };
+        var supervised = new Option<bool>(SupervisedOption)
+        {
+            Description = "Stop when standard input is closed.",
+            Hidden = true,
+        };
         var command = new Command("node", "Run one node from a HOCON file until Ctrl-C or SIGTERM.") { config, set, check, supervised };
         command.SetAction((arguments, _) => arguments.GetValue(check)
             ? CheckAsync(arguments.GetValue(config)!, arguments.GetValue(set)!)

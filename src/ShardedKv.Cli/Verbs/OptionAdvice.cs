@@ -36,7 +36,8 @@ internal static class OptionAdvice
         yield return $"'{name}' has no option '{option}'. {Instead(option, verb, root)}".TrimEnd();
         if (verb.Arguments.Count > 0)
         {
-            yield return "If it is meant as an argument, put -- before it. Everything after -- is taken as it stands.";
+            yield return "If it is meant as an argument, put -- before it. "
+                + "Everything after -- is treated as an argument.";
         }
     }
 

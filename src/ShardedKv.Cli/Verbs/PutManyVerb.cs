@@ -12,9 +12,15 @@ internal sealed class PutManyVerb
     private const int PutsMax = 2000;
     private const int BytesMax = PutMany.BytesMax / 4;
 
-    private readonly Option<string?> _file = new("--file", "-f") { Description = "Read the rows from this file. Without it: from standard input.", HelpName = "path" };
+    private readonly Option<string?> _file = new("--file", "-f")
+    {
+        Description = "Read the rows from this file instead of standard input.",
+        HelpName = "path",
+    };
+
     private readonly ConnectionOptions _connection = new();
-    private readonly Option<string> _timeout = SharedOptions.Timeout("How long to try each part, at one node after the other; it is done once.");
+    private readonly Option<string> _timeout = SharedOptions.Timeout(
+        "How long to retry each chunk of rows, trying each node in turn. Retries never apply a write twice.");
     private readonly WriteOptions _write = new();
 
     public static Command Create()
@@ -22,8 +28,10 @@ internal sealed class PutManyVerb
         var verb = new PutManyVerb();
         var command = new Command(
             "put-many",
-            "Set many keys; prints how many. Each is a line of JSON such as {\"key\":\"owner\",\"value\":\"dave\"}, as 'skv scan --json' prints them, or an element of one JSON list; key64 and "
-            + "value64 take base64url, expiresAfterMs a time. Exit code 0 when all are set, else that of the first that is not; the lines behind its part are left.")
+            "Set many keys from JSON rows and print how many were set. The input is a JSON list, "
+            + "or one row per line as 'skv scan --json' prints them, such as {\"key\":\"owner\",\"value\":\"dave\"}. "
+            + "Use key64 and value64 for base64url, and expiresAfterMs for a TTL. Rows are sent in chunks. "
+            + "If a row fails, skv exits with that row's code and does not send the remaining chunks.")
         {
             verb._file,
         };
@@ -48,7 +56,8 @@ internal sealed class PutManyVerb
                 if (code != ExitCode.Ok)
                 {
                     await ErrorOutput.LineAsync(
-                        $"{set} keys before are set. The same command with --idempotency-key {name} goes on, and sets nothing twice within the hour.").ConfigureAwait(false);
+                        $"The first {set} keys were set. To continue, run the same command with --idempotency-key "
+                        + $"{name}; within an hour, no key is set twice.").ConfigureAwait(false);
                     return (int)code;
                 }
 
@@ -57,7 +66,7 @@ internal sealed class PutManyVerb
         }
         catch (UsageException fault) when (set > 0)
         {
-            throw new UsageException($"{fault.Message} {set} keys before are set.", fault.Code);
+            throw new UsageException($"{fault.Message} The first {set} keys were set.", fault.Code);
         }
 
         await Output.LineAsync(set.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);

@@ -11,12 +11,21 @@ internal sealed class PutVerb
     private readonly StoreVerb _verb = new(new WriteOptions());
     private readonly ValueInput _value = new();
     private readonly ExpiryOption _expiry = new();
-    private readonly Argument<string[]> _more = new("more") { Description = "Further keys, each with its value behind it.", Arity = ArgumentArity.ZeroOrMore };
+
+    private readonly Argument<string[]> _more = new("more")
+    {
+        Description = "More keys, each followed by its value.",
+        Arity = ArgumentArity.ZeroOrMore,
+    };
 
     public static Command Create()
     {
         var verb = new PutVerb();
-        var command = new Command("put", "Set a key's value; prints its new revision. A file may have any size: run again, an upload that broke off goes on. Several keys are given as KEY VALUE KEY VALUE, those of a file to 'put-many'.");
+        var command = new Command(
+            "put",
+            "Set a key's value and print its new revision. "
+            + "A file can have any size; run the command again to resume an interrupted upload. "
+            + "To set several keys, give KEY VALUE KEY VALUE, or use 'put-many' to read them from a file.");
         verb._verb.AddTo(command);
         verb._value.AddTo(command);
         command.Arguments.Add(verb._more);
@@ -44,7 +53,7 @@ internal sealed class PutVerb
 
         if (more[^1] is [var alone])
         {
-            throw new UsageException($"The key '{alone}' has no value: several keys are given as KEY VALUE KEY VALUE.");
+            throw new UsageException($"The key '{alone}' has no value. To set several keys, give KEY VALUE KEY VALUE.");
         }
 
         var keys = _verb.KeysOf(arguments, more.Select(pair => pair[0]));

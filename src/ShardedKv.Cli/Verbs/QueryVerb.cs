@@ -13,17 +13,25 @@ internal static class QueryVerb
         var verb = new ReportVerb();
         var number = new Argument<long?>("number")
         {
-            Description = "The shard map's number, as join, leave, move and drain print it; without it, the latest.",
+            Description = "The shard map's number, as printed by join, leave, move and drain. "
+                + "By default the latest is shown.",
             Arity = ArgumentArity.ZeroOrOne,
             CustomParser = result => WholeNumber.Read(result, "query", 0, long.MaxValue),
         };
         var read = new Option<string?>("--read")
         {
-            Description = "linearizable (the default): the latest that the cluster has published. eventual: what the node knows, also while the cluster has no majority.",
+            Description = "The read tier. linearizable (the default) reads the cluster's latest state. "
+                + "eventual reads the node's local copy, which also works without a quorum.",
             HelpName = "tier",
         };
         read.CompletionSources.Add("linearizable", "eventual");
-        var command = new Command("query", "Show a shard map (a 'configuration'): which group has which shard. Exit code 1 when there is none of that number.") { number, read };
+        var command = new Command(
+            "query",
+            "Show a shard map (a 'configuration'), which assigns each shard to a group. "
+            + "Exit code 1 if there is no map with that number.")
+        {
+            number, read,
+        };
         verb.AddTo(command);
         command.SetAction((arguments, cancellation) => verb.RunAsync(
             arguments, Target(arguments.GetValue(number), arguments.GetValue(read)), body => (Table(QueryJson.Read(body.Span)), ExitCode.Ok), cancellation));

@@ -10,14 +10,15 @@ internal sealed class ReadOptions
 
     private readonly Option<string?> _read = new("--read")
     {
-        Description = "How new the value must be. linearizable (the default): the newest there is. lease: the same, faster where the cluster allows it. session: no older than what "
-            + "--token has seen. bounded: at most --max-staleness old. eventual: whatever the nearest replica has.",
+        Description = "How recent the value must be. linearizable (the default): the latest value. lease: the latest "
+            + "value, read faster if the cluster has leases enabled. session: at least as recent as --token. "
+            + "bounded: at most --max-staleness old. eventual: whatever the nearest replica has.",
         HelpName = "tier",
     };
 
     private readonly Option<string?> _staleness = new("--max-staleness")
     {
-        Description = "With --read bounded: how old the answer may be at most, such as 500ms or 5s.",
+        Description = "With --read bounded, the maximum age of the value, such as 500ms or 5s.",
         HelpName = "duration",
     };
 
@@ -33,7 +34,7 @@ internal sealed class ReadOptions
     {
         ("bounded", { } text) => ReadTier.Bounded(DurationOption.Read("--max-staleness", text, ExitCode.Refused)),
         ("bounded", null) => throw Refused("--read bounded needs --max-staleness, such as --max-staleness 5s."),
-        (_, not null) => throw Refused("--max-staleness goes with --read bounded only."),
+        (_, not null) => throw Refused("--max-staleness requires --read bounded."),
         (null or "linearizable", _) => ReadTier.Linearizable,
         ("lease", _) => ReadTier.Lease,
 

@@ -10,12 +10,20 @@ internal static class RepairVerb
 {
     public static Command Create()
     {
-        var directory = new Argument<string>("data-directory") { Description = "The data directory of the node, which must not run; or the log's own." };
-        var check = new Option<bool>("--check", "--dry-run") { Description = "Only read everything and say what is damaged, and what a repair would do. Nothing is changed. Exit code 1: there is something to repair." };
+        var directory = new Argument<string>("data-directory")
+        {
+            Description = "The node's data directory, or the directory of its log. The node must be stopped.",
+        };
+        var check = new Option<bool>("--check", "--dry-run")
+        {
+            Description = "Report damage and what a repair would do, without changing anything. "
+                + "Exit code 1 if a repair is needed.",
+        };
         var command = new Command(
             "repair",
-            "Check a node's journal and stores, and let it start again after a failed sync. Check the disk first. A damaged store is withdrawn: the "
-            + "replica fetches another from its group at the next start. Damage to the log is reported and left as it is, exit code 7.")
+            "Check and repair a stopped node's journal and stores. This lets the node start again after a failed disk "
+            + "sync; check the disk first. A damaged store is marked as unusable, and the replica fetches a new copy "
+            + "from its group at the next start. Damage to the log is reported with exit code 7, but not repaired.")
         {
             directory, check,
         };
@@ -31,7 +39,9 @@ internal static class RepairVerb
         var isNode = Directory.Exists(Path.Combine(directory, "stores"));
         if (!SegmentedLog.Exists(log) && !isNode)
         {
-            await ErrorOutput.LineAsync($"'{directory}' is no node's data directory, and there is no segmented log in it.").ConfigureAwait(false);
+            await ErrorOutput.LineAsync(
+                $"'{directory}' is not a node's data directory and does not contain a segmented log.")
+                .ConfigureAwait(false);
             return (int)ExitCode.DataDirectory;
         }
 

@@ -8,8 +8,9 @@ namespace ShardedKv.Cli.Verbs;
 internal sealed class ReportVerb
 {
     private readonly ConnectionOptions _connection = new();
-    private readonly Option<string> _timeout = SharedOptions.Timeout("How long to ask one node after the other for an answer.");
-    private readonly Option<bool> _json = new("--json") { Description = "Print it as the node gave it, as JSON." };
+    private readonly Option<string> _timeout = SharedOptions.Timeout(
+        "How long to wait for a response, trying each node in turn.");
+    private readonly Option<bool> _json = new("--json") { Description = "Print the node's response as JSON." };
 
     public void AddTo(Command command)
     {

@@ -11,7 +11,9 @@ internal static class RestoreVerb
     public static Command Create()
     {
         var connection = new ConnectionOptions();
-        var timeout = SharedOptions.Timeout("How long to keep trying while a shard cannot be had, as during an election.", TransferVerb.PatienceDefault);
+        var timeout = SharedOptions.Timeout(
+            "How long to retry while a shard is unavailable, for example during an election.",
+            TransferVerb.PatienceDefault);
         var input = new Option<string>("--from")
         {
             Description = "The backup's directory.",
@@ -20,13 +22,19 @@ internal static class RestoreVerb
         };
         var overwrite = new Option<bool>("--overwrite")
         {
-            Description = "Also into a cluster that was written to: keys that the backup has get its values and revisions, others stay.",
+            Description = "Allow restoring into a cluster that has been written to. "
+                + "Keys in the backup get the backup's values and revisions; other keys are kept.",
         };
-        var check = new Option<bool>("--check", "--dry-run") { Description = "Only read the whole backup and verify every byte. No cluster is asked." };
+        var check = new Option<bool>("--check", "--dry-run")
+        {
+            Description = "Verify the whole backup without restoring it. No cluster is contacted.",
+        };
         var command = new Command(
             "restore",
-            "Verify a backup, load it into a running cluster of any number of shards, and compare. After an interruption the same command goes on where it was. "
-            + "Exit code 10 when the backup is damaged: nothing was written then.")
+            "Restore a backup into a running cluster. "
+            + "skv verifies the backup, loads it, and compares the cluster with it. "
+            + "The cluster can have any number of shards. Run the same command again to resume an interrupted restore. "
+            + "Exit code 10 means that the backup is damaged and nothing was written.")
         {
             input, check, overwrite,
         };

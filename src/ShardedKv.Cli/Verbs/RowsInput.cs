@@ -21,7 +21,8 @@ internal sealed class RowsInput(string? file)
     {
         if (file is null && !Console.IsInputRedirected)
         {
-            await ErrorOutput.LineAsync("reading rows from the terminal; they end with Ctrl-D.").ConfigureAwait(false);
+            await ErrorOutput.LineAsync("reading rows from the terminal; press Ctrl-D to finish.")
+                .ConfigureAwait(false);
         }
 
         using var reader = Open();
@@ -60,7 +61,7 @@ internal sealed class RowsInput(string? file)
     }
 
     private static UsageException Unreadable(Exception failure) => new(failure is DecoderFallbackException
-        ? "The rows are no text in UTF-8, nor in UTF-16 with a mark in front. Values that are no text go into value64, in base64url."
+        ? "The rows must be UTF-8, or UTF-16 with a byte order mark. Put binary values in value64, as base64url."
         : $"The rows cannot be read: {failure.Message}");
 
     private StreamReader Open()
@@ -85,7 +86,10 @@ internal sealed class RowsInput(string? file)
             _read = default;
             if (text.Length > ManyJson.PutsTextBytesMax)
             {
-                throw new UsageException($"The list is too long: it has at most {ManyJson.PutsTextBytesMax} bytes. Rows on lines of their own, without a list around them, may be as many as you like.", ExitCode.Refused);
+                throw new UsageException(
+                    $"The list is too long: the limit is {ManyJson.PutsTextBytesMax} bytes. "
+                    + "For larger input, write one row per line without a list around them.",
+                    ExitCode.Refused);
             }
         }
 
@@ -110,7 +114,8 @@ internal sealed class RowsInput(string? file)
 
             if (line.Length > LineLettersMax)
             {
-                throw new UsageException($"Line {number} is too long: it has more than {LineLettersMax} letters.", ExitCode.Refused);
+                throw new UsageException(
+                    $"Line {number} is too long: the limit is {LineLettersMax} characters.", ExitCode.Refused);
             }
         }
 

@@ -12,33 +12,57 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary><c>skv scan</c> and <c>skv keys</c>: keys in their order, a part in memory and the next one on its way, whatever the size of the store.</summary>
 internal sealed class ScanVerb
 {
-    private readonly Argument<string?> _prefix = new("prefix") { Description = "Only keys that begin so; without it, all.", Arity = ArgumentArity.ZeroOrOne };
+    private readonly Argument<string?> _prefix = new("prefix")
+    {
+        Description = "Only keys with this prefix. By default all keys are listed.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
     private readonly Option<bool> _key64 = new("--key64") { Description = "Prefix, --from and --to are given in base64url (RFC 4648 §5)." };
-    private readonly Option<string?> _from = new("--from") { Description = "Only this key and those behind it.", HelpName = "key" };
+
+    private readonly Option<string?> _from = new("--from")
+    {
+        Description = "Only this key and those after it.",
+        HelpName = "key",
+    };
+
     private readonly Option<string?> _to = new("--to") { Description = "Only keys before this one.", HelpName = "key" };
-    private readonly Option<long?> _limit = WholeNumber.Option<long>("--limit", "Show so many at most.", 1);
-    private readonly Option<bool> _descending = new("--descending") { Description = "From the last key to the first." };
+    private readonly Option<long?> _limit = WholeNumber.Option<long>("--limit", "Print at most this many keys.", 1);
+
+    private readonly Option<bool> _descending = new("--descending")
+    {
+        Description = "List the keys in descending order.",
+    };
+
     private readonly Option<bool> _keys = new("--keys") { Description = "Print keys only, as 'skv keys' does." };
     private readonly Option<bool> _count = new("--count") { Description = "Print how many keys there are." };
 
     private readonly Option<bool> _json = new("--json")
     {
-        Description = "Print each row as a line of JSON, which 'skv put-many' reads. key64 and value64 are base64url, "
-            + "for bytes that are not text; expiresAfterMs is the time that a key has left.",
+        Description = "Print each row as a line of JSON that 'skv put-many' can read. "
+            + "Binary data is in key64 and value64, as base64url; expiresAfterMs is the key's remaining TTL.",
     };
 
-    private readonly Option<bool> _raw = new("--raw") { Description = "Print bytes as they are, to a file or another program." };
+    private readonly Option<bool> _raw = new("--raw")
+    {
+        Description = "Print bytes without escaping. The output must go to a file or a pipe.",
+    };
+
     private readonly ConnectionOptions _connection = new();
-    private readonly Option<string> _timeout = SharedOptions.Timeout("How long to ask one node after the other for each part.");
+    private readonly Option<string> _timeout = SharedOptions.Timeout(
+        "How long to wait for each page of results, trying each node in turn.");
     private readonly ReadOptions _read = new();
     private readonly SessionOptions _session = new();
 
     public static Command Create() => new ScanVerb().Create(
         "scan",
-        "Print keys and their values in order: a key, a tab and its value on each line. Backslashes, control characters and bytes that are not text are escaped as \\n or \\xff. "
-        + "Of a large value the length is printed, with --json and --raw its head: 'skv get' reads the value.");
+        "Print keys and their values in key order. Each line has a key, a tab and its value. "
+        + "Backslashes, control characters and binary data are escaped, as in \\n or \\xff. For a large value only the "
+        + "length is printed, or with --json and --raw a description of its parts; "
+        + "use 'skv get' to read the value.");
 
-    public static Command Keys() => new ScanVerb().Create("keys", "Print keys in order, one on each line: 'scan --keys'.");
+    public static Command Keys() => new ScanVerb().Create(
+        "keys", "Print keys in order, one per line. Same as 'scan --keys'.");
 
     private Command Create(string name, string description)
     {
@@ -107,8 +131,10 @@ internal sealed class ScanVerb
 
     private Func<Scanned, ScanContent, ReadOnlyMemory<byte>> PrinterOf(ParseResult arguments) => (arguments.GetValue(_json), arguments.GetValue(_raw)) switch
     {
-        (true, true) => throw new UsageException("--json and --raw are two forms: give one."),
-        (_, true) when !Console.IsOutputRedirected => throw new UsageException("--raw prints what a terminal could obey: send it to a file or a program."),
+        (true, true) => throw new UsageException("--json and --raw cannot be combined."),
+        (_, true) when !Console.IsOutputRedirected => throw new UsageException(
+            "--raw can print control sequences that a terminal would execute. "
+            + "Redirect the output to a file or a pipe."),
         (true, _) => static (scanned, content) => PrintableText.OfJson(ScanJson.Lines(scanned, content)),
         (_, var isRaw) => (part, content) => Lines(part, content, isRaw),
     };

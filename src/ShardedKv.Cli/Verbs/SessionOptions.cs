@@ -9,13 +9,15 @@ internal sealed class SessionOptions
 {
     private readonly Option<string?> _token = new("--token")
     {
-        Description = "Continue a session: the token that the command before printed with --show-token. 'get --read session' then shows nothing older than that command saw.",
+        Description = "Continue a session with the token that an earlier command printed with --show-token. "
+            + "'get --read session' then returns nothing older than what that command saw.",
         HelpName = "token",
     };
 
     private readonly Option<bool> _show = new("--show-token")
     {
-        Description = "Print 'token: ...' to standard error, for --token of the next command.",
+        Description = "Print the session token to standard error for the next command's --token. "
+            + "The line is 'token: ...'.",
     };
 
     public void AddTo(Command command)
@@ -30,7 +32,8 @@ internal sealed class SessionOptions
     {
         null => null,
         { } text when SessionToken.TryParse(text, out _) => text,
-        { } text => throw new UsageException($"'{text}' is not a token as --show-token prints it."),
+        { } text => throw new UsageException(
+            $"'{text}' is not a valid session token. Use one printed by --show-token."),
     };
 
     public async Task ShowAsync(ParseResult arguments, KvAnswer answer)

@@ -8,7 +8,10 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary>Options and arguments that several verbs take, and how their values are read.</summary>
 internal static class SharedOptions
 {
-    public static Argument<string> Key() => new("key") { Description = "The key, as UTF-8 text. After -- it may begin with a dash." };
+    public static Argument<string> Key() => new("key")
+    {
+        Description = "The key, as UTF-8 text. If it begins with a dash, put -- before it.",
+    };
 
     public static Option<bool> Key64() => new("--key64")
     {
@@ -24,7 +27,7 @@ internal static class SharedOptions
 
     public static Option<string[]> Set() => new("--set", "-s")
     {
-        Description = "A setting that overrides the file's, such as sharded-kv.request.deadline=5s. May be repeated.",
+        Description = "Override a setting, such as sharded-kv.request.deadline=5s. May be repeated.",
         DefaultValueFactory = _ => [],
         HelpName = "path=value",
     };
@@ -45,10 +48,12 @@ internal static class SharedOptions
         }
 
         var bytes = base64 ? Base64Url.DecodeFromChars(text) : Encoding.UTF8.GetBytes(text);
-        return bytes.Length == 0 ? throw new UsageException("The key is empty; it has at least one byte.")
+        return bytes.Length == 0 ? throw new UsageException("The key is empty; a key must have at least one byte.")
             : Core.Keys.Key.TryOf(bytes, out var key) ? key
 
             // Scripts know it as the node's refusal.
-            : throw new UsageException($"The key is too large: a key has at most {Core.Keys.Key.BytesMax} bytes, this one has {bytes.Length}.", ExitCode.Refused);
+            : throw new UsageException(
+                $"The key is too large: it has {bytes.Length} bytes, and the limit is {Core.Keys.Key.BytesMax}.",
+                ExitCode.Refused);
     }
 }

@@ -9,16 +9,25 @@ internal static class StatusVerb
 {
     public static Command Create() => Create(
         "status",
-        "Show nodes, groups with their leaders, and shards. Exit code 4 when a shard is not served: its group has no leader, or does not answer.",
+        "Show the nodes, the groups with their leaders, and the shards. "
+        + "Exit code 4 if a shard is not served because its group has no leader or does not respond.",
         status => (StatusTable.Of(status), Serving.IsWhole(status) ? ExitCode.Ok : ExitCode.Unavailable),
         json: null);
 
-    public static Command Nodes() => Part("nodes", "Show the nodes with their addresses, and whether they answer.", StatusTable.Nodes);
+    public static Command Nodes() => Part(
+        "nodes", "Show the nodes, their addresses, and whether they are reachable.", StatusTable.Nodes);
 
-    public static Command Groups() => Part("groups", "Show the groups of replicas: leader, shard map, shards, and how far each replica is.", StatusTable.Groups);
+    public static Command Groups() => Part(
+        "groups",
+        "Show the replica groups. "
+        + "For each group, lists its leader, configuration number and shards, and the progress of each replica.",
+        StatusTable.Groups);
 
     public static Command Shards() => Part(
-        "shards", "Show every shard: the group that has it, whether it is served, its size as of the last half minute, and how far a copy of it has come.", StatusTable.Shards);
+        "shards",
+        "Show every shard with its group, state and size. Sizes can be half a minute old. "
+        + "A moving shard also shows the progress of its copy.",
+        StatusTable.Shards);
 
     /// <param name="name">Also the member of the report that --json prints.</param>
     private static Command Part(string name, string description, Func<ClusterStatus, string> table) =>
@@ -32,7 +41,7 @@ internal static class StatusVerb
     private static ClusterStatus Known(ClusterStatus status, string part) => part == "nodes" || !status.Shards.IsEmpty
         ? status
         : throw new UsageException(
-            $"The node does not know the cluster's {part} yet. 'skv health' says why.", ExitCode.Unavailable);
+            $"The node does not know the cluster's {part} yet. Run 'skv health' to see why.", ExitCode.Unavailable);
 
     private static Command Create(
         string name, string description, Func<ClusterStatus, (string Text, ExitCode Code)> table, Func<ReadOnlyMemory<byte>, string>? json)

@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.Globalization;
 using ShardedKv.Client;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
@@ -15,12 +16,14 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
     private readonly Option<bool> _key64 = SharedOptions.Key64();
     private readonly Option<string> _timeout = SharedOptions.Timeout(
         write is null
-            ? "How long to ask one node after the other for an answer."
-            : "How long to try. A write that a node took without an answer is sent again meanwhile, to other nodes too; it is done once.");
+            ? "How long to wait for a response, trying each node in turn."
+            : "How long to retry. A write that gets no response is sent again, to other nodes too, "
+                + "and is applied only once.");
 
     private readonly Option<string?> _holding = new("--holding")
     {
-        Description = "Refuse it if a later holder of this lock has read or written in the key's shard: the token that 'skv lock' gives its command as SKV_LOCK_TOKEN.",
+        Description = "The fencing token of a lock, as 'skv lock' sets it in SKV_LOCK_TOKEN. "
+            + "The request is refused if a later holder of the lock has read or written in the key's shard.",
         HelpName = "token",
     };
 
@@ -78,7 +81,7 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
         var with = new AskOptions { IdempotencyKey = write?.Key(arguments), SessionToken = _session.Read(arguments) };
         LockToken? holding = arguments.GetValue(_holding) is not { } text ? null
             : LockToken.TryParse(text, out var token) ? token
-            : throw new UsageException($"--holding takes a lock's token, such as 17@backup, and not '{text}'.");
+            : throw new UsageException($"--holding takes a lock token, such as 17@backup, not '{text}'.");
         using var client = new KvClient(_connection.Read(arguments) with { Timeout = patience });
         try
         {
@@ -100,29 +103,37 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
         }
         catch (WriteCanceledException canceled)
         {
-            await ErrorOutput.LineAsync($"Interrupted: the write may or may not be done. {AskAgain(canceled.IdempotencyKey)}").ConfigureAwait(false);
+            await ErrorOutput.LineAsync(
+                $"Interrupted: the write may or may not have been applied. {AskAgain(canceled.IdempotencyKey)}")
+                .ConfigureAwait(false);
             return (int)ExitCode.OutcomeUnknown;
         }
     }
 
     /// <summary>The one thing to do when nobody knows whether a write is done.</summary>
-    private static string AskAgain(string key) => $"The same command with --idempotency-key {key} finds out, and does it if it is not done; never twice.";
+    private static string AskAgain(string key) =>
+        $"To retry safely, run the same command with --idempotency-key {key}; the write is applied only once.";
 
     public static string Words(KvAnswer answer, TimeSpan patience) => answer.Reply switch
     {
         OutcomeUnknown when answer is { IdempotencyKey: { } key, Problem: { Name: "" } foreign } =>
-            $"The write may or may not be done: {foreign} {AskAgain(key)}",
+            $"The write may or may not have been applied: {foreign} {AskAgain(key)}",
         OutcomeUnknown when answer.IdempotencyKey is { } key =>
-            FormattableString.Invariant($"The write may or may not be done: no node could say within {patience.TotalSeconds} s. {AskAgain(key)} 'skv health' shows what is wrong."),
-        OutcomeUnknown unknown => $"The write may or may not be done: {unknown.Reason}",
+            string.Create(
+                CultureInfo.InvariantCulture,
+                $"The write may or may not have been applied: no node confirmed it within {patience.TotalSeconds} s. "
+                + $"{AskAgain(key)} 'skv health' shows what is wrong."),
+        OutcomeUnknown unknown => $"The write may or may not have been applied: {unknown.Reason}",
         TransactionRefused refused when answer.Problem is { } problem => $"{refused.Key}: {problem}",
         _ when answer.Problem is { } problem => problem.ToString(),
         Unavailable unavailable => unavailable.Reason,
         Rejected rejected => rejected.Detail,
         ConditionFailed { Current: { } current } => FormattableString.Invariant($"The condition does not hold: the key is at revision {current.Revision.Value}."),
         ConditionFailed => "The condition does not hold: the key is absent.",
-        { MaySendAgain: true } => $"The cluster cannot take it now ({answer.Reply}). Try again later; 'skv health' shows what is wrong.",
-        _ => throw new InvalidOperationException("a refusal without a reason"),
+        { MaySendAgain: true } =>
+            $"The cluster cannot handle the request now ({answer.Reply}). "
+            + "Try again later; 'skv health' shows what is wrong.",
+        _ => throw new InvalidOperationException("The request was refused without a reason."),
     };
 
     public static ExitCode Code(KvReply reply) => reply switch

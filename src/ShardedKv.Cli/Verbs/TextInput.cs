@@ -8,7 +8,11 @@ namespace ShardedKv.Cli.Verbs;
 /// <param name="parts">What it has: "operations".</param>
 internal sealed class TextInput(string what, string parts)
 {
-    private readonly Option<string?> _file = new("--file", "-f") { Description = $"Read the {parts} from this file. Without it: from standard input.", HelpName = "path" };
+    private readonly Option<string?> _file = new("--file", "-f")
+    {
+        Description = $"Read the {parts} from this file instead of standard input.",
+        HelpName = "path",
+    };
 
     public void AddTo(Command command) => command.Options.Add(_file);
 
@@ -22,7 +26,8 @@ internal sealed class TextInput(string what, string parts)
         {
             if (file is null && !Console.IsInputRedirected)
             {
-                await ErrorOutput.LineAsync($"reading the {what} from the terminal; it ends with Ctrl-D.").ConfigureAwait(false);
+                await ErrorOutput.LineAsync($"reading the {what} from the terminal; press Ctrl-D to finish.")
+                    .ConfigureAwait(false);
             }
 
             // A terminal's read cannot be cancelled: it is left behind.
@@ -34,7 +39,8 @@ internal sealed class TextInput(string what, string parts)
             {
                 if (text.Append(buffer, 0, read).Length > lettersMax)
                 {
-                    throw new UsageException($"The {what} is too large: it has at most {lettersMax} bytes.", ExitCode.Refused);
+                    throw new UsageException(
+                        $"The {what} is too large: the limit is {lettersMax} bytes.", ExitCode.Refused);
                 }
             }
 
@@ -46,7 +52,9 @@ internal sealed class TextInput(string what, string parts)
         }
         catch (DecoderFallbackException)
         {
-            throw new UsageException($"The {what} is no text in UTF-8, nor in UTF-16 with a mark in front. Values that are no text go into value64, in base64url.");
+            throw new UsageException(
+                $"The {what} must be UTF-8, or UTF-16 with a byte order mark. "
+                + "Put binary values in value64, as base64url.");
         }
         catch (FormatException failure)
         {

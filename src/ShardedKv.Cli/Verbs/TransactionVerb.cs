@@ -15,14 +15,17 @@ internal static class TransactionVerb
         var input = new TextInput("transaction", "transaction");
         var command = new Command(
             "transaction",
-            "Compare keys, then do one of two lists of operations in one atomic step, whichever shards the keys lie "
-            + "in. It is a JSON object such as "
-            + "{\"if\":[{\"key\":\"owner\",\"ifValue\":\"dave\"}],\"then\":[{\"op\":\"put\",\"key\":\"owner\",\"value\":\"eve\"}],\"else\":[{\"op\":\"get\",\"key\":\"owner\"}]}; "
-            + "a comparison has ifRevision, ifValue, ifAbsent or ifPresent, and the ops are those of 'skv batch'. Prints the replies, and the key that did not compare. "
+            "Compare keys, then atomically run one of two lists of operations. The keys can be in any shards. "
+            + "The input is a JSON object such as "
+            + "{\"if\":[{\"key\":\"owner\",\"ifValue\":\"dave\"}],"
+            + "\"then\":[{\"op\":\"put\",\"key\":\"owner\",\"value\":\"eve\"}],"
+            + "\"else\":[{\"op\":\"get\",\"key\":\"owner\"}]}. "
+            + "A comparison has ifRevision, ifValue, ifAbsent or ifPresent, and the ops are those of 'skv batch'. "
+            + "Prints the replies, and the first key whose comparison failed. "
             + "An operation can have a condition of its own. If that fails, only this operation is skipped: "
             + "the others are done, skv prints a warning, and the exit code does not change. "
-            + "Put a condition under 'if' to guard the whole list. "
-            + "Exit code 0: all comparisons held, and 'then' was done. 9: one did not, and 'else' was done. 3: an operation was refused, and nothing was done.");
+            + "Put a condition under 'if' to guard the whole list. Exit codes: 0 all comparisons held and 'then' was "
+            + "run; 9 a comparison failed and 'else' was run; 3 an operation was refused and nothing was done.");
         command.Aliases.Add("txn");
         verb.AddTo(command);
         input.AddTo(command);

@@ -26,7 +26,7 @@ internal static class TransferVerb
         }
         catch (OperationCanceledException)
         {
-            await ErrorOutput.LineAsync("broken off.").ConfigureAwait(false);
+            await ErrorOutput.LineAsync("Interrupted.").ConfigureAwait(false);
             return (int)ExitCode.Failed;
         }
     }

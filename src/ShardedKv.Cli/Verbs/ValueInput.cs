@@ -9,7 +9,8 @@ internal sealed class ValueInput
 {
     private readonly Argument<string?> _value = new("value")
     {
-        Description = "The value, as UTF-8 text; read from standard input when neither this nor --file is given. After -- it may begin with a dash.",
+        Description = "The value, as UTF-8 text. Without a value or --file, skv reads standard input. "
+            + "If the value begins with a dash, put -- before it.",
         Arity = ArgumentArity.ZeroOrOne,
     };
 
@@ -27,7 +28,10 @@ internal sealed class ValueInput
         await using var begun = await BeginAsync(arguments, cancellation).ConfigureAwait(false);
 
         // Scripts know it as the node's refusal.
-        return begun.Rest is null ? begun.Bytes : throw new UsageException($"The value is too large: a value has at most {StoreLimits.ValueBytesCeiling} bytes.", ExitCode.Refused);
+        return begun.Rest is null
+            ? begun.Bytes
+            : throw new UsageException(
+                $"The value is too large: the limit is {StoreLimits.ValueBytesCeiling} bytes.", ExitCode.Refused);
     }
 
     /// <summary>The whole value, or the beginning of one that is longer than <see cref="StoreLimits.ValueBytesCeiling"/>.</summary>
@@ -44,7 +48,8 @@ internal sealed class ValueInput
         {
             if (file is null && !Console.IsInputRedirected)
             {
-                await ErrorOutput.LineAsync("reading the value from the terminal; it ends with Ctrl-D.").ConfigureAwait(false);
+                await ErrorOutput.LineAsync("reading the value from the terminal; press Ctrl-D to finish.")
+                    .ConfigureAwait(false);
             }
 
             var input = file is null ? Console.OpenStandardInput() : File.OpenRead(file);

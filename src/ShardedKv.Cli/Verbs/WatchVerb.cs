@@ -11,27 +11,57 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary><c>skv watch</c>: a line for each change, until it is interrupted or nobody reads it any more.</summary>
 internal sealed class WatchVerb
 {
-    private const string Interrupted = "No node can report changes now. The watch keeps trying and misses none.";
-    private const string Resumed = "The watch works again.";
+    private const string Interrupted =
+        "No node can report changes now. The watch keeps retrying and will not skip any changes.";
+    private const string Resumed = "The watch has resumed.";
 
     /// <summary>How soon it ends behind the program that it was piped to.</summary>
     private static readonly TimeSpan ReaderInterval = TimeSpan.FromMilliseconds(250);
 
-    private readonly Argument<string?> _key = new("key") { Description = "Only this key; without it, all.", Arity = ArgumentArity.ZeroOrOne };
-    private readonly Option<string?> _prefix = new("--prefix") { Description = "Only keys that begin so.", HelpName = "text" };
-    private readonly Option<string?> _from = new("--from") { Description = "Only this key and those behind it.", HelpName = "key" };
+    private readonly Argument<string?> _key = new("key")
+    {
+        Description = "Watch only this key. By default all keys are watched.",
+        Arity = ArgumentArity.ZeroOrOne,
+    };
+
+    private readonly Option<string?> _prefix = new("--prefix")
+    {
+        Description = "Only keys with this prefix.",
+        HelpName = "text",
+    };
+
+    private readonly Option<string?> _from = new("--from")
+    {
+        Description = "Only this key and those after it.",
+        HelpName = "key",
+    };
+
     private readonly Option<string?> _to = new("--to") { Description = "Only keys before this one.", HelpName = "key" };
     private readonly Option<bool> _key64 = new("--key64") { Description = "Key, --prefix, --from and --to are given in base64url (RFC 4648 §5)." };
     private readonly Option<string?> _since = new("--since")
     {
-        Description = "Begin with the changes since then, and not now: the 'next' of a line of --json, or a token that --show-token has printed.",
+        Description = "Start from this token instead of from now. "
+            + "Use the 'next' field of a --json line, or a token printed by --show-token.",
         HelpName = "token",
     };
 
-    private readonly Option<bool> _keys = new("--keys") { Description = "Print no values." };
-    private readonly Option<bool> _json = new("--json") { Description = "Print each change as a line of JSON; its 'next' is the token to go on from behind it." };
-    private readonly Option<bool> _show = new("--show-token") { Description = "Print 'token: ...' to standard error when a new watch has begun, and when one ends, for --since of the next one." };
-    private readonly Option<string> _timeout = SharedOptions.Timeout("How long to ask one node after the other until one begins. Once it has begun, the watch goes on through any outage.");
+    private readonly Option<bool> _keys = new("--keys") { Description = "Print keys without their values." };
+
+    private readonly Option<bool> _json = new("--json")
+    {
+        Description = "Print each change as a line of JSON. "
+            + "Pass its 'next' field to --since to resume after that change.",
+    };
+
+    private readonly Option<bool> _show = new("--show-token")
+    {
+        Description = "Print a token to standard error when a new watch starts and when a watch ends. "
+            + "The line is 'token: ...'; pass the token to --since to resume.",
+    };
+
+    private readonly Option<string> _timeout = SharedOptions.Timeout(
+        "How long to try to start the watch, trying each node in turn. "
+        + "Once started, the watch keeps retrying through any outage.");
     private readonly ConnectionOptions _connection = new();
 
     public static Command Create() => new WatchVerb().Command();
@@ -39,7 +69,10 @@ internal sealed class WatchVerb
     private Command Command()
     {
         var command = new Command(
-            "watch", "Print changes as they happen: put, deleted or expired, a tab, the key, and for put a tab and the value. Ends with Ctrl-C; exit code 13 when changes since --since are missing.")
+            "watch",
+            "Print changes as they happen, until Ctrl-C. Each line has tab-separated fields: "
+            + "the kind (put, deleted or expired), the key, and for put the value. "
+            + "Exit code 13 if the store no longer has all changes after --since.")
         {
             _key, _prefix, _from, _to, _key64, _since, _keys, _json, _show, _timeout,
         };
@@ -81,7 +114,7 @@ internal sealed class WatchVerb
                 at = news.Next;
             }
 
-            throw new InvalidOperationException("a watch has no end of its own");
+            throw new InvalidOperationException("The watch ended unexpectedly.");
         }
         catch (WatchException ended)
         {
@@ -108,10 +141,12 @@ internal sealed class WatchVerb
 
     private static string Words(KvReply reply) => reply switch
     {
-        Compacted => "Changes are missing: the store does not keep all of them any more that came after the token. Begin a new watch without --since, and then read the keys with 'skv scan'.",
+        Compacted =>
+            "Changes are missing: the store no longer has all changes after the token. "
+            + "Start a new watch without --since, and then read the keys with 'skv scan'.",
         Rejected rejected => rejected.Detail,
         Unavailable unavailable => unavailable.Reason,
-        _ => "The node has no room for another watch now; another one may have, or the same one later.",
+        _ => "The node cannot accept another watch now. Try another node, or try again later.",
     };
 
     private static ReadOnlyMemory<byte> Lines(Watched news, bool hasValues)
@@ -154,7 +189,11 @@ internal sealed class WatchVerb
         var range = new KeyRange(KeyOf(arguments.GetValue(_from)), KeyOf(arguments.GetValue(_to)));
         range = KeyOf(arguments.GetValue(_prefix) is { Length: > 0 } text ? text : null) is { } prefix ? range.Intersect(KeyRange.Prefix(prefix)) : range;
         range = KeyOf(arguments.GetValue(_key)) is { } key ? range.Intersect(KeyRange.Only(key)) : range;
-        return range is { From: { } from, To: { } to } && to <= from ? throw new UsageException("No key is in all of what is given: give a key, or --prefix, or --from and --to.") : range;
+        return range is { From: { } from, To: { } to } && to <= from
+            ? throw new UsageException(
+                "No key can match: the key, --prefix, --from and --to have no range in common. "
+                + "Give a key, or --prefix, or --from and --to.")
+            : range;
 
         Key? KeyOf(string? given) => given is null ? null : SharedOptions.KeyOf(given, arguments.GetValue(_key64));
     }
@@ -162,7 +201,7 @@ internal sealed class WatchVerb
     /// <returns>Null: from now on.</returns>
     private SessionToken? SinceOf(ParseResult arguments) => arguments.GetValue(_since) is not { } text ? null
         : SessionToken.TryParse(text, out var token) ? token
-        : throw new UsageException($"'{text}' is not a token as --json and --show-token print it.");
+        : throw new UsageException($"'{text}' is not a valid watch token. Use one printed by --json or --show-token.");
 
     private async Task ShowAsync(ParseResult arguments, SessionToken? token)
     {

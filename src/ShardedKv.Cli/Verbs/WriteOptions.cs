@@ -7,7 +7,8 @@ internal sealed class WriteOptions
 {
     private readonly Option<string?> _key = new("--idempotency-key")
     {
-        Description = "A name for this write. Run again with the same name within the hour, the command does nothing new and prints the first run's answer. Random by default.",
+        Description = "Idempotency key for this write. Repeating the command with the same key within an hour does not "
+            + "write again, and prints the first result. Random by default.",
         HelpName = "text",
     };
 

@@ -8,18 +8,22 @@ namespace ShardedKv.Cli.Verbs;
 internal static class WriteVerb
 {
     public static Command Append() => Create(
-        "append", "Add to the end of a key's value; prints its new revision. An absent key counts as an empty value.", (key, value) => new Append(key, value));
+        "append",
+        "Append to a key's value and print its new revision. An absent key counts as an empty value.",
+        (key, value) => new Append(key, value));
 
     /// <summary>Prints the previous value's bytes instead.</summary>
     public static Command PutHash() => Create(
         "puthash",
-        "Set a key's value to the decimal FNV-1a hash (32 bits) of its previous value followed by this one; prints the previous value. For tests of exactly-once execution.",
+        "Replace a key's value with a hash, to test exactly-once execution. The new value is the decimal 32-bit FNV-1a "
+        + "hash of the previous value followed by the given one. Prints the previous value.",
         (key, value) => new PutHash(key, value));
 
     public static Command Delete()
     {
         var verb = new StoreVerb(new WriteOptions());
-        var command = new Command("delete", "Delete a key; prints the deletion's revision. Exit code 1 when the key is absent.");
+        var command = new Command(
+            "delete", "Delete a key and print the revision of the deletion. Exit code 1 if the key is absent.");
         verb.AddTo(command);
         command.SetAction((arguments, cancellation) => verb.RunAsync(
             arguments, (key, _) => Task.FromResult<KvRequest>(new Delete(key)), PrintAsync, cancellation));
@@ -31,7 +35,7 @@ internal static class WriteVerb
         Done done => Output.LineAsync(done.Revision.Value.ToString(CultureInfo.InvariantCulture)),
         Counted counted => Output.LineAsync(counted.Value.ToString(CultureInfo.InvariantCulture)),
         Replaced replaced => Output.BytesAsync(replaced.Previous),
-        _ => throw new InvalidOperationException("a success that no write has"),
+        _ => throw new InvalidOperationException("Unexpected reply to a write."),
     };
 
     private static Command Create(string name, string description, Func<Key, ReadOnlyMemory<byte>, KvRequest> request)

@@ -302,9 +302,14 @@ public sealed class BackupTests : IDisposable
         var level = await Assert.ThrowsAsync<TransferException>(() => RestoreAsync(old, "b"));
         var limits = await Assert.ThrowsAsync<TransferException>(() => RestoreAsync(tight, "b"));
 
-        Assert.Equal((ExitCode.Refused, "the cluster is at feature level 2, and a restore needs 3: not every node of it knows restores yet."), (level.Code, level.Message));
         Assert.Equal(
-            (ExitCode.Refused, "the backup has keys of up to 3 and values of up to 5 bytes; the cluster takes 3 and 4."), (limits.Code, limits.Message));
+            (ExitCode.Refused,
+                "the cluster is at feature level 2, and a restore needs level 3. Upgrade all nodes first."),
+            (level.Code, level.Message));
+        Assert.Equal(
+            (ExitCode.Refused,
+                "the backup has keys of up to 3 and values of up to 5 bytes; the cluster allows only 3 and 4 bytes."),
+            (limits.Code, limits.Message));
     }
 
     public void Dispose() => _folder.Dispose();

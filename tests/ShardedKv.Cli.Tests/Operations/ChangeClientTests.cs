@@ -97,8 +97,12 @@ public class ChangeClientTests
 
         Assert.Equal((ExitCode.Unavailable, ExitCode.OutcomeUnknown, ExitCode.OutcomeUnknown), (unsent.Code, sent.Code, taken.Code));
         Assert.StartsWith("not done within 0.3 s: nothing was done.", unsent.Message, StringComparison.Ordinal);
-        Assert.StartsWith("not done within 0.3 s: it may or may not be done; the same command with --key k", sent.Message, StringComparison.Ordinal);
-        Assert.StartsWith("not done within 0.3 s: the cluster has it and goes on; the same command with --key k", taken.Message, StringComparison.Ordinal);
+        Assert.StartsWith(
+            "not done within 0.3 s: the outcome is unknown; run the same command with --key k", sent.Message,
+            StringComparison.Ordinal);
+        Assert.StartsWith(
+            "not done within 0.3 s: the cluster is still working on it; run the same command with --key k",
+            taken.Message, StringComparison.Ordinal);
     }
 
     private static async Task<OperationDocument> RunAsync(TimeSpan patience, params Uri[] nodes)

@@ -15,11 +15,12 @@ public class SettlingTests
         var behind = settled with { Groups = [settled.Groups[0], settled.Groups[1] with { Configuration = 2 }, settled.Groups[2] with { Configuration = null }] };
 
         Assert.Null(Settling.Missing(settled, 3, [7]));
-        Assert.Equal("the node that was asked knows configuration 3 only", Settling.Missing(settled, 4, []));
+        Assert.Equal("the node that responded is still at configuration 3", Settling.Missing(settled, 4, []));
         Assert.Equal("1 of 2 shards are not served yet: s1", Settling.Missing(Statuses.Staging, 3, []));
-        Assert.Equal("configuration 3 has not come to g1, g2", Settling.Missing(behind, 3, []));
-        Assert.Equal("1 shards are still where they were as well: s1 at g1", Settling.Missing(Statuses.Frozen, 3, []));
-        Assert.Equal("g2 is empty and not dissolved yet", Settling.Missing(settled, 3, [2]));
+        Assert.Equal("configuration 3 has not reached g1, g2", Settling.Missing(behind, 3, []));
+        Assert.Equal(
+            "1 shards have not been removed from their old groups: s1 at g1", Settling.Missing(Statuses.Frozen, 3, []));
+        Assert.Equal("g2 is empty but not removed yet", Settling.Missing(settled, 3, [2]));
     }
 
     [Fact]
@@ -51,7 +52,8 @@ public class SettlingTests
         var failure = await Assert.ThrowsAsync<ChangeFailedException>(() => WatchAsync(node, lines, TimeSpan.FromMilliseconds(100)));
 
         Assert.Equal(
-            (ExitCode.Failed, "configuration 3 is in force, and after 0.1 s 1 of 2 shards are not served yet: s1"), (failure.Code, failure.Message));
+            (ExitCode.Failed, "configuration 3 is in effect, but after 0.1 s 1 of 2 shards are not served yet: s1"),
+            (failure.Code, failure.Message));
     }
 
     [Fact]

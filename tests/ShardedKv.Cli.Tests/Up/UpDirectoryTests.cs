@@ -29,7 +29,8 @@ public sealed class UpDirectoryTests : IDisposable
         var failure = Assert.Throws<UpDirectoryException>(() => UpDirectory.Open(Settings(nodes: 5)));
 
         Assert.Equal(
-            $"The cluster in {_folder} was made with --nodes 3, which later starts do not change. Leave --nodes out, or choose another directory with --data.",
+            $"The cluster in {_folder} was created with --nodes 3, which a later start cannot change. "
+            + "Omit --nodes, or choose another directory with --data.",
             failure.Message);
     }
 
@@ -50,7 +51,7 @@ public sealed class UpDirectoryTests : IDisposable
 
         var failure = Assert.Throws<UpDirectoryException>(() => UpDirectory.Open(Settings()));
 
-        Assert.Contains($"{_folder} holds files", failure.Message, StringComparison.Ordinal);
+        Assert.Contains($"{_folder} is not empty", failure.Message, StringComparison.Ordinal);
         Assert.Equal(["letter.txt"], Directory.EnumerateFileSystemEntries(_folder).Select(Path.GetFileName));
     }
 

@@ -68,7 +68,9 @@ public sealed class LockVerbTests : IAsyncLifetime
     {
         await using var held = await _region.LockAsync(Key.FromText("nightly"));
 
-        Assert.Equal((14, "", "skv: Somebody else has the lock nightly.\n"), await _skv.RunAsync("lock", "nightly", "--no-wait", "--", "echo", "runs"));
+        Assert.Equal(
+            (14, "", "skv: Another client holds the lock nightly.\n"),
+            await _skv.RunAsync("lock", "nightly", "--no-wait", "--", "echo", "runs"));
         var late = await _skv.RunAsync("lock", "nightly", "--wait", "100ms", "--", "echo", "runs");
 
         Assert.Equal((14, ""), (late.Code, late.Output));

@@ -98,7 +98,8 @@ public sealed class ShellTests : IAsyncLifetime
         Assert.Equal(
             (
                 3, "",
-                "skv: The value is no number: the key's value is 'dave', which is not a signed 64-bit decimal integer; "
+                "skv: The value is not a number: "
+                + "the key's value is 'dave', which is not a signed 64-bit decimal integer; "
                 + "nothing was changed\n"),
             await _skv.RunAsync("increment", "name", "-a", HostAndPort));
     }
@@ -126,7 +127,9 @@ public sealed class ShellTests : IAsyncLifetime
         }
 
         Assert.Equal(
-            (2, "", "skv: --expires-after takes a whole number with its unit, from 1ms to 36525d, such as 30s, 10m, 12h or 7d, and not '10'.\n"),
+            (2, "",
+                "skv: --expires-after takes a whole number with a unit, from 1ms to 36525d, such as 30s, "
+                + "10m, 12h or 7d, not '10'.\n"),
             await _skv.RunAsync("put", "k", "three", "--expires-after", "10"));
         Assert.Equal("two@v4", _store.Text("k"));
     }
@@ -143,7 +146,11 @@ public sealed class ShellTests : IAsyncLifetime
         Assert.Equal((0, "[\n{\"revision\":2,\"value\":\"2\"},\n{\"revision\":2,\"value\":\"2\"}\n]\n", ""), await _skv.BashAsync($"skv batch -a {HostAndPort} < utf8"));
         var absent = await _skv.BashAsync($"echo '[{{\"op\":\"get\",\"key\":\"k\"}},{{\"op\":\"put\",\"key\":\"k\",\"value\":\"v\"}}]' | skv batch -a {HostAndPort}");
         Assert.Equal((1, "v"), (absent.Code, _store.Text("k").Split('@')[0]));
-        Assert.Equal((2, "", "skv: Operation 1 has no op; there are get, put, append, increment, puthash, expire and delete.\n"), await _skv.BashAsync("echo '[{}]' | skv batch"));
+        Assert.Equal(
+            (2, "",
+                "skv: Operation 1 has no op; "
+                + "the valid ops are get, put, append, increment, puthash, expire and delete.\n"),
+            await _skv.BashAsync("echo '[{}]' | skv batch"));
     }
 
     /// <summary>The exit code tells a script which list was done.</summary>
@@ -160,10 +167,12 @@ public sealed class ShellTests : IAsyncLifetime
         Assert.Equal(
             (
                 3, "",
-                "skv: name: The value is no number: the key's value is 'dave', "
+                "skv: name: The value is not a number: the key's value is 'dave', "
                 + "which is not a signed 64-bit decimal integer; nothing was changed\n"),
             await _skv.BashAsync("skv put name dave > /dev/null; echo '{\"then\":[{\"op\":\"increment\",\"key\":\"name\"}]}' | skv txn"));
-        Assert.Equal((2, "", "skv: The transaction has 'when'; it takes if, then and else.\n"), await _skv.BashAsync("echo '{\"when\":[]}' | skv txn"));
+        Assert.Equal(
+            (2, "", "skv: The transaction has the unknown field 'when'; the valid fields are if, then and else.\n"),
+            await _skv.BashAsync("echo '{\"when\":[]}' | skv txn"));
     }
 
     [Fact]
@@ -221,8 +230,9 @@ public sealed class ShellTests : IAsyncLifetime
 
         Assert.True(TimeProvider.System.GetElapsedTime(began) < TimeSpan.FromSeconds(8), "--timeout 2s took more than 8 s");
         Assert.Equal(
-            (5, "", "skv: The write may or may not be done: no node could say within 2 s. The same command with --idempotency-key once finds out, and does it if it is not done; "
-                + "never twice. 'skv health' shows what is wrong.\n"),
+            (5, "", "skv: The write may or may not have been applied: no node confirmed it within 2 s. "
+                + "To retry safely, run the same command with --idempotency-key once; "
+                + "the write is applied only once. 'skv health' shows what is wrong.\n"),
             ended);
     }
 
@@ -247,7 +257,8 @@ public sealed class ShellTests : IAsyncLifetime
         Assert.Equal(130, process.ExitCode);
         var key = request.Split("Idempotency-Key: ")[1].Split("\r\n")[0];
         Assert.Equal(
-            $"skv: Interrupted: the write may or may not be done. The same command with --idempotency-key {key} finds out, and does it if it is not done; never twice.\n",
+            "skv: Interrupted: the write may or may not have been applied. "
+            + $"To retry safely, run the same command with --idempotency-key {key}; the write is applied only once.\n",
             await process.StandardError.ReadToEndAsync());
     }
 

@@ -78,8 +78,12 @@ public sealed class WatchVerbTests : IAsyncLifetime
         var missing = await _skv.RunAsync("watch", "--since", begun);
 
         Assert.Equal((13, ""), (missing.Code, missing.Output));
-        Assert.Contains("Begin a new watch without --since, and then read the keys with 'skv scan'", missing.Error, StringComparison.Ordinal);
-        Assert.Equal((2, "", "skv: 'now' is not a token as --json and --show-token print it.\n"), await _skv.RunAsync("watch", "--since", "now"));
+        Assert.Contains(
+            "Start a new watch without --since, and then read the keys with 'skv scan'", missing.Error,
+            StringComparison.Ordinal);
+        Assert.Equal(
+            (2, "", "skv: 'now' is not a valid watch token. Use one printed by --json or --show-token.\n"),
+            await _skv.RunAsync("watch", "--since", "now"));
         Assert.Equal(2, (await _skv.RunAsync("watch", "a", "--prefix", "b")).Code);
         Assert.Equal(4, (await _skv.RunAsync("watch", "-a", "127.0.0.1:1")).Code);
     }
@@ -97,7 +101,7 @@ public sealed class WatchVerbTests : IAsyncLifetime
         _store.Instead = _ => null;
 
         Assert.StartsWith("skv: No node can report changes now.", interrupted, StringComparison.Ordinal);
-        Assert.Equal("skv: The watch works again.", await watch.StandardError.ReadLineAsync().WaitAsync(Soon));
+        Assert.Equal("skv: The watch has resumed.", await watch.StandardError.ReadLineAsync().WaitAsync(Soon));
         Assert.Equal("put\ta\t1", await watch.StandardOutput.ReadLineAsync().WaitAsync(Soon));
         Assert.Equal("put\ta\t2", await watch.StandardOutput.ReadLineAsync().WaitAsync(Soon));
         watch.Kill();

@@ -121,7 +121,8 @@ internal sealed class HttpConnection : IDisposable
     {
         if (head.AnnouncedBytes > ResponseBytesMax)
         {
-            throw new HttpFormatException($"The answer announces {head.AnnouncedBytes} bytes; at most {ResponseBytesMax} are taken.");
+            throw new HttpFormatException(
+                $"The response announces {head.AnnouncedBytes} bytes; the limit is {ResponseBytesMax}.");
         }
 
         var end = head.HeadBytes + (int)head.AnnouncedBytes;
@@ -130,7 +131,9 @@ internal sealed class HttpConnection : IDisposable
             filled = await FillAsync(filled, cancellation).ConfigureAwait(false);
         }
 
-        return filled == end ? (int)head.AnnouncedBytes : throw new HttpFormatException("More came than one answer.");
+        return filled == end
+            ? (int)head.AnnouncedBytes
+            : throw new HttpFormatException("The server sent more than one response.");
     }
 
     private async ValueTask<int> ReadChunkedAsync(int headBytes, int filled, CancellationToken cancellation)

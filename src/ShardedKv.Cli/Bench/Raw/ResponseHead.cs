@@ -52,7 +52,7 @@ internal readonly record struct ResponseHead(
         var colon = line.IndexOf((byte)':');
         if (colon < 0)
         {
-            throw new HttpFormatException("A header line without a colon.");
+            throw new HttpFormatException("A header line has no colon.");
         }
 
         var value = line[(colon + 1)..].Trim((byte)' ');
