@@ -49,7 +49,7 @@ public sealed record StoreLimits(int KeyBytesMax = Key.BytesMax, int ValueBytesM
     {
         if (value < first || value > last)
         {
-            throw new ArgumentOutOfRangeException(name, value, $"{name} is {value}; it takes {first} to {last}.");
+            throw new ArgumentOutOfRangeException(name, value, $"{name} must be {first} to {last}, but is {value}.");
         }
     }
 }

@@ -73,7 +73,8 @@ public static class KvStoreObjects
         {
             NotFound => null,
             Found found => store.Open(found.Value),
-            var reply => throw new ObjectException($"The store does not answer for {key}: {(reply as Rejected)?.Detail ?? reply.ToString()}", reply),
+            var reply => throw new ObjectException(
+                $"Cannot read {key}: {(reply as Rejected)?.Detail ?? reply.ToString()}", reply),
         };
 
     /// <summary>

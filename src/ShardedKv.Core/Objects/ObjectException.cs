@@ -19,6 +19,7 @@ public sealed class ObjectException(string message, KvReply? reply = null) : IOE
     {
         var known = reply is OutcomeUnknown ? new Unavailable("a shard did not answer in time") : reply;
         var why = (known as Rejected)?.Detail ?? (known as Unavailable)?.Reason ?? (known as ReadOnly)?.Reason;
-        return new($"{what}: {why ?? known.ToString()}. The key is as before; the same upload can go on later.", known);
+        return new(
+            $"{what}: {why ?? known.ToString()}. The key is unchanged; the same upload can be resumed later.", known);
     }
 }

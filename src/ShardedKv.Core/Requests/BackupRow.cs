@@ -58,6 +58,7 @@ public readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemo
 
         return Keys.Key.TryOf(key, out var named) && revision >= 1 && expiry >= 0 && expiry <= ExpiryBounds.Max.TotalMilliseconds
             ? new BackupRow(named, new Revision(revision), value) { ExpiresIn = expiry == 0 ? null : TimeSpan.FromMilliseconds(expiry) }
-            : throw new CoreFormatException($"a row with a key of {key.Length} bytes at revision {revision} that expires in {expiry}ms");
+            : throw new CoreFormatException(
+                $"a backup row is invalid: key of {key.Length} bytes, revision {revision}, TTL of {expiry} ms");
     }
 }

@@ -110,12 +110,12 @@ public static class KvStoreLocks
 /// <param name="reply">The failure reply.</param>
 public sealed class LockException(KvReply reply) : Exception(reply switch
 {
-    Rejected refused => $"The store gives no such lock: {refused.Detail}",
-    Unavailable { Reason: var why } => $"Nobody can say who has the lock: {why}",
-    OutcomeUnknown { Reason: var why } => $"Nobody can say who has the lock: {why}",
+    Rejected refused => $"The store rejected the lock request: {refused.Detail}",
+    Unavailable { Reason: var why } => $"Cannot determine who holds the lock: {why}",
+    OutcomeUnknown { Reason: var why } => $"Cannot determine who holds the lock: {why}",
     ReadOnly { Reason: var why } => $"The lock cannot be acquired: {why}",
     Busy => "The lock cannot be acquired now, because the store is busy. Try again later.",
-    _ => $"Nobody can say who has the lock: {reply}",
+    _ => $"Cannot determine who holds the lock: {reply}",
 })
 {
     /// <summary>The store's failure reply.</summary>

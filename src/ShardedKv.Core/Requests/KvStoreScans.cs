@@ -26,7 +26,8 @@ public static class KvStoreScans
     {
         if (scan.Content == ScanContent.Count)
         {
-            throw new ArgumentException("a count has no rows: ask for it with AskAsync", nameof(scan));
+            throw new ArgumentException(
+                "A scan that only counts returns no rows. Send it with AskAsync.", nameof(scan));
         }
 
         var asked = store.AskAsync(scan, deadline, cancellation);
@@ -57,7 +58,8 @@ public static class KvStoreScans
 /// <summary>A scan stopped before its end because a page could not be read.</summary>
 /// <param name="reply">The failure reply.</param>
 /// <param name="after">The key after which to continue, or null to start from the beginning.</param>
-public sealed class ScanException(KvReply reply, Keys.Key? after) : Exception($"The scan has ended before its end: {reply}")
+public sealed class ScanException(KvReply reply, Keys.Key? after)
+    : Exception($"The scan stopped before it was complete: {reply}")
 {
     /// <summary>The failure reply that the store gave instead of the page.</summary>
     public KvReply Reply { get; } = reply;

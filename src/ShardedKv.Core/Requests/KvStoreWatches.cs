@@ -92,7 +92,8 @@ public static class KvStoreWatches
 /// <param name="reply">The failure reply.</param>
 /// <param name="from">The position that the watch had reached, or null if it never started.</param>
 public sealed class WatchException(KvReply reply, SessionToken? from) : Exception(reply is Compacted
-    ? "The store does not keep the changes any more that the watch was to go on from. Read what you watch anew, and watch from there"
+    ? "The store no longer keeps the changes that the watch needs in order to resume. Read the watched keys again, "
+        + "and start a new watch from there"
     : $"The watch has ended: {reply}")
 {
     /// <summary>

@@ -52,7 +52,8 @@ public abstract record ReadTier
     /// <exception cref="ArgumentOutOfRangeException"><paramref name="stalenessMax"/> is outside that range.</exception>
     public static ReadTier Bounded(TimeSpan stalenessMax) => BoundedTier.IsBound(stalenessMax)
         ? new BoundedTier(stalenessMax)
-        : throw new ArgumentOutOfRangeException(nameof(stalenessMax), stalenessMax, "a bound of staleness is from 1 ms to a day");
+        : throw new ArgumentOutOfRangeException(
+            nameof(stalenessMax), stalenessMax, "The staleness bound must be between 1 ms and one day.");
 
     /// <summary>The type of <see cref="Linearizable"/>, for pattern matching.</summary>
     public sealed record LinearizableTier : ReadTier;

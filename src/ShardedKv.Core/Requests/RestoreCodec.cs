@@ -56,12 +56,12 @@ public static class RestoreCodec
         if (id is not { } named || numbers.Any(number => number < 0) || numbers[2] > int.MaxValue
             || range.First >= range.End || range.End > RoutingRange.EndMax || numbers[5] > Restore.FloorMax)
         {
-            throw new CoreFormatException("not a part of a restore");
+            throw new CoreFormatException("the bytes are not a valid part of a restore");
         }
 
         if (bytes.Length > (rows.Count > 1 ? Restore.BytesMax : BytesCeiling))
         {
-            throw new CoreFormatException($"{rows.Count} rows of a restore in {bytes.Length} bytes");
+            throw new CoreFormatException($"a part of a restore is too large: {rows.Count} rows, {bytes.Length} bytes");
         }
 
         return new Restore(

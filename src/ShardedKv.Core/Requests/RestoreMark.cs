@@ -59,6 +59,6 @@ public sealed record RestoreMark(RestoreId Id, Revision Base, long Rows, long Pa
 
         return id is { } named && @base >= 0 && rows >= 0 && parts >= 0
             ? new RestoreMark(new RestoreId(named), new Revision(@base), rows, parts)
-            : throw new CoreFormatException("not a mark of a restore");
+            : throw new CoreFormatException("the bytes are not a valid restore mark");
     }
 }

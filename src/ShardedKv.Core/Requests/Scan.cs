@@ -48,7 +48,9 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
     public int Limit
     {
         get;
-        init => field = value is >= 1 and <= LimitMax ? value : throw new ArgumentOutOfRangeException(nameof(value), value, $"an answer has from 1 to {LimitMax} rows");
+        init => field = value is >= 1 and <= LimitMax
+            ? value
+            : throw new ArgumentOutOfRangeException(nameof(value), value, $"The limit must be 1 to {LimitMax} rows.");
     } = 1000;
 
     /// <summary>True to list the keys from the last to the first.</summary>

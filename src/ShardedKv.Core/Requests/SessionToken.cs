@@ -104,7 +104,8 @@ public sealed class SessionToken : IEquatable<SessionToken>
     /// <summary>Returns a token that covers both tokens, with the higher revision for each shard.</summary>
     /// <exception cref="ArgumentException">The tokens belong to different clusters.</exception>
     public SessionToken Merge(SessionToken other) => Cluster is { } own && other.Cluster is { } its && own != its
-        ? throw new ArgumentException($"a token of {its} says nothing beside one of {own}", nameof(other))
+        ? throw new ArgumentException(
+            $"A token of cluster {its} cannot be merged with a token of cluster {own}.", nameof(other))
         : other.marks.Aggregate(this, (token, mark) => token.With(mark with { Cluster = other.Cluster }));
 
     /// <summary>
@@ -199,7 +200,9 @@ public sealed class SessionToken : IEquatable<SessionToken>
             }
         }
 
-        return format == Format ? Unpack(cluster, packed) : throw new CoreFormatException("a token without a format");
+        return format == Format
+            ? Unpack(cluster, packed)
+            : throw new CoreFormatException("the token has no valid format number");
     }
 
     private static SessionToken Unpack(ClusterId? cluster, ReadOnlyMemory<byte> packed)
@@ -212,7 +215,9 @@ public sealed class SessionToken : IEquatable<SessionToken>
             var (shard, revision) = ((long)reader.ReadVarint(), (long)reader.ReadVarint());
             if (shard <= last || shard > int.MaxValue || revision < 1 || marks.Count == MarksMax)
             {
-                throw new CoreFormatException($"a token names shard {shard} after {last} at revision {revision} as its mark {marks.Count + 1}");
+                throw new CoreFormatException(
+                    $"entry {marks.Count + 1} of the token is invalid: "
+                    + $"shard {shard} (after shard {last}) at revision {revision}");
             }
 
             marks.Add(new ShardMark(new ShardId((int)shard), new Revision(revision)));
