@@ -146,7 +146,7 @@ public class RollingUpgradeTests(ITestOutputHelper output)
             node.Output.Split(Environment.NewLine), line => line.Contains("[WARNING]", StringComparison.Ordinal) || line.Contains("[ERROR]", StringComparison.Ordinal)));
     }
 
-    /// <summary>As deploy/README.md says it: stop one node, start it with the other program, and wait for skv health.</summary>
+    /// <summary>As src/docs/upgrades.md says: stop one node, start it with the other program, and wait for skv health.</summary>
     private async Task ChangeAsync(HttpClient http, TestNodes nodes, TestNode node, string program)
     {
         Assert.Equal(0, await node.StopAsync());
