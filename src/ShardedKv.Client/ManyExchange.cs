@@ -62,6 +62,12 @@ internal static class ManyExchange
                 nameof(put));
         }
 
+        if (put.Holding is not null)
+        {
+            throw new ArgumentException(
+                "A put in a PutMany cannot have a lock token. Use a batch or a transaction to fence puts.", nameof(put));
+        }
+
         json.WriteString("key64", Base64Url.EncodeToString(put.Key.Span));
         json.WriteString("value64", Base64Url.EncodeToString(put.Value.Span));
         if (put.ExpiresAfter is { } after)

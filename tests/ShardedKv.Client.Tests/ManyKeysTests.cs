@@ -87,10 +87,12 @@ public sealed class ManyKeysTests
     }
 
     [Fact]
-    public async Task An_id_of_one_put_is_refused_before_anything_is_sent()
+    public async Task An_id_or_a_lock_token_of_one_put_is_refused_before_anything_is_sent()
     {
         using var client = new KvClient(new KvClientOptions([new Uri("http://127.0.0.1:1")]));
 
         await Assert.ThrowsAsync<ArgumentException>(() => client.AskAsync(new PutMany([Puts.Puts[0] with { Id = RequestId.FromText("a") }])));
+        var fenced = Puts.Puts[0] with { Holding = new LockToken(Puts.Key, 1) };
+        await Assert.ThrowsAsync<ArgumentException>(() => client.AskAsync(new PutMany([fenced])));
     }
 }

@@ -54,6 +54,9 @@ internal static class ManyRules
                     return Malformed($"put {place + 1} of the request has no key");
                 case { Id: not null }:
                     return Malformed($"put {place + 1} of the request has an id of its own; give the id to the request");
+                case { Holding: not null }:
+                    return Malformed(
+                        $"put {place + 1} of the request has a lock token; use a batch or a transaction to fence puts");
                 case { ExpiresAfter: { } after } when !ExpiryBounds.Hold(after):
                     return Rejections.Of(RejectReason.ExpiryBounds);
                 case var one:

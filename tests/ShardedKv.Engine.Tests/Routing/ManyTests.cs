@@ -208,6 +208,7 @@ public sealed class ManyTests
             ("the request has no puts", RejectReason.Malformed, new PutMany(default)),
             ("put 1 of the request has no key", RejectReason.Malformed, new PutMany([null!])),
             ("put 2 of the request has no key", RejectReason.Malformed, new PutMany([put, new Put(default, default)])),
+            ("put 1 of the request has a lock token", RejectReason.Malformed, new PutMany([put with { Holding = new LockToken(key, 1) }])),
             ("put 2 of the request has an id", RejectReason.Malformed, new PutMany([put, put with { Id = RequestId.FromText("a") }])),
             ("the request has 10001 puts, at most 10000", RejectReason.BatchBounds, new PutMany([.. Enumerable.Repeat(put, 10_001)])),
             ("the request has keys and values of 9000009 bytes", RejectReason.BatchBounds, new PutMany([.. Enumerable.Repeat(new Put(key, new byte[1_000_000]), 9)])),
