@@ -83,7 +83,9 @@ public sealed class HeldLock : IAsyncDisposable
                 switch (await _store.AskAsync(new RenewLock(_request.Key, _request.Holder, _request.For), within, _ends.Token).ConfigureAwait(false))
                 {
                     case LockHeld:
-                        (since, lasts, pause) = (asked, _request.For * 0.9, _request.For / 3);
+                        // The lock's time runs from when it was asked for, so a slow renewal shortens the pause.
+                        (since, lasts) = (asked, _request.For * 0.9);
+                        pause = TimeSpan.FromTicks(Math.Max(0, ((_request.For / 3) - time.GetElapsedTime(asked)).Ticks));
                         Renewed?.Invoke();
                         break;
                     case { MaySendAgain: true }:

@@ -29,6 +29,20 @@ public sealed class HeldLockTests
         Assert.Equal([10, .. Enumerable.Range(20, 17)], store.Seconds);
     }
 
+    [Fact]
+    public async Task Slow_renewals_shorten_the_pause_between_them()
+    {
+        var store = new Renewals(_time, count =>
+        {
+            _time.Pass(TimeSpan.FromSeconds(count == 1 ? 4 : 12));
+            return count < 4 ? Held : new LockLost();
+        });
+
+        await LostAtAsync(store);
+
+        Assert.Equal([10, 20, 32, 44], store.Seconds);
+    }
+
     private async Task<int> LostAtAsync(Renewals store)
     {
         await using var held = new HeldLock(store, Request, Held, asked: 0, _time);
@@ -66,9 +80,11 @@ public sealed class HeldLockTests
 
         public override long GetTimestamp() => Interlocked.Read(ref _ticks);
 
+        public void Pass(TimeSpan time) => Interlocked.Add(ref _ticks, time.Ticks);
+
         public override ITimer CreateTimer(TimerCallback callback, object? state, TimeSpan dueTime, TimeSpan period)
         {
-            Interlocked.Add(ref _ticks, dueTime.Ticks);
+            Pass(dueTime);
             return base.CreateTimer(callback, state, TimeSpan.Zero, period);
         }
     }
