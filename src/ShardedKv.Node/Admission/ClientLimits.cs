@@ -41,6 +41,8 @@ internal sealed class ClientLimits : IDisposable
 
     public SlowClients Slow { get; }
 
+    public RefusalQueue Refusals { get; } = new();
+
     /// <summary>Null in an application.</summary>
     public ConnectionTable? Connections { get; }
 

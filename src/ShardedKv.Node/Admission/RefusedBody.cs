@@ -13,8 +13,10 @@ internal static class RefusedBody
     /// <summary>A body up to this size is left to Kestrel.</summary>
     public const int SmallBytesMax = 16 * 1024;
 
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(5);
+    private const int ReadsInTurn = 16;
+
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(30);
 
     /// <summary>All connections share it, because nobody reads what is written to it.</summary>
     private static readonly byte[] Discarded = new byte[1024 * 1024];
@@ -25,16 +27,22 @@ internal static class RefusedBody
         // Linux drops the bytes without copying them.
         var flags = OperatingSystem.IsLinux() ? SocketFlags.Truncated : SocketFlags.None;
         var began = TimeProvider.System.GetTimestamp();
-        using var silence = new CancellationTokenSource(SilenceMax);
+        using var silence = new CancellationTokenSource();
         try
         {
-            while (await socket.ReceiveAsync(Discarded, flags, silence.Token).ConfigureAwait(false) > 0
-                && TimeProvider.System.GetElapsedTime(began) < TimeMax)
+            for (var reads = 1; TimeProvider.System.GetElapsedTime(began) < TimeMax; reads++)
             {
-                // Other requests go first, however fast this client sends.
-                silence.CancelAfter(Timeout.InfiniteTimeSpan);
-                await Task.Yield();
                 silence.CancelAfter(SilenceMax);
+                if (await socket.ReceiveAsync(Discarded, flags, silence.Token).ConfigureAwait(false) == 0)
+                {
+                    return;
+                }
+
+                // Other requests get this thread too, however fast the client sends.
+                if (reads % ReadsInTurn == 0)
+                {
+                    await Task.Yield();
+                }
             }
         }
         catch (Exception ended) when (ended is OperationCanceledException or SocketException or ObjectDisposedException)

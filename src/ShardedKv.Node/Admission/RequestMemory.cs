@@ -200,6 +200,12 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
         var isReserved = bytes <= MemoryCosts.Covered || (_isBodyReserved && bytes <= _body.Bytes)
             || _body.TryResize(MemoryShares.UseOf(bytes), bytes)
             || await WaitAsync(_body, bytes).ConfigureAwait(false);
+        if (!isReserved && _connection is not null)
+        {
+            _body.Release();
+            await limits.Refusals.WaitAsync(_patience - Waited).ConfigureAwait(false);
+        }
+
         _isBodyReserved = limits.Counted(isReserved) ? true : throw new NoRoomException();
     }
 

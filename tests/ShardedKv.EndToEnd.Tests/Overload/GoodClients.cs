@@ -67,9 +67,11 @@ internal static class GoodClients
     {
         var watch = Stopwatch.StartNew();
         double speed;
+        List<int> slower = [];
         while ((speed = await SpeedAsync(node)) < before * (ScarceCluster.MeasuresSpeed ? 0.9 : 0.5))
         {
-            Assert.True(watch.Elapsed < RecoveryMax, $"{speed:0} puts a second after {RecoveryMax}, and {before:0} before");
+            slower.Add((int)speed);
+            Assert.True(watch.Elapsed < RecoveryMax, $"{before:0} puts a second before, then {string.Join(", ", slower)}");
         }
 
         using var client = new KvClient(new KvClientOptions([node]));
