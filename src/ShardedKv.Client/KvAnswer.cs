@@ -2,27 +2,47 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Client;
 
-/// <summary>What became of a request.</summary>
-/// <param name="Reply">The same closed family that an embedding program gets. Its <see cref="KvReply.Mark"/> is null: over HTTP the session's token has it.</param>
+/// <summary>
+/// The result of a request that a <see cref="KvClient"/> sent: the store's reply, and details from HTTP.
+/// </summary>
+/// <param name="Reply">
+/// The reply, of the same types that an embedded store returns. Its <see cref="KvReply.Mark"/> is always null; use
+/// <see cref="SessionToken"/> instead.
+/// </param>
 public sealed record KvAnswer(KvReply Reply)
 {
-    /// <summary>The node's words for an error; null for a success, and when no node answered.</summary>
+    /// <summary>The HTTP error response. It is null after a success, and if no node answered.</summary>
     public ProblemDocument? Problem { get; init; }
 
-    /// <summary>What the session has seen up to now; null when nothing was seen. Goes with the session's next request.</summary>
+    /// <summary>
+    /// A token for everything that the session has seen so far, or null if it has seen nothing. Pass it as
+    /// <see cref="AskOptions.SessionToken"/> with the session's next request.
+    /// </summary>
     public string? SessionToken { get; init; }
 
-    /// <summary>Under this key the same write can be sent again, and is done once: for an hour if the caller gave it, for half an hour if the client made it. Null for a read, where
-    /// the cluster knows no such keys yet, and when the outcome of a write is known under a key of the client's, which the cluster then forgets.</summary>
+    /// <summary>
+    /// The key with which you can safely send the same write again, as <see cref="AskOptions.IdempotencyKey"/>. With
+    /// the default session lifetime it is valid for an hour if you supplied it, and for half an hour if the client
+    /// generated it.
+    /// </summary>
+    /// <remarks>
+    /// A generated key is only returned if the write's outcome is unknown. The key is null for a read, and while the
+    /// cluster has nodes that do not support idempotency keys.
+    /// </remarks>
     public string? IdempotencyKey { get; init; }
 }
 
-/// <summary>The caller gave a write up while it was under way: it may or may not be done.</summary>
+/// <summary>
+/// The caller cancelled a write while it was in progress. The write may or may not have been applied.
+/// </summary>
 public sealed class WriteCanceledException(string idempotencyKey, OperationCanceledException inner)
     : OperationCanceledException(
         "The write was canceled while in progress; it may or may not have been applied.",
         inner, inner.CancellationToken)
 {
-    /// <summary>The same write under this key says which.</summary>
+    /// <summary>
+    /// The write's idempotency key. To learn the outcome, send the same write again with this as
+    /// <see cref="AskOptions.IdempotencyKey"/>.
+    /// </summary>
     public string IdempotencyKey => idempotencyKey;
 }

@@ -7,14 +7,22 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Client;
 
 /// <summary>
-/// A cluster's keys, over HTTP, for programs without an actor system. It takes the requests and gives the replies of the embedded store. What a node cannot answer is asked of
-/// the next one; a write is sent until its outcome is known, and done once. Any thread may call; one client serves a whole program.
+/// An HTTP client for the store, for programs without an actor system. It uses the same requests and replies as the
+/// embedded store. It is thread-safe, so create one and share it.
 /// </summary>
+/// <remarks>
+/// The client fails over to other nodes, and retries a write until its outcome is known or
+/// <see cref="KvClientOptions.Timeout"/> has passed. Its retries never apply a write twice.
+/// </remarks>
 /// <example><code>
 /// using var client = new KvClient(new KvClientOptions([new Uri("http://127.0.0.1:8080")]));
 /// var answer = await client.AskAsync(new Put(Key.FromText("owner"), "dave"u8.ToArray()));
 /// if (answer.Reply is Done done) { Console.WriteLine(done.Revision); }
 /// </code></example>
+/// <param name="options">The nodes' addresses and other options.</param>
+/// <exception cref="ArgumentException">
+/// A header or the handler in <paramref name="options"/> cannot be used.
+/// </exception>
 public sealed class KvClient(KvClientOptions options) : IDisposable
 {
     private readonly ClusterHttp _cluster = new(options);
@@ -22,19 +30,38 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
 
     internal TimeSpan Timeout => options.Timeout;
 
-    /// <summary>The same keys for what takes any store: the contract's own extensions.</summary>
+    /// <summary>
+    /// This client as an <see cref="IKvStore"/>, for code that works with both embedded and remote stores.
+    /// </summary>
     public IKvStore Store => new StoreOf(this);
 
-    /// <returns>Within <see cref="KvClientOptions.Timeout"/>. An error of the store or the network is a reply, not an exception.</returns>
-    /// <exception cref="WriteCanceledException">The caller gave a write up; it names the key to ask with.</exception>
-    /// <exception cref="OperationCanceledException">The caller gave a read up.</exception>
+    /// <summary>Sends a request and returns its result within <see cref="KvClientOptions.Timeout"/>.</summary>
+    /// <param name="request">The request. Each request type documents its replies.</param>
+    /// <param name="with">An idempotency key or a session token.</param>
+    /// <returns>The result. A failure of the store or the network is a reply, not an exception.</returns>
+    /// <exception cref="WriteCanceledException">
+    /// A write was cancelled. The exception has the idempotency key with which to learn its outcome.
+    /// </exception>
+    /// <exception cref="OperationCanceledException">A read was cancelled.</exception>
     public Task<KvAnswer> AskAsync(KvRequest request, AskOptions? with = null, CancellationToken cancellation = default) => WithinAsync(options.Timeout, request, with, cancellation);
 
-    /// <summary>All rows of a scan, whatever its size, in its order. Two parts are in memory at most, and each is asked of whichever node answers.</summary>
-    /// <remarks>A row's key and value are slices of its part, up to some megabytes: copy what is kept for long.</remarks>
-    /// <param name="scan">Its <see cref="Scan.Limit"/> is that of a part; not with <see cref="ScanContent.Count"/>, whose one answer <see cref="AskAsync"/> gives.</param>
-    /// <exception cref="ScanException">No node can go on within <see cref="KvClientOptions.Timeout"/>. What was shown before is true, and the exception says where to go on.</exception>
-    /// <exception cref="OperationCanceledException">The caller gave it up.</exception>
+    /// <summary>
+    /// Yields every row of a scan, in order. At most two pages are in memory, and each can come from a different node.
+    /// </summary>
+    /// <remarks>
+    /// A row's key and value share the memory of its page, which can be several megabytes. Copy the ones that you keep
+    /// for long.
+    /// </remarks>
+    /// <param name="scan">The scan. Its <see cref="Scan.Limit"/> is the page size, not a limit on the total.</param>
+    /// <param name="with">A session token.</param>
+    /// <exception cref="ScanException">
+    /// No node returned the next page within <see cref="KvClientOptions.Timeout"/>. The rows before it are valid, and
+    /// <see cref="ScanException.After"/> says where to continue.
+    /// </exception>
+    /// <exception cref="ArgumentException">
+    /// The scan asks for <see cref="ScanContent.Count"/>. Send such a scan with <see cref="AskAsync"/>.
+    /// </exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public async IAsyncEnumerable<ScannedRow> ScanAsync(Scan scan, AskOptions? with = null, [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         if (scan.Content == ScanContent.Count)
@@ -72,10 +99,19 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
             KvExchange.Of(request).With("Session-Token", with?.SessionToken ?? KvExchange.TokenOf(request)) with { IsRepeatable = true }, options.Timeout, cancellation);
     }
 
-    /// <summary>Changes as they happen, until it is cancelled: through restarts, and at whichever node answers. The first answer has none and says that the watch has begun.</summary>
-    /// <remarks>A node answers after some seconds also when nothing has changed; that is passed on, with a newer <see cref="Watched.Next"/> to go on from later.</remarks>
-    /// <exception cref="WatchException">The watch could not begin within <see cref="KvClientOptions.Timeout"/>, or cannot go on: changes are missing (<see cref="Compacted"/>).</exception>
-    /// <exception cref="OperationCanceledException">The caller gave it up.</exception>
+    /// <summary>
+    /// Yields changes as they happen until it is cancelled, and continues at another node when one fails. The first
+    /// result of a new watch has no changes and confirms that the watch has started.
+    /// </summary>
+    /// <remarks>
+    /// When nothing changes, a result without changes arrives every few seconds. To continue later, save the
+    /// <see cref="Watched.Next"/> of the last result that you have handled.
+    /// </remarks>
+    /// <exception cref="WatchException">
+    /// The watch could not start within <see cref="KvClientOptions.Timeout"/>, or cannot continue because changes are
+    /// missing (<see cref="Compacted"/>).
+    /// </exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public IAsyncEnumerable<Watched> WatchAsync(Watch watch, CancellationToken cancellation = default) => Store.WatchAsync(watch, null, cancellation);
 
     /// <inheritdoc cref="KvStoreObjects.PutObjectAsync"/>
@@ -84,14 +120,15 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
     /// <inheritdoc cref="KvStoreObjects.OpenObjectAsync"/>
     public Task<Stream?> OpenObjectAsync(Key key, CancellationToken cancellation = default) => Store.OpenObjectAsync(key, cancellation);
 
-    /// <summary>Waits for a lock, in the order of arrival and through outages, and renews it until it is disposed.</summary>
     /// <inheritdoc cref="KvStoreLocks.LockAsync"/>
     public Task<HeldLock> LockAsync(Key name, TimeSpan? lasts = null, CancellationToken cancellation = default) => Store.LockAsync(name, lasts, cancellation);
 
     /// <inheritdoc cref="KvStoreLocks.TryLockAsync"/>
     public Task<HeldLock?> TryLockAsync(Key name, TimeSpan? lasts = null, CancellationToken cancellation = default) => Store.TryLockAsync(name, lasts, cancellation);
 
-    /// <inheritdoc />
+    /// <summary>
+    /// Closes the client's connections. A <see cref="KvClientOptions.Handler"/> that you supplied is not disposed.
+    /// </summary>
     public void Dispose() => _cluster.Dispose();
 
     private async Task<KvAnswer> WithinAsync(TimeSpan timeout, KvRequest request, AskOptions? with, CancellationToken cancellation)

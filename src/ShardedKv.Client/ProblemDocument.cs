@@ -6,10 +6,13 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Client;
 
-/// <summary>An error as a node tells it (RFC 9457).</summary>
-/// <param name="Status">Of the HTTP answer.</param>
-/// <param name="Name">Stable, for programs: "no-leader", "condition-failed". Empty when the answer was no such document, as from a proxy.</param>
-/// <param name="Title">The same for every problem of that name.</param>
+/// <summary>An HTTP error from a node, as a problem document (RFC 9457).</summary>
+/// <param name="Status">The HTTP status code.</param>
+/// <param name="Name">
+/// A stable name for programs, such as <c>no-leader</c> or <c>condition-failed</c>. It is empty if the response was not
+/// one of the store's problem documents, for example if it came from a proxy.
+/// </param>
+/// <param name="Title">A short summary of the kind of problem.</param>
 /// <param name="Detail">What was wrong with this request, and what to do.</param>
 public sealed record ProblemDocument(int Status, string Name, string Title, string Detail)
 {
@@ -18,19 +21,24 @@ public sealed record ProblemDocument(int Status, string Name, string Title, stri
     /// <summary>Leaves a detail as it is that a node has shortened already.</summary>
     private const int DetailCharactersMax = 2 * QuotedText.MessageCharactersMax;
 
-    /// <summary>The key's revision where a condition failed; null when the key is absent.</summary>
+    /// <summary>After a failed condition, the key's current revision, or null if the key does not exist.</summary>
     public long? Revision { get; init; }
 
-    /// <summary>The key's value where a condition failed; null when the key is absent or its value long.</summary>
+    /// <summary>
+    /// After a failed condition, the key's current value, or null if the key does not exist or the value is too long to
+    /// include.
+    /// </summary>
     public ReadOnlyMemory<byte>? Value { get; init; }
 
-    /// <summary>Of the operation for which a transaction was refused; null for any other problem.</summary>
+    /// <summary>
+    /// After a refused transaction, the key of the rejected operation. It is null for other problems.
+    /// </summary>
     public Key? Key { get; init; }
 
-    /// <summary>When the same request may succeed; null when the node does not say.</summary>
+    /// <summary>How long to wait before retrying, or null if the node did not say.</summary>
     public TimeSpan? RetryAfter { get; init; }
 
-    /// <summary>In a line for people.</summary>
+    /// <summary>Returns the title and the detail on one line.</summary>
     public override string ToString() => Detail.Length == 0 ? Title : $"{Title}: {Detail}";
 
     internal static ProblemDocument Read(int status, ReadOnlyMemory<byte> body)
