@@ -3,6 +3,7 @@ using Hocon.Parsing;
 namespace Hocon;
 
 /// <summary>Reads HOCON text.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class HoconParser
 {
     /// <summary>

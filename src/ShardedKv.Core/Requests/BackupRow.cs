@@ -5,6 +5,7 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Core.Backups;
 
 /// <summary>A key as one state of its shard has it.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemory<byte> Value)
 {
     /// <summary>How long the key was to stay from that state on; a restored one stays as long from its restore on. Null: for ever.</summary>

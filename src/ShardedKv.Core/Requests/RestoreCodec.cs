@@ -7,6 +7,7 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Core.Groups;
 
 /// <summary>A <see cref="Restore"/> as RestoreMessage of log.proto: from a client by itself, in the log within a group's command.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class RestoreCodec
 {
     /// <summary>The longest request: of one row that is as long as any can be.</summary>

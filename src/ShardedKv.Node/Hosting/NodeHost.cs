@@ -15,6 +15,7 @@ using ShardedKv.Node.Telemetry;
 namespace ShardedKv.Node.Hosting;
 
 /// <summary>A stand-alone node: actor system, store and HTTP listener, started and stopped in that order and back.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class NodeHost
 {
     /// <summary>Every node of a cluster has an actor system of this name; it is part of the remoting addresses.</summary>

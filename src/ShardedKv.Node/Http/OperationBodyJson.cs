@@ -11,6 +11,7 @@ namespace ShardedKv.Node.Http;
 
 /// <summary>What is asked of the controller, as the body of a request: <c>{"groups":[["n1","n2","n3"]]}</c> or <c>{"count":2,"replicas":3}</c> for join,
 /// <c>{"groups":[1,2]}</c> for leave, <c>{"shard":7,"group":2}</c> for move, <c>{"nodes":["n4"]}</c> for drain.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class OperationBodyJson
 {
     // Nothing that is taken is deeper than 3.

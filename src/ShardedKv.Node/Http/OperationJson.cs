@@ -7,6 +7,7 @@ using ShardedKv.Node.Http.Problems;
 namespace ShardedKv.Node.Http;
 
 /// <summary>The documents as JSON.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class OperationJson
 {
     /// <summary>Reasons are sentences for people.</summary>

@@ -6,6 +6,7 @@ namespace ShardedKv.Node.Settings;
 /// Reads a node's HOCON file with the Hocon package, which knows includes (relative to the file), substitutions and the
 /// environment. What comes out is resolved text that Akka's own, smaller HOCON reader takes.
 /// </summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class NodeFile
 {
     /// <param name="overrides">"path=value" each, HOCON on the right; they go before the file, later ones before earlier ones.</param>

@@ -9,6 +9,7 @@ using ShardedKv.Node.Http;
 namespace ShardedKv.Node.Settings;
 
 /// <summary>Turns a node's file into <see cref="NodeSettings"/>.</summary>
+[EditorBrowsable(EditorBrowsableState.Never)]
 public static class NodeSettingsReader
 {
     private const string Section = "sharded-kv";
