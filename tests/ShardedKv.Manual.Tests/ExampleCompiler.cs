@@ -14,14 +14,27 @@ internal static class ExampleCompiler
         [.. ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator).Select(path => MetadataReference.CreateFromFile(path))];
 
     /// <param name="usings">Beside its own: namespaces, and types as <c>static ...</c>.</param>
-    public static IEnumerable<string> Errors(string code, IEnumerable<string> usings)
+    public static IEnumerable<string> Errors(string code, IEnumerable<string> usings) => Compile(code, usings)
+        .GetDiagnostics()
+        .Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error)
+        .Select(diagnostic => $"{diagnostic}");
+
+    /// <summary>The types and members that the code refers to by name.</summary>
+    public static IEnumerable<ISymbol> NamedSymbols(string code, IEnumerable<string> usings)
+    {
+        var compilation = Compile(code, usings);
+        var model = compilation.GetSemanticModel(compilation.SyntaxTrees[0]);
+        return model.SyntaxTree.GetRoot().DescendantNodes().OfType<SimpleNameSyntax>()
+            .Select(name => model.GetSymbolInfo(name).Symbol)
+            .OfType<ISymbol>();
+    }
+
+    private static CSharpCompilation Compile(string code, IEnumerable<string> usings)
     {
         var example = CSharpSyntaxTree.ParseText(code);
         var kind = example.GetCompilationUnitRoot().Members.OfType<GlobalStatementSyntax>().Any() ? OutputKind.ConsoleApplication : OutputKind.DynamicallyLinkedLibrary;
         var around = CSharpSyntaxTree.ParseText(string.Concat(Implicit.Concat(usings).Select(name => $"global using {name};\n")));
-        return CSharpCompilation.Create("Example", [example, around], References, new CSharpCompilationOptions(kind, nullableContextOptions: NullableContextOptions.Enable))
-            .GetDiagnostics()
-            .Where(diagnostic => diagnostic.Severity == DiagnosticSeverity.Error)
-            .Select(diagnostic => $"{diagnostic}");
+        var options = new CSharpCompilationOptions(kind, nullableContextOptions: NullableContextOptions.Enable);
+        return CSharpCompilation.Create("Example", [example, around], References, options);
     }
 }
