@@ -49,7 +49,7 @@ internal sealed class RequestInstruments
     public void Answered(KvRequest request, in RegionClient client, KvReply reply, ShardId? shard)
     {
         // A watch, or the wait for a lock, lasts until something happens: it has no time of its own.
-        if (request is Watch or AcquireLock { Waits: true })
+        if (request.Type.Has(RequestTraits.Waits))
         {
             return;
         }
@@ -63,7 +63,7 @@ internal sealed class RequestInstruments
                 time.TotalSeconds,
                 new TagList(_node)
                 {
-                    { "kind", RequestWords.KindOf(request) },
+                    { "kind", request.Type.Name },
                     { "door", client.Door == RequestDoor.Http ? "http" : "actor" },
                     { "outcome", outcome },
                 });

@@ -2,44 +2,20 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Metrics;
 
-/// <summary>What metrics and traces call requests and their outcomes.</summary>
+/// <summary>What metrics and traces call the outcomes of requests.</summary>
 internal static class RequestWords
 {
-    public static string KindOf(KvRequest request) => request switch
+    public static string OutcomeOf(KvReply reply) => reply.Outcome switch
     {
-        Get => "get",
-        Scan => "scan",
-        Watch => "watch",
-        GetMany => "get-many",
-        PutMany => "put-many",
-        Put => "put",
-        Append => "append",
-        CompareAndSet => "cas",
-        PutHash => "puthash",
-        Increment => "increment",
-        Batch => "batch",
-        Transaction => "transaction",
-        Delete or CompareAndDelete => "delete",
-        Expire => "expire",
-        AcquireLock or RenewLock or ReleaseLock or GetLock => "lock",
-        _ => "restore",
-    };
-
-    /// <summary>The first four are the store's own answers; with the others the client did not get what it asked for, whatever it asked. Of many keys it is that of the first that the
-    /// store did not do.</summary>
-    public static string OutcomeOf(KvReply reply) => reply switch
-    {
-        Done or Found or Scanned or Replaced or Counted or BatchDone or TransactionDone { Conflict: null } or Restored or LockHeld or LockReleased => "ok",
-        ManyAnswered many => many.Replies.Select(OutcomeOf).FirstOrDefault(outcome => outcome is not ("ok" or "absent")) ?? "ok",
-        Watched => "ok",
-        Compacted => "rejected",
-        NotFound => "absent",
-        ConditionFailed or TransactionDone or LockTaken or LockLost => "condition-failed",
-        Rejected or TransactionRefused => "rejected",
-        Busy => "busy",
-        ReadOnly => "no-room",
-        OutcomeUnknown => "unknown",
-        _ => "unavailable",
+        ReplyOutcome.Ok => "ok",
+        ReplyOutcome.Absent => "absent",
+        ReplyOutcome.ConditionFailed => "condition-failed",
+        ReplyOutcome.Rejected => "rejected",
+        ReplyOutcome.Busy => "busy",
+        ReplyOutcome.NoRoom => "no-room",
+        ReplyOutcome.Unavailable => "unavailable",
+        ReplyOutcome.Unknown => "unknown",
+        var other => throw new ArgumentOutOfRangeException(nameof(reply), other, "The outcome has no name."),
     };
 
     /// <summary>The client did not get an answer from the store.</summary>

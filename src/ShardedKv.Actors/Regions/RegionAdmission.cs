@@ -33,7 +33,7 @@ internal sealed class RegionAdmission(
         var charge = client.Ask?.Door == RequestDoor.Http ? 0 : RequestBytes + bytes;
 
         // Overload must not cost a holder its lock, or keep the keys of a transaction locked.
-        var isUrgent = request is RenewLock or ReleaseLock or UnfinishedTransaction;
+        var isUrgent = request.Type.Has(RequestTraits.Urgent);
         if ((!isUrgent && _queue.Waiting + _queue.Admitted >= options.RequestsMax) || !TryCharge(charge, isUrgent))
         {
             refuse(request, client, (KvReply?)router.RefusalOf(request) ?? _busy);

@@ -10,7 +10,7 @@ namespace ShardedKv.Actors.Traces;
 internal static class RequestSpan
 {
     public static RegionClient Traced(this in RegionClient client, KvRequest request, string? parent) =>
-        Spans.AreWanted ? client with { Span = Spans.Begin(RequestWords.KindOf(request), parent, client.Door == RequestDoor.Http ? ActivityKind.Internal : ActivityKind.Server) } : client;
+        Spans.AreWanted ? client with { Span = Spans.Begin(request.Type.Name, parent, client.Door == RequestDoor.Http ? ActivityKind.Internal : ActivityKind.Server) } : client;
 
     /// <param name="way">Null: the request was refused before it went anywhere.</param>
     public static void End(in RegionClient client, KvReply reply, PendingRequest<RegionClient>? way)

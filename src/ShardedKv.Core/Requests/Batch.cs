@@ -50,4 +50,8 @@ public sealed record Batch(ImmutableArray<KvRequest> Operations) : KvWrite(Opera
     /// <summary>An <see cref="Append"/> or <see cref="Expire"/> writes the stored value again. Once a batch, or a
     /// transaction in one shard, has rewritten 64 MiB, further ones are <see cref="RejectReason.BatchBounds"/>.</summary>
     internal const int RewrittenBytesMax = 64 * 1024 * 1024;
+
+    internal override RequestType Type => RequestTypes.Batch;
+
+    internal override IEnumerable<KvRequest> Parts => Operations.IsDefault ? [] : Operations;
 }

@@ -20,4 +20,6 @@ public sealed record BatchDone(ImmutableArray<KvReply> Replies) : KvReply
         (Found one, Found other) => one.Revision == other.Revision && one.Value.Span.SequenceEqual(other.Value.Span),
         _ => Equals(left, right),
     });
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
 }

@@ -59,4 +59,13 @@ public sealed record GetMany(ImmutableArray<Key> Keys) : KvRequest(Keys.IsDefaul
     internal bool IsOfOneMoment => Keys.Length <= MomentKeysMax && !Tier.AnyReplica;
 
     internal override ReadTier? ReadAt => Tier;
+
+    internal override RequestType Type => RequestTypes.GetMany;
+
+    internal override IEnumerable<Touch> OwnFootprint => Keys.Select(key => Touch.OfKey(key, Access.Read));
+
+    internal override long OtherBytes => PayloadSize.OfItems(Keys, static key => key.Memory.Length);
+
+    internal override long CollectedBytesMax =>
+        Math.Min(ReadBytesMax, (long)Keys.AsSpan().Length * StoreLimits.ValueBytesCeiling);
 }

@@ -84,6 +84,8 @@ public abstract record KvReply : GroupReply
 
     internal KvReply At(ShardId shard, Revision revision, LogTime? time = null) =>
         MarkOf(shard, revision) is var mark && (mark is not null || time is not null) ? this with { Mark = mark, ShardTime = time } : this;
+
+    internal abstract ReplyOutcome Outcome { get; }
 }
 
 /// <summary>The write was applied.</summary>
@@ -91,6 +93,8 @@ public abstract record KvReply : GroupReply
 public sealed record Done(Revision Revision) : KvReply
 {
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
 }
 
 /// <summary>The key exists. This is the reply to a <see cref="Get"/>.</summary>
@@ -113,6 +117,8 @@ public sealed record Found(ReadOnlyMemory<byte> Value, Revision Revision) : KvRe
     public TimeSpan? ExpiresIn { get; init; }
 
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
 }
 
 /// <summary>
@@ -121,6 +127,8 @@ public sealed record Found(ReadOnlyMemory<byte> Value, Revision Revision) : KvRe
 public sealed record NotFound : KvReply
 {
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Absent;
 }
 
 /// <summary>The <see cref="PutHash"/> was applied.</summary>
@@ -134,6 +142,8 @@ public sealed record Replaced(Revision Revision, ReadOnlyMemory<byte> Previous) 
         other is not null && Revision == other.Revision && Previous.Span.SequenceEqual(other.Previous.Span);
 
     public override int GetHashCode() => HashCode.Combine(Revision, Previous.Length);
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
 }
 
 /// <summary>The <see cref="Increment"/> was applied.</summary>
@@ -142,6 +152,8 @@ public sealed record Replaced(Revision Revision, ReadOnlyMemory<byte> Previous) 
 public sealed record Counted(Revision Revision, long Value) : KvReply
 {
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
 }
 
 /// <summary>
@@ -152,6 +164,8 @@ public sealed record Counted(Revision Revision, long Value) : KvReply
 public sealed record ConditionFailed(PresentValue? Current) : KvReply
 {
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.ConditionFailed;
 }
 
 /// <summary>The state of a key at the moment when a condition on it failed.</summary>
@@ -181,6 +195,8 @@ public sealed record PresentValue(Revision Revision, ReadOnlyMemory<byte>? Value
 public sealed record Restored(long Rows) : KvReply
 {
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
 }
 
 /// <summary>The shard is not Serving in the group that judged the request, which is at <paramref name="Number"/>.</summary>
@@ -188,6 +204,8 @@ public sealed record Restored(long Rows) : KvReply
 public sealed record WrongShard(ConfigNumber Number) : KvReply
 {
     public override bool MaySendAgain => true;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Unavailable;
 }
 
 /// <param name="Hint">Null when the replica knows of no leader.</param>
@@ -198,6 +216,8 @@ public sealed record NotLeader(NodeName? Hint) : KvReply
     public bool NothingDone { get; init; }
 
     public override bool MaySendAgain => true;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Unavailable;
 }
 
 /// <summary>
@@ -210,6 +230,8 @@ public sealed record NotLeader(NodeName? Hint) : KvReply
 public sealed record TooStale(NodeName? Hint) : KvReply
 {
     public override bool MaySendAgain => true;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Unavailable;
 }
 
 /// <summary>
@@ -219,6 +241,8 @@ public sealed record TooStale(NodeName? Hint) : KvReply
 public sealed record Busy(TimeSpan RetryAfter) : KvReply
 {
     public override bool MaySendAgain => true;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Busy;
 }
 
 /// <summary>
@@ -233,6 +257,8 @@ public sealed record Busy(TimeSpan RetryAfter) : KvReply
 public sealed record Unavailable(string Reason) : KvReply
 {
     public override bool MaySendAgain => true;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Unavailable;
 }
 
 /// <summary>
@@ -243,6 +269,8 @@ public sealed record Unavailable(string Reason) : KvReply
 public sealed record ReadOnly(string Reason) : KvReply
 {
     public override bool MaySendAgain => true;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.NoRoom;
 }
 
 /// <summary>
@@ -263,6 +291,8 @@ public sealed record OutcomeUnknown(string Reason) : KvReply
     public bool Equals(OutcomeUnknown? other) => other is not null && Reason == other.Reason;
 
     public override int GetHashCode() => Reason.GetHashCode(StringComparison.Ordinal);
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Unknown;
 }
 
 /// <summary>
@@ -274,6 +304,8 @@ public sealed record OutcomeUnknown(string Reason) : KvReply
 public sealed record Rejected(RejectReason Reason, string Detail) : KvReply
 {
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Rejected;
 }
 
 /// <summary>The reason why a request was <see cref="Rejected"/>. The numeric values never change.</summary>

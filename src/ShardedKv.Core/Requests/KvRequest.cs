@@ -60,6 +60,37 @@ public abstract record KvRequest
 
     /// <summary>Decides the shard.</summary>
     internal virtual RoutingKey PlaceBy(KeyHashing hashing) => RoutingKey.Of(Key.Span, hashing);
+
+    internal abstract RequestType Type { get; }
+
+    internal virtual Operands Operands => default;
+
+    /// <summary>The operations that a batch, a transaction or a <see cref="PutMany"/> consists of. In a request that has
+    /// not been validated, some may be null.</summary>
+    internal virtual IEnumerable<KvRequest> Parts => [];
+
+    /// <summary>The keys, ranges and locks that a valid request can read or write, with repeats. It includes both
+    /// branches of a transaction, and the lock of a fencing token.</summary>
+    internal IEnumerable<Touch> Footprint =>
+        Holding is { } token ? OwnFootprint.Append(Touch.OfLock(token.Lock, Access.Read)) : OwnFootprint;
+
+    /// <summary>The footprint without the fencing token.</summary>
+    internal virtual IEnumerable<Touch> OwnFootprint => Type.Subject switch
+    {
+        Subject.Key or Subject.Lock => [new Touch(Type.Subject, Type.Access, Key)],
+        Subject.Operations or Subject.ManyKeys => Parts.SelectMany(part => part.Footprint),
+        Subject.Shard => [Touch.OfRange(KeyRange.All, Type.Access)],
+        _ => throw new InvalidOperationException($"{GetType().Name} does not declare its footprint."),
+    };
+
+    /// <summary>Roughly the memory that it takes beside its key, operands and parts. It need not be valid.</summary>
+    internal virtual long OtherBytes => 0;
+
+    /// <summary>The most that the shards' replies take before they are merged into the answer.</summary>
+    internal virtual long CollectedBytesMax => 0;
+
+    /// <summary>A feature level that this very request needs beyond that of its type; 0 if there is none.</summary>
+    internal virtual int NeededLevel => 0;
 }
 
 /// <summary>Reads one key. The reply is <see cref="Found"/> or <see cref="NotFound"/>.</summary>
@@ -75,6 +106,8 @@ public sealed record Get(Key Key) : KvRequest(Key)
     public override bool IsWrite => false;
 
     internal override ReadTier? ReadAt => Tier;
+
+    internal override RequestType Type => RequestTypes.Get;
 }
 
 /// <summary>The base type of the requests that write keys.</summary>
@@ -112,6 +145,10 @@ public abstract record KvWrite : KvRequest
     internal WriteNumber? Number { get; init; }
 
     public sealed override bool IsWrite => true;
+
+    /// <summary>The same operation with another value.</summary>
+    internal KvWrite WithValue(ReadOnlyMemory<byte> value) =>
+        (KvWrite)Type.Create!(Key, Operands with { Value = value }) with { Id = Id, Number = Number, Holding = Holding };
 }
 
 /// <summary>
@@ -133,6 +170,10 @@ public sealed record Put(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key)
     /// expire late, but never early.
     /// </remarks>
     public TimeSpan? ExpiresAfter { get; init; }
+
+    internal override RequestType Type => RequestTypes.Put;
+
+    internal override Operands Operands => new(Value, ExpiresAfter: ExpiresAfter);
 }
 
 /// <summary>Appends bytes to the value of a key. The reply is <see cref="Done"/>.</summary>
@@ -141,7 +182,12 @@ public sealed record Put(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key)
 /// <see cref="RejectReason.ValueBounds"/> if the result would be too long, and with <see cref="RejectReason.IsObject"/>
 /// if the value is stored in parts.
 /// </remarks>
-public sealed record Append(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key);
+public sealed record Append(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key)
+{
+    internal override RequestType Type => RequestTypes.Append;
+
+    internal override Operands Operands => new(Value);
+}
 
 /// <summary>
 /// Atomically sets the value of a key if a condition holds. The reply is <see cref="Done"/>, or
@@ -151,6 +197,10 @@ public sealed record CompareAndSet(Key Key, Condition Condition, ReadOnlyMemory<
 {
     /// <inheritdoc cref="Put.ExpiresAfter"/>
     public TimeSpan? ExpiresAfter { get; init; }
+
+    internal override RequestType Type => RequestTypes.CompareAndSet;
+
+    internal override Operands Operands => new(Value, Condition, ExpiresAfter);
 }
 
 /// <summary>
@@ -162,7 +212,12 @@ public sealed record CompareAndSet(Key Key, Condition Condition, ReadOnlyMemory<
 /// decimal text. A missing key counts as an empty value, and the key keeps its TTL. The request is rejected with
 /// <see cref="RejectReason.IsObject"/> if the value is stored in parts.
 /// </remarks>
-public sealed record PutHash(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key);
+public sealed record PutHash(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key)
+{
+    internal override RequestType Type => RequestTypes.PutHash;
+
+    internal override Operands Operands => new(Value);
+}
 
 /// <summary>
 /// Atomically adds a number to a counter. The reply is <see cref="Counted"/>, which contains the sum.
@@ -174,19 +229,32 @@ public sealed record PutHash(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key)
 /// </remarks>
 /// <param name="Key">The counter's key.</param>
 /// <param name="By">The number to add. It may be negative.</param>
-public sealed record Increment(Key Key, long By = 1) : KvWrite(Key);
+public sealed record Increment(Key Key, long By = 1) : KvWrite(Key)
+{
+    internal override RequestType Type => RequestTypes.Increment;
+
+    internal override Operands Operands => new(Number: By);
+}
 
 /// <summary>
 /// Deletes a key. The reply is <see cref="Done"/>, or <see cref="NotFound"/> if the key does not exist.
 /// </summary>
-public sealed record Delete(Key Key) : KvWrite(Key);
+public sealed record Delete(Key Key) : KvWrite(Key)
+{
+    internal override RequestType Type => RequestTypes.Delete;
+}
 
 /// <summary>
 /// Atomically deletes a key if a condition holds. The reply is <see cref="Done"/>, or <see cref="ConditionFailed"/> if
 /// the condition does not hold. If the key does not exist, the reply is <see cref="NotFound"/> whatever the condition
 /// is.
 /// </summary>
-public sealed record CompareAndDelete(Key Key, Condition Condition) : KvWrite(Key);
+public sealed record CompareAndDelete(Key Key, Condition Condition) : KvWrite(Key)
+{
+    internal override RequestType Type => RequestTypes.CompareAndDelete;
+
+    internal override Operands Operands => new(Condition: Condition);
+}
 
 /// <summary>
 /// Sets or removes the time to live (TTL) of a key. The value stays the same, and the key gets a new revision. The
@@ -196,4 +264,9 @@ public sealed record CompareAndDelete(Key Key, Condition Condition) : KvWrite(Ke
 /// <param name="After">
 /// The new TTL, which must be positive and at most <see cref="ExpiryBounds.Max"/>. Null removes the TTL.
 /// </param>
-public sealed record Expire(Key Key, TimeSpan? After) : KvWrite(Key);
+public sealed record Expire(Key Key, TimeSpan? After) : KvWrite(Key)
+{
+    internal override RequestType Type => RequestTypes.Expire;
+
+    internal override Operands Operands => new(ExpiresAfter: After);
+}

@@ -11,6 +11,8 @@ namespace ShardedKv.Core.Requests;
 public sealed record LockHeld(LockToken Token, TimeSpan ExpiresIn) : KvReply
 {
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
 }
 
 /// <summary>
@@ -26,6 +28,8 @@ public sealed record LockHeld(LockToken Token, TimeSpan ExpiresIn) : KvReply
 public sealed record LockTaken(LockToken By, int Ahead, TimeSpan ExpiresIn) : KvReply
 {
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.ConditionFailed;
 }
 
 /// <summary>
@@ -35,6 +39,8 @@ public sealed record LockTaken(LockToken By, int Ahead, TimeSpan ExpiresIn) : Kv
 public sealed record LockLost : KvReply
 {
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.ConditionFailed;
 }
 
 /// <summary>
@@ -43,4 +49,6 @@ public sealed record LockLost : KvReply
 public sealed record LockReleased : KvReply
 {
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
 }

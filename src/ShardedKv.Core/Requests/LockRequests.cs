@@ -44,6 +44,10 @@ public sealed record AcquireLock(Key Key, LockHolder Holder, TimeSpan For) : KvR
 
     /// <summary>One log entry: the region asks it, and waits by itself.</summary>
     internal bool IsStep { get; init; }
+
+    internal override RequestType Type => Waits ? RequestTypes.AcquireLock : RequestTypes.TryLock;
+
+    internal override Operands Operands => new(ExpiresAfter: For, Holder: Holder);
 }
 
 /// <summary>
@@ -57,6 +61,10 @@ public sealed record AcquireLock(Key Key, LockHolder Holder, TimeSpan For) : KvR
 public sealed record RenewLock(Key Key, LockHolder Holder, TimeSpan For) : KvRequest(Key)
 {
     public override bool IsWrite => true;
+
+    internal override RequestType Type => RequestTypes.RenewLock;
+
+    internal override Operands Operands => new(ExpiresAfter: For, Holder: Holder);
 }
 
 /// <summary>
@@ -68,6 +76,10 @@ public sealed record RenewLock(Key Key, LockHolder Holder, TimeSpan For) : KvReq
 public sealed record ReleaseLock(Key Key, LockHolder Holder) : KvRequest(Key)
 {
     public override bool IsWrite => true;
+
+    internal override RequestType Type => RequestTypes.ReleaseLock;
+
+    internal override Operands Operands => new(Holder: Holder);
 }
 
 /// <summary>
@@ -84,4 +96,6 @@ public sealed record GetLock(Key Key) : KvRequest(Key)
     internal override ReadTier? ReadAt => ReadTier.Linearizable;
 
     internal override bool MayBeHeld => Turn is not null;
+
+    internal override RequestType Type => RequestTypes.GetLock;
 }

@@ -22,4 +22,8 @@ public sealed record ManyAnswered(ImmutableArray<KvReply> Replies) : KvReply
     public bool Equals(ManyAnswered? other) => other is not null && Replies.SequenceEqual(other.Replies, BatchDone.Same) && Seen.Equals(other.Seen) && base.Equals(other);
 
     public override int GetHashCode() => Replies.Length;
+
+    /// <summary>That of the first key for which the request was not carried out.</summary>
+    internal override ReplyOutcome Outcome => Replies.Select(reply => reply.Outcome)
+        .FirstOrDefault(outcome => outcome is not (ReplyOutcome.Ok or ReplyOutcome.Absent), ReplyOutcome.Ok);
 }

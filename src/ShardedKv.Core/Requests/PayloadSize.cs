@@ -9,21 +9,17 @@ internal static class PayloadSize
     private const int ItemBytes = 128;
 
     /// <param name="request">Need not be valid.</param>
-    public static long Of(KvRequest? request) => ItemBytes + (request?.Key.Memory.Length ?? 0) + request switch
+    public static long Of(KvRequest? request)
     {
-        Put put => put.Value.Length,
-        Append append => append.Value.Length,
-        PutHash hash => hash.Value.Length,
-        CompareAndSet set => set.Value.Length + Of(set.Condition),
-        CompareAndDelete delete => Of(delete.Condition),
-        Batch batch => Sum(batch.Operations, Of),
-        PutMany many => Sum(many.Puts, Of),
-        GetMany many => Sum(many.Keys, static key => ItemBytes + key.Memory.Length),
-        Transaction transaction => Sum(transaction.Then, Of) + Sum(transaction.Else, Of)
-            + Sum(transaction.If, static compare => ItemBytes + compare.Key.Memory.Length + Of(compare.Condition)),
-        Restore restore => Sum(restore.Rows, static row => ItemBytes + row.Key.Memory.Length + row.Value.Length),
-        _ => 0,
-    };
+        if (request is null)
+        {
+            return ItemBytes;
+        }
+
+        var operands = request.Operands;
+        var own = ItemBytes + request.Key.Memory.Length + operands.Value.Length + operands.ComparedBytes;
+        return request.Type.IsOperation ? own : own + request.OtherBytes + request.Parts.Sum(Of);
+    }
 
     public static long Of(KvReply reply) => ItemBytes + reply switch
     {
@@ -40,17 +36,13 @@ internal static class PayloadSize
     };
 
     /// <summary>Whether a write's reply can hold whole values. Unlike a read's, it cannot be dropped.</summary>
-    public static bool ReturnsValues(KvRequest request) => request switch
-    {
-        PutHash => true,
-        Batch batch => batch.Operations.Any(ReturnsValue),
-        Transaction transaction => transaction.Then.Any(ReturnsValue) || transaction.Else.Any(ReturnsValue),
-        _ => false,
-    };
+    public static bool ReturnsValues(KvRequest request) => request.Type.IsOperation
+        ? request.Type.Gives == ReplyShape.PreviousValue
+        : request.Parts.Any(static part => part is { Type.ReturnsValue: true });
 
-    private static bool ReturnsValue(KvRequest operation) => operation is Get or PutHash;
-
-    private static long Of(Condition? condition) => condition is IfValue expected ? expected.Value.Length : 0;
+    /// <param name="bytesOf">The length of an item's key and value.</param>
+    public static long OfItems<T>(ImmutableArray<T> items, Func<T, long> bytesOf) =>
+        ((long)ItemBytes * items.AsSpan().Length) + Sum(items, bytesOf);
 
     private static long Sum<T>(ImmutableArray<T> items, Func<T, long> sizeOf)
     {

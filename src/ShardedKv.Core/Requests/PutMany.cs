@@ -30,4 +30,8 @@ public sealed record PutMany(ImmutableArray<Put> Puts) : KvWrite(Puts.IsDefaultO
     /// <see cref="RejectReason.BatchBounds"/>.
     /// </summary>
     public const int BytesMax = 8 * 1024 * 1024;
+
+    internal override RequestType Type => RequestTypes.PutMany;
+
+    internal override IEnumerable<KvRequest> Parts => Puts.IsDefault ? [] : Puts;
 }

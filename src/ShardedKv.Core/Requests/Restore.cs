@@ -31,4 +31,13 @@ public sealed record Restore(
     public override bool IsWrite => true;
 
     internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)Range.First);
+
+    internal override RequestType Type => RequestTypes.Restore;
+
+    internal override IEnumerable<Touch> OwnFootprint => Rows.Select(row => Touch.OfKey(row.Key, Access.Write));
+
+    internal override long OtherBytes =>
+        PayloadSize.OfItems(Rows, static row => row.Key.Memory.Length + row.Value.Length);
+
+    internal override int NeededLevel => Rows.Any(row => row.ExpiresIn is not null) ? Groups.FeatureLevels.Expiry : 0;
 }

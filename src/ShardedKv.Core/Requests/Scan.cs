@@ -81,6 +81,21 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
     internal override ReadTier? ReadAt => Tier;
 
     internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)(Shard?.First ?? 0));
+
+    /// <summary>Each shard shows its first row, however large. Beyond this, rows that the answer has no room for are
+    /// dropped before the other shards have replied.</summary>
+    internal const long HeldBytesMax = 2L * BytesMax;
+
+    internal override RequestType Type => RequestTypes.Scan;
+
+    internal override IEnumerable<Touch> OwnFootprint => [Touch.OfRange(Range, Access.Read)];
+
+    internal override long CollectedBytesMax => Content switch
+    {
+        ScanContent.Values => HeldBytesMax,
+        ScanContent.Keys => Math.Min(HeldBytesMax, 2L * Limit * Key.BytesMax),
+        _ => 0,
+    };
 }
 
 /// <summary>What a <see cref="Scan"/> returns.</summary>
@@ -122,6 +137,8 @@ public sealed record Scanned(ImmutableArray<ScannedRow> Rows, long Count, Key? N
         other is not null && Count == other.Count && Next == other.Next && Rows.AsSpan().SequenceEqual(other.Rows.AsSpan()) && Seen.Equals(other.Seen) && base.Equals(other);
 
     public override int GetHashCode() => HashCode.Combine(Count, Next, Rows.Length);
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
 }
 
 /// <summary>One key in a <see cref="Scanned"/> page.</summary>

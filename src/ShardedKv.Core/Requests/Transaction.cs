@@ -66,6 +66,16 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
         : then is [var operation, ..] ? operation.Key
         : otherwise is [var other, ..] ? other.Key
         : default;
+
+    internal override RequestType Type => RequestTypes.Transaction;
+
+    internal override IEnumerable<KvRequest> Parts => [.. Then.AsSpan(), .. Else.AsSpan()];
+
+    internal override IEnumerable<Touch> OwnFootprint =>
+        If.Select(compare => Touch.OfKey(compare.Key, Access.Read)).Concat(base.OwnFootprint);
+
+    internal override long OtherBytes => PayloadSize.OfItems(
+        If, static compare => compare.Key.Memory.Length + new Operands(Condition: compare.Condition).ComparedBytes);
 }
 
 /// <summary>A condition on one key, for the <see cref="Transaction.If"/> list of a transaction.</summary>
@@ -92,6 +102,8 @@ public sealed record TransactionDone(Key? Conflict, ImmutableArray<KvReply> Repl
     public bool Equals(TransactionDone? other) => other is not null && Conflict == other.Conflict && new BatchDone(Replies).Equals(new BatchDone(other.Replies));
 
     public override int GetHashCode() => HashCode.Combine(Conflict, Replies.Length);
+
+    internal override ReplyOutcome Outcome => Conflict is null ? ReplyOutcome.Ok : ReplyOutcome.ConditionFailed;
 }
 
 /// <summary>
@@ -102,4 +114,6 @@ public sealed record TransactionDone(Key? Conflict, ImmutableArray<KvReply> Repl
 public sealed record TransactionRefused(Key Key, Rejected Why) : KvReply
 {
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Rejected;
 }

@@ -69,6 +69,10 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
     internal override ReadTier? ReadAt => From is null ? ReadTier.Linearizable : ReadTier.Eventual;
 
     internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)(Shard?.First ?? 0));
+
+    internal override RequestType Type => RequestTypes.Watch;
+
+    internal override IEnumerable<Touch> OwnFootprint => [Touch.OfRange(Range, Access.Read)];
 }
 
 /// <summary>The reply to a <see cref="Watch"/>.</summary>
@@ -87,6 +91,8 @@ public sealed record Watched(ImmutableArray<KeyChange> Changes, SessionToken Nex
     public bool Equals(Watched? other) => other is not null && Changes.AsSpan().SequenceEqual(other.Changes.AsSpan()) && Next.Equals(other.Next) && base.Equals(other);
 
     public override int GetHashCode() => HashCode.Combine(Changes.Length, Next);
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
 }
 
 /// <summary>One change that a <see cref="Watch"/> reports: a key was written, was deleted or expired.</summary>
@@ -138,4 +144,6 @@ public enum ChangeKind
 public sealed record Compacted : KvReply
 {
     public override bool MaySendAgain => false;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Rejected;
 }

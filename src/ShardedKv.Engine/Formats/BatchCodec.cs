@@ -48,7 +48,7 @@ internal static class BatchCodec
             return false;
         }
 
-        return operations.Count > 0 && operations.TrueForAll(RequestView.IsOperation);
+        return operations.Count > 0 && operations.TrueForAll(operation => operation.Type.IsOperation);
     }
 
     public static byte[] Encode(ImmutableArray<KvReply> replies)

@@ -24,19 +24,14 @@ internal readonly record struct ConditionView(ConditionKind Kind, long Revision,
     public int Size =>
         WireWriter.SizeOfNumber((long)Kind) + WireWriter.SizeOfNumber(Revision) + WireWriter.SizeOfBytes(Value.Length);
 
-    public static ConditionView Of(KvRequest request) => (request switch
-    {
-        CompareAndSet set => set.Condition,
-        CompareAndDelete delete => delete.Condition,
-        _ => null,
-    }) switch
+    public static ConditionView Of(Condition? condition) => condition switch
     {
         null => default,
         IfRevision revision => new ConditionView(ConditionKind.Revision, revision.Revision.Value, default),
         IfValue value => new ConditionView(ConditionKind.Value, 0, value.Value),
         IfAbsent => new ConditionView(ConditionKind.Absent, 0, default),
         IfPresent => new ConditionView(ConditionKind.Present, 0, default),
-        _ => throw new ArgumentOutOfRangeException(nameof(request), request, "unknown condition type"),
+        _ => throw new ArgumentOutOfRangeException(nameof(condition), condition, "unknown condition type"),
     };
 
     public void Write(ref WireWriter writer)

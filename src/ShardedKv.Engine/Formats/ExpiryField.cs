@@ -8,18 +8,7 @@ internal static class ExpiryField
     public const int Number = 12;
 
     /// <summary>Rounded up: late, never early.</summary>
-    public static long Of(KvRequest request) => (long)Math.Ceiling(After(request)?.TotalMilliseconds ?? 0);
-
-    /// <returns>Null: never, or the request says nothing of it.</returns>
-    public static TimeSpan? After(KvRequest request) => request switch
-    {
-        Put put => put.ExpiresAfter,
-        CompareAndSet set => set.ExpiresAfter,
-        Expire expire => expire.After,
-        AcquireLock acquire => acquire.For,
-        RenewLock renew => renew.For,
-        _ => null,
-    };
+    public static long Of(TimeSpan? after) => (long)Math.Ceiling(after?.TotalMilliseconds ?? 0);
 
     /// <exception cref="CoreFormatException">Beyond the bounds, which are judged before a request is encoded.</exception>
     public static long Checked(long milliseconds) => milliseconds >= 0 && milliseconds <= ExpiryBounds.Max.TotalMilliseconds

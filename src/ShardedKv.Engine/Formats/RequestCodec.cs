@@ -48,19 +48,23 @@ public static class RequestCodec
             : request;
     }
 
-    internal static int SizeOf(KvRequest request) =>
-        WireWriter.SizeOfNumber((long)KindOf(request))
-        + WireWriter.SizeOfBytes(request.Key.Memory.Length)
-        + WireWriter.SizeOfBytes(request is Batch batch ? BatchCodec.SizeOf(batch) : ValueOf(request).Length)
-        + ConditionView.Of(request).Size
-        + ReadTierView.Of(request).Size
-        + WireWriter.SizeOfNumber(ExpiryField.Of(request))
-        + LockCodec.SizeOf(request.Holding)
-        + (request is Scan scan ? ScanCodec.SizeOf(scan) : 0)
-        + (request is Watch watch ? WatchCodec.SizeOf(watch) : 0);
+    internal static int SizeOf(KvRequest request)
+    {
+        var operands = request.Operands;
+        return WireWriter.SizeOfNumber((long)KindOf(request))
+            + WireWriter.SizeOfBytes(request.Key.Memory.Length)
+            + WireWriter.SizeOfBytes(request is Batch batch ? BatchCodec.SizeOf(batch) : ValueOf(request, operands).Length)
+            + ConditionView.Of(operands.Condition).Size
+            + ReadTierView.Of(request).Size
+            + WireWriter.SizeOfNumber(ExpiryField.Of(operands.ExpiresAfter))
+            + LockCodec.SizeOf(request.Holding)
+            + (request is Scan scan ? ScanCodec.SizeOf(scan) : 0)
+            + (request is Watch watch ? WatchCodec.SizeOf(watch) : 0);
+    }
 
     internal static void Write(ref WireWriter writer, KvRequest request)
     {
+        var operands = request.Operands;
         writer.Number(1, (long)KindOf(request));
         writer.Bytes(2, request.Key.Span);
         if (request is Batch batch)
@@ -70,12 +74,12 @@ public static class RequestCodec
         }
         else
         {
-            writer.Bytes(3, ValueOf(request).Span);
+            writer.Bytes(3, ValueOf(request, operands).Span);
         }
 
-        ConditionView.Of(request).Write(ref writer);
+        ConditionView.Of(operands.Condition).Write(ref writer);
         ReadTierView.Of(request).Write(ref writer);
-        writer.Number(ExpiryField.Number, ExpiryField.Of(request));
+        writer.Number(ExpiryField.Number, ExpiryField.Of(operands.ExpiresAfter));
         LockCodec.Write(ref writer, request.Holding);
         if (request is Scan scan)
         {
@@ -87,41 +91,49 @@ public static class RequestCodec
         }
     }
 
-    internal static RequestKind KindOf(KvRequest request) => request switch
+    /// <summary>Makes an object of a request that is in a log, without its fencing token.</summary>
+    /// <exception cref="CoreFormatException">Its value is not what its kind needs.</exception>
+    internal static KvRequest ToRequest(in RequestView view, Key key) => view.Kind switch
     {
-        Get => RequestKind.Get,
-        Put => RequestKind.Put,
-        Append => RequestKind.Append,
-        Delete => RequestKind.Delete,
-        CompareAndSet => RequestKind.CompareAndSet,
-        PutHash => RequestKind.PutHash,
-        CompareAndDelete => RequestKind.CompareAndDelete,
-        Scan => RequestKind.Scan,
-        Watch => RequestKind.Watch,
-        Increment => RequestKind.Increment,
-        Expire => RequestKind.Expire,
-        Batch => RequestKind.Batch,
-        Transaction or TransactionStep => RequestKind.Transaction,
-        AcquireLock acquire => acquire.Waits ? RequestKind.AcquireLock : RequestKind.TryLock,
-        RenewLock => RequestKind.RenewLock,
-        ReleaseLock => RequestKind.ReleaseLock,
-        GetLock => RequestKind.GetLock,
-        _ => throw new ArgumentOutOfRangeException(nameof(request), request, "unknown request type"),
+        _ when view.Type.Create is { } create => create(key, OperandsOf(view)),
+        RequestKind.AcquireLock or RequestKind.TryLock =>
+            new AcquireLock(key, LockCodec.ReadHolder(view.Value), TimeSpan.FromMilliseconds(view.ExpiresAfter))
+            {
+                Waits = view.Kind == RequestKind.AcquireLock,
+            },
+        RequestKind.RenewLock =>
+            new RenewLock(key, LockCodec.ReadHolder(view.Value), TimeSpan.FromMilliseconds(view.ExpiresAfter)),
+        RequestKind.ReleaseLock => new ReleaseLock(key, LockCodec.ReadHolder(view.Value)),
+        RequestKind.Batch when BatchCodec.TryRead(view.Value, out var operations) =>
+            new Batch([.. operations.Select(operation => operation.ToRequest())]),
+        RequestKind.Transaction => TransactionCodec.Decode(key, view.Value),
+        _ => throw new CoreFormatException($"a malformed request of kind {view.Kind}"),
     };
 
-    private static ReadOnlyMemory<byte> ValueOf(KvRequest request) => request switch
+    private static RequestKind KindOf(KvRequest request) => request.Type.Kind is var kind and not RequestKind.None
+        ? kind
+        : throw new ArgumentOutOfRangeException(nameof(request), request, "This request has an encoding of its own.");
+
+    private static Operands OperandsOf(in RequestView view)
     {
-        Put put => put.Value,
-        Append append => append.Value,
-        CompareAndSet set => set.Value,
-        PutHash put => put.Value,
-        Increment increment => CounterText.Of(increment.By),
+        var number = 0L;
+        if (view.Type.Has(OperandKinds.Number) && !CounterText.TryRead(view.Value.Span, out number))
+        {
+            throw new CoreFormatException($"a malformed request of kind {view.Kind}");
+        }
+
+        var condition = view.Type.Has(OperandKinds.Condition) ? view.Condition.ToCondition() : null;
+        return new Operands(view.Value, condition, ExpiryField.ToTime(view.ExpiresAfter), number);
+    }
+
+    /// <summary>A number, a lock's holder and a transaction all travel in the field for the value.</summary>
+    private static ReadOnlyMemory<byte> ValueOf(KvRequest request, in Operands operands) => request switch
+    {
+        _ when request.Type.Has(OperandKinds.Number) => CounterText.Of(operands.Number),
+        _ when request.Type.Has(OperandKinds.Holder) => LockCodec.HolderOf(operands.Holder),
         Transaction transaction => TransactionCodec.Encode(TransactionCodec.StepOf(transaction)),
         TransactionStep step => TransactionCodec.Encode(step),
-        AcquireLock acquire => LockCodec.HolderOf(acquire.Holder),
-        RenewLock renew => LockCodec.HolderOf(renew.Holder),
-        ReleaseLock release => LockCodec.HolderOf(release.Holder),
         GetLock { Turn: { } holder } => LockCodec.HolderOf(holder),
-        _ => default,
+        _ => operands.Value,
     };
 }

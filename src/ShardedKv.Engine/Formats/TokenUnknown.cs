@@ -5,4 +5,6 @@ namespace ShardedKv.Core.Requests;
 internal sealed record TokenUnknown : KvReply
 {
     public override bool MaySendAgain => true;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Unavailable;
 }

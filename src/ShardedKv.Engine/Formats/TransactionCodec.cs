@@ -106,7 +106,8 @@ internal static class TransactionCodec
             step.Kind = (StepKind)kind;
             step.Decision = (Decision)decision;
             return kind is >= (long)StepKind.Commit and <= (long)StepKind.Ask && decision is >= 0 and <= (long)Decision.Abort
-                && step.If.TrueForAll(compare => compare.Kind == RequestKind.CompareAndDelete) && step.Operations.All(RequestView.IsOperation)
+                && step.If.TrueForAll(compare => compare.Kind == RequestKind.CompareAndDelete)
+                && step.Operations.All(operation => operation.Type.IsOperation)
                 ? step
                 : null;
         }

@@ -71,6 +71,15 @@ internal sealed record TransactionStep(Key Key, StepKind Kind, Guid Transaction)
 
     /// <summary>All keys that it compares, reads or writes.</summary>
     public IEnumerable<Key> PartKeys => If.Select(compare => compare.Key).Concat(Then.Concat(Else).Select(operation => operation.Key)).Distinct();
+
+    internal override RequestType Type => RequestTypes.Transaction;
+
+    internal override IEnumerable<KvRequest> Parts => Then.Concat(Else);
+
+    internal override IEnumerable<Touch> OwnFootprint =>
+        If.Select(compare => Touch.OfKey(compare.Key, Access.Read)).Concat(base.OwnFootprint);
+
+    internal override int NeededLevel => IsAttempt ? Groups.FeatureLevels.TransactionAttempts : 0;
 }
 
 /// <summary>What a shard answers to a <see cref="TransactionStep"/>: as it is stored (Sessions.StepResult), without the words of refusals.</summary>
@@ -81,4 +90,6 @@ internal sealed record StepDone(long Number, ReadOnlyMemory<byte> Value) : KvRep
     public bool Equals(StepDone? other) => other is not null && Number == other.Number && Value.Span.SequenceEqual(other.Value.Span);
 
     public override int GetHashCode() => HashCode.Combine(Number, Value.Length);
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
 }

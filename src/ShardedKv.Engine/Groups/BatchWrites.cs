@@ -70,13 +70,13 @@ internal static class BatchWrites
     private static StoredReply Apply(
         in RequestView operation, int room, long rewritesEnd, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
-        if (operation.Kind is RequestKind.Append or RequestKind.Expire && scope.CopiedBytes >= rewritesEnd)
+        if (operation.Type.Has(RequestTraits.RewritesValue) && scope.CopiedBytes >= rewritesEnd)
         {
             return StoredReply.Rejected(RejectReason.BatchBounds);
         }
 
         // What it replaces is its answer: that it has room must be known before.
-        if (operation.Kind == RequestKind.PutHash)
+        if (operation.Type.Gives == ReplyShape.PreviousValue)
         {
             var stored = StoreKeys.Value(shard.ValuePrefix, operation.Key.Span);
             ExpiryRules.Remove(stored, shard, time, scope);

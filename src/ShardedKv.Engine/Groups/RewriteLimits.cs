@@ -18,8 +18,7 @@ internal static class RewriteLimits
 
     public static bool IsPostponed(in RequestView write, ApplyScope scope) =>
         scope is { CopiedBytes: >= EntryBytesMax, Level: >= FeatureLevels.BoundedRewrites }
-        && write.Kind is RequestKind.Append or RequestKind.Expire or RequestKind.PutHash
-            or RequestKind.Batch or RequestKind.Transaction;
+        && (write.Type.Subject == Subject.Operations || write.Type is { LoadsValue: true, Access: not Access.Read });
 
     /// <returns>The value of <see cref="ApplyScope.CopiedBytes"/> from which a batch that begins now rewrites no more.
     /// </returns>

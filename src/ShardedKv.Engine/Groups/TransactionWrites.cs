@@ -26,22 +26,15 @@ internal static class TransactionWrites
     public static bool IsHeldUp(in RequestView request, ShardGeneration shard)
     {
         var transactions = shard.Transactions;
-        return transactions.HasLocks && request.Kind switch
+        if (!transactions.HasLocks)
         {
-            RequestKind.Transaction => TransactionCodec.Read(request.Value) is { } step && step.PartKeys.Any(key => transactions.IsLocked(key.Span, step.Transaction)),
-            _ when RequestView.IsOfLock(request.Kind) => false,
-            RequestKind.Batch => BatchCodec.TryRead(request.Value, out var operations) && operations.Exists(operation => transactions.IsLocked(operation.Key.Span)),
-            _ => transactions.IsLocked(request.Key.Span),
-        };
-    }
+            return false;
+        }
 
-    /// <summary>Of a request that was held up: any of them may be the locked one.</summary>
-    public static IEnumerable<ReadOnlyMemory<byte>> KeysOf(in RequestView request) => request.Kind switch
-    {
-        RequestKind.Transaction => TransactionCodec.Read(request.Value)?.PartKeys ?? [],
-        RequestKind.Batch => BatchCodec.TryRead(request.Value, out var operations) ? operations.Select(operation => operation.Key) : [],
-        _ => [request.Key],
-    };
+        return LoggedFootprint.StepOf(request) is { } step
+            ? step.PartKeys.Any(key => transactions.IsLocked(key.Span, step.Transaction))
+            : LoggedFootprint.KeysOf(request).Any(key => transactions.IsLocked(key.Span));
+    }
 
     /// <summary>Whether this is the commit of an attempt that a participant has had aborted. That does not decide the
     /// transaction: its coordinator begins another attempt.</summary>
@@ -237,7 +230,7 @@ internal static class TransactionWrites
             var stored = StoreKeys.Value(shard.ValuePrefix, compare.Key.Span);
             ExpiryRules.Remove(stored, shard, time, scope);
             var isThere = scope.TryGet(stored, out var row);
-            if (!ShardWrites.Holds(compare.Condition, isThere, row, scope.Level))
+            if (!KeyRules.Holds(compare.Condition, isThere, row, scope.Level))
             {
                 var key = Key.Of(compare.Key.ToArray());
                 return new StepResult(Decision.None) { Conflict = key, ConflictPlace = step.IsAttempt ? place : null };

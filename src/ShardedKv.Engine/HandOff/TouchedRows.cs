@@ -29,21 +29,18 @@ internal static class TouchedRows
         return touched;
     }
 
-    /// <summary>All keys of a batch are of the first one's shard, or it does nothing.</summary>
-    private static void AddBatch(in RequestView request, SortedSet<byte[]> touched)
+    /// <summary>All keys of a request are of the first one's shard, or it does nothing.</summary>
+    private static void AddKeys(in RequestView request, SortedSet<byte[]> touched)
     {
-        if (request.Kind == RequestKind.Batch && BatchCodec.TryRead(request.Value, out var operations))
+        foreach (var key in LoggedFootprint.KeysOf(request))
         {
-            foreach (var operation in operations)
-            {
-                touched.Add(StoreKeys.ValueRowOf(operation.Key.Span));
-            }
+            touched.Add(StoreKeys.ValueRowOf(key.Span));
         }
     }
 
     private static void AddLocks(in RequestView request, SortedSet<byte[]> touched)
     {
-        if (RequestView.IsOfLock(request.Kind))
+        if (request.Type.Subject == Subject.Lock)
         {
             touched.Add(StoreKeys.NamedLockRowOf(request.Key.Span));
         }
@@ -56,7 +53,7 @@ internal static class TouchedRows
 
     private static void AddTransaction(in RequestView request, SortedSet<byte[]> touched)
     {
-        if (request.Kind != RequestKind.Transaction || TransactionCodec.Read(request.Value) is not { } step)
+        if (LoggedFootprint.StepOf(request) is not { } step)
         {
             return;
         }
@@ -80,7 +77,7 @@ internal static class TouchedRows
                 touched.Add(StoreKeys.SessionRow(command.Write.Session));
                 touched.Add(StoreKeys.ValueRowOf(key));
                 AddLocks(command.Write.Request, touched);
-                AddBatch(command.Write.Request, touched);
+                AddKeys(command.Write.Request, touched);
                 AddTransaction(command.Write.Request, touched);
             }
         }

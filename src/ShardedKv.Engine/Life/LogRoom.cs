@@ -38,13 +38,9 @@ internal static class LogRoom
         }
 
         var request = read.Write.Request;
-        return request.Kind == RequestKind.Batch && BatchCodec.TryRead(request.Value, out var operations)
-            ? operations.Any(operation => ReadsValue(operation.Kind))
-            : ReadsValue(request.Kind);
+        return request.Type.LoadsValue || request.Type == RequestTypes.Transaction
+            || (LoggedFootprint.BatchOf(request)?.Exists(operation => operation.Type.LoadsValue) ?? false);
     }
-
-    private static bool ReadsValue(RequestKind kind) => kind is RequestKind.Get or RequestKind.Append
-        or RequestKind.PutHash or RequestKind.Expire or RequestKind.Transaction;
 
     private static long Within(long configured, long share) => Math.Min(configured, Math.Max(1, share));
 }

@@ -36,7 +36,7 @@ internal sealed class LockedWrites<TOrigin>(
     /// a later transaction has locked it (<see cref="KvRequest.FoundLockedAt"/>).</summary>
     public void ReadAgain(TOrigin origin, KvRequest read, KeyHashing hashing, MonotonicTime now)
     {
-        if (read is Get || waiters.Refused(origin, now) is not { Reserved: null } waiter || !waiter.Starves(now))
+        if (read.Type.IsOperation || waiters.Refused(origin, now) is not { Reserved: null } waiter || !waiter.Starves(now))
         {
             return;
         }
@@ -45,9 +45,9 @@ internal sealed class LockedWrites<TOrigin>(
         {
             waiters.Reserve(waiter, key => range.Contains(key) && shard.Contains(RoutingKey.Of(key.Span, hashing)));
         }
-        else if (read is GetMany many)
+        else if (read.Type.Subject == Subject.ManyKeys)
         {
-            waiters.Reserve(waiter, many.Keys.ToHashSet().Contains);
+            waiters.Reserve(waiter, read.OwnFootprint.Select(touch => touch.Key).ToHashSet().Contains);
         }
     }
 
@@ -63,7 +63,7 @@ internal sealed class LockedWrites<TOrigin>(
             return;
         }
 
-        var step = request.Kind == RequestKind.Transaction ? TransactionCodec.Read(request.Value) : null;
+        var step = LoggedFootprint.StepOf(request);
         var locks = step?.Kind == StepKind.Prepare;
         if (starves)
         {
@@ -116,7 +116,7 @@ internal sealed class LockedWrites<TOrigin>(
             : null;
 
     private static Key[] KeysOf(in RequestView request) =>
-        [.. TransactionWrites.KeysOf(request).Select(Key.Of).Distinct()];
+        [.. LoggedFootprint.KeysOf(request).Select(Key.Of).Distinct()];
 
     private void Keep(Kept write, MonotonicTime now)
     {

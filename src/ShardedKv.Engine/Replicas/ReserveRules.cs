@@ -29,18 +29,15 @@ internal static class ReserveRules
         };
     }
 
-    private static ReserveLevel? Of(RequestView request) => request.Kind switch
+    private static ReserveLevel? Of(RequestView request) => request.Type switch
     {
-        RequestKind.Delete or RequestKind.CompareAndDelete => ReserveLevel.Low,
-        RequestKind.RenewLock or RequestKind.ReleaseLock => ReserveLevel.Low,
-        RequestKind.Get => ReserveLevel.Ample,
+        var type when type.Has(RequestTraits.StoresNothing) => type.ReturnsValue ? ReserveLevel.Ample : ReserveLevel.Low,
 
         // Whether the time is shorter than before is not known until the entry is applied.
-        RequestKind.Expire when request.ExpiresAfter > 0 => ReserveLevel.Ample,
-        RequestKind.Batch when BatchCodec.TryRead(request.Value, out var operations) => OfAll(operations),
-        RequestKind.Transaction when TransactionCodec.Read(request.Value) is { } step => Of(step),
-        RequestKind.TryLock or RequestKind.Put when IsOfCleaner(request) => ReserveLevel.Low,
-        _ => null,
+        { Takes: OperandKinds.Expiry } when request.ExpiresAfter > 0 => ReserveLevel.Ample,
+        _ when LoggedFootprint.BatchOf(request) is { } operations => OfAll(operations),
+        _ when LoggedFootprint.StepOf(request) is { } step => Of(step),
+        _ => IsOfCleaner(request) ? ReserveLevel.Low : null,
     };
 
     // A transaction that has begun must be able to end, or its keys would stay locked against deletes.
@@ -67,5 +64,5 @@ internal static class ReserveRules
         Key.TryOf(request.Key, out var key)
         && (request.Kind == RequestKind.TryLock
             ? key == ObjectKeys.CleaningLock
-            : ObjectCleaner.IsNote(key, request.Value));
+            : request.Kind == RequestKind.Put && ObjectCleaner.IsNote(key, request.Value));
 }

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
@@ -102,45 +101,22 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
 
     public bool TryNextTurn(out AdmissionTurn<TClient> turn) => _turns.TryDequeue(out turn);
 
-    /// <summary>The most that the shards' replies take before they are merged into the answer.</summary>
-    private static long GatheredBytesOf(KvRequest request) => request switch
-    {
-        Scan { Content: ScanContent.Values } => ScanGathering.HeldBytesMax,
-        Scan { Content: ScanContent.Keys } scan => Math.Min(ScanGathering.HeldBytesMax, 2L * scan.Limit * Key.BytesMax),
-        GetMany { Keys.IsDefault: false } many =>
-            Math.Min(GetMany.ReadBytesMax, (long)many.Keys.Length * StoreLimits.ValueBytesCeiling),
-        _ => 0,
-    };
-
     /// <param name="request">Need not be valid.</param>
-    private static bool Rewrites(KvRequest? request) => request switch
-    {
-        Append or PutHash or Expire => true,
-        Batch { Operations.IsDefault: false } batch => batch.Operations.Any(Rewrites),
-        Transaction { Then.IsDefault: false, Else.IsDefault: false } transaction =>
-            transaction.Then.Any(Rewrites) || transaction.Else.Any(Rewrites),
-        _ => false,
-    };
-
-    private static int OperationsOf(KvRequest request) => request switch
-    {
-        PutMany many => many.Puts.AsSpan().Length,
-        Batch batch => batch.Operations.AsSpan().Length,
-        Transaction transaction => Math.Max(transaction.Then.AsSpan().Length, transaction.Else.AsSpan().Length),
-        _ => 0,
-    };
+    private static bool Rewrites(KvRequest? request) => request is not null && (request.Type.IsOperation
+        ? request.IsWrite && request.Type.LoadsValue
+        : request.Parts.Any(Rewrites));
 
     private AdmissionPlace PlaceOf(KvRequest request, long bytes)
     {
         // These wait by design, or end what others wait for.
-        if (request is Watch or AcquireLock { Waits: true } or RenewLock or ReleaseLock or UnfinishedTransaction)
+        if (request.Type.Has(RequestTraits.Waits | RequestTraits.Urgent))
         {
             return default;
         }
 
-        if (request is Scan or GetMany)
+        if (request.Type.Has(RequestTraits.Collects))
         {
-            return new(_gathered, GatheredBytesOf(request));
+            return new(_gathered, request.CollectedBytesMax);
         }
 
         if (groupOf(request) is not { } group || _waiting.ContainsKey(_unplaced))
@@ -156,7 +132,7 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
         }
 
         var operationBytes = rewrites ? LaneBytesMax / Batch.OperationsMax : OperationBytes;
-        return new(lane, bytes + (OperationsOf(request) * operationBytes));
+        return new(lane, bytes + (request.Parts.Count() * operationBytes));
     }
 
     private bool TryEnter(AdmissionPlace place, MonotonicTime now)

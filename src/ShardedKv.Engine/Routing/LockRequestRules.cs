@@ -8,14 +8,12 @@ internal static class LockRequestRules
     /// <returns>Null: nothing is wrong with it, as far as it shows by itself.</returns>
     public static Rejected? Refusal(KvRequest request) => request switch
     {
-        { Holding: null } and not (AcquireLock or RenewLock or ReleaseLock or GetLock) => null,
-        AcquireLock or RenewLock or ReleaseLock or GetLock when request.Holding is not null => Malformed("a request about a lock carries no token of one"),
-        AcquireLock { Holder: var holder } when holder == default => NoHolder,
-        RenewLock { Holder: var holder } when holder == default => NoHolder,
-        ReleaseLock { Holder: var holder } when holder == default => NoHolder,
-        _ when request.Key.Memory.IsEmpty && request is AcquireLock or RenewLock or ReleaseLock or GetLock => Malformed("the lock has no name"),
+        { Holding: null, Type.Subject: not Subject.Lock } => null,
+        { Holding: not null, Type.Subject: Subject.Lock } => Malformed("a request about a lock carries no token of one"),
+        _ when request.Type.Has(OperandKinds.Holder) && request.Operands.Holder == default => NoHolder,
+        { Key.Memory.IsEmpty: true, Type.Subject: Subject.Lock } => Malformed("the lock has no name"),
         { Holding: { } token } when token.Number <= 0 || token.Lock.Memory.IsEmpty => Malformed("the request's lock token has no name, or a number below 1"),
-        Scan or Watch or GetMany or PutMany => Malformed($"a {request.GetType().Name} carries no lock token; a batch of gets and puts, or a transaction of them, does"),
+        { Type.Subject: Subject.Range or Subject.ManyKeys } => Malformed($"a {request.GetType().Name} carries no lock token; a batch of gets and puts, or a transaction of them, does"),
         _ => null,
     };
 

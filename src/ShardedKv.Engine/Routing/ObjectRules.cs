@@ -16,28 +16,15 @@ internal static class ObjectRules
     public static Rejected? Refusal(KvRequest request) => CopiesHead(request) && UploadEndedBy(request) is null ? Copied : null;
 
     /// <returns>Null: the request is not the last write of an upload (<see cref="UploadCommit"/>).</returns>
-    public static (ObjectHead Head, bool IsRepeated)? UploadEndedBy(KvRequest request) => request switch
-    {
-        Put put => ObjectHead.OfUploadEnd(put.Value),
-        CompareAndSet set => ObjectHead.OfUploadEnd(set.Value),
-        _ => null,
-    };
+    public static (ObjectHead Head, bool IsRepeated)? UploadEndedBy(KvRequest request) =>
+        request.Type.Has(RequestTraits.SetsValue) ? ObjectHead.OfUploadEnd(request.Operands.Value) : null;
 
-    private static bool CopiesHead(KvRequest request) => request switch
-    {
-        Batch batch => batch.Operations.Any(CopiesHead),
-        PutMany many => many.Puts.Any(CopiesHead),
-        Transaction transaction => transaction.Then.Concat(transaction.Else).Any(operation => HeadOf(operation) is { } head && !EndsUpload(transaction, head)),
-        _ => HeadOf(request) is not null,
-    };
+    private static bool CopiesHead(KvRequest request) => request.Type.IsOperation
+        ? HeadOf(request) is not null
+        : request.Parts.Any(part => HeadOf(part) is { } head && !(request is Transaction whole && EndsUpload(whole, head)));
 
     private static bool EndsUpload(Transaction transaction, ObjectHead head) => transaction.If.Any(compare => compare.Key == ObjectKeys.Record(head.Id));
 
-    private static ObjectHead? HeadOf(KvRequest request) => request switch
-    {
-        Put put => ObjectHead.Of(put.Value),
-        CompareAndSet set => ObjectHead.Of(set.Value),
-        Append append => ObjectHead.Of(append.Value),
-        _ => null,
-    };
+    private static ObjectHead? HeadOf(KvRequest request) =>
+        request.Type.Has(RequestTraits.SetsValue | RequestTraits.RewritesValue) ? ObjectHead.Of(request.Operands.Value) : null;
 }

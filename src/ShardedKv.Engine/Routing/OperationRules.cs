@@ -15,11 +15,11 @@ internal static class OperationRules
             {
                 case { Holding: not null }:
                     return Malformed($"operation {place + 1} of the {whole} has a lock token of its own; give the token to the {whole}");
-                case not (Get or KvWrite) or Batch or PutMany or Transaction or TransactionStep:
+                case not { Type.IsOperation: true }:
                     return Malformed($"operation {place + 1} of the {whole} is a {operation?.GetType().Name ?? "null"}; a {whole} takes gets, and writes of one key each");
                 case var _ when operation.Key.Memory.IsEmpty:
                     return Malformed($"operation {place + 1} of the {whole} has no key");
-                case var _ when ExpiryField.After(operation) is { } after && !ExpiryBounds.Hold(after):
+                case var _ when operation.Operands.ExpiresAfter is { } after && !ExpiryBounds.Hold(after):
                     return Rejections.Of(RejectReason.ExpiryBounds);
                 case KvWrite { Id: not null }:
                     return Malformed($"operation {place + 1} of the {whole} has an id of its own; give the id to the {whole}");

@@ -23,21 +23,16 @@ internal static class RequestRules
     public static RejectReason? Refusal(KvRequest request, MetaState meta) =>
         CommandLevel.Of(request) > meta.FeatureLevel ? RejectReason.FeatureLevel
         : (request.ReadAt is ReadTier.SessionTier { Token: var token } ? token : (request as Watch)?.From)?.Cluster is { } cluster && cluster != meta.Cluster ? RejectReason.OtherCluster
-        : ExpiryField.After(request) is { } after && !ExpiryBounds.Hold(after) ? RejectReason.ExpiryBounds
+        : request.Operands.ExpiresAfter is { } after && !ExpiryBounds.Hold(after) ? RejectReason.ExpiryBounds
         : null;
 
     private static Rejected? Bounds(KvRequest request, StoreLimits limits)
     {
-        switch (request)
+        if (request.Type.Subject is Subject.Operations or Subject.ManyKeys)
         {
-            case Batch batch:
-                return batch.Operations.Select(operation => Bounds(operation, limits)).FirstOrDefault(refused => refused is not null);
-            case Transaction transaction:
-                return transaction.Then.Concat(transaction.Else).Select(operation => Bounds(operation, limits)).FirstOrDefault(refused => refused is not null);
-            case PutMany many:
-                return many.Puts.Select(put => Bounds(put, limits)).FirstOrDefault(refused => refused is not null);
-            case GetMany many:
-                return many.Keys.Select(key => Bounds(key, limits)).FirstOrDefault(refused => refused is not null);
+            return request.Parts.Select(part => Bounds(part, limits))
+                .Concat(request.OwnFootprint.Select(touch => Bounds(touch.Key, limits)))
+                .FirstOrDefault(refused => refused is not null);
         }
 
         if (Bounds(request.Key, limits) is { } refusal)
@@ -45,16 +40,7 @@ internal static class RequestRules
             return refusal;
         }
 
-        var value = request switch
-        {
-            Put put => put.Value.Length,
-            Append append => append.Value.Length,
-            PutHash put => put.Value.Length,
-            CompareAndSet { Condition: IfValue expected } set => Math.Max(set.Value.Length, expected.Value.Length),
-            CompareAndSet set => set.Value.Length,
-            CompareAndDelete { Condition: IfValue expected } => expected.Value.Length,
-            _ => 0,
-        };
+        var value = Math.Max(request.Operands.Value.Length, request.Operands.ComparedBytes);
         return value > limits.ValueBytesMax
             ? new(RejectReason.ValueBounds, $"the value has {value} bytes, at most {limits.ValueBytesMax} are allowed")
             : null;

@@ -10,10 +10,6 @@ namespace ShardedKv.Core.Routing;
 /// for a bound, nobody knows what comes behind, and the answer ends there, too.</remarks>
 internal sealed class ScanGathering(Scan scan) : Gathering
 {
-    /// <summary>Each shard shows its first row, however large. Beyond this, rows that the answer has no room for are
-    /// dropped before the other shards have replied.</summary>
-    public const long HeldBytesMax = 2L * Scan.BytesMax;
-
     /// <summary>Even if there are many shards.</summary>
     private const int ShardBytesMin = 64 * 1024;
 
@@ -59,7 +55,7 @@ internal sealed class ScanGathering(Scan scan) : Gathering
         seen = seen.With(reply.Mark);
         count += shown.Count;
         held += shown.Rows.Sum(BytesOf);
-        if (held > HeldBytesMax)
+        if (held > Scan.HeldBytesMax)
         {
             DropRowsBeyondAnswer();
         }

@@ -79,9 +79,7 @@ internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepea
         return new(decider.Key, StepKind.Ask, name) { Id = SessionStamp.StepId(name, (int)StepKind.Commit) };
     }
 
-    private KvWrite WriteOfHead() => write is Put put
-        ? put with { Value = upload.Head.Encode() }
-        : (CompareAndSet)write with { Value = upload.Head.Encode() };
+    private KvWrite WriteOfHead() => write.WithValue(upload.Head.Encode());
 
     private bool IsKeptForKey(Found found) =>
         ObjectRecord.Decode(found.Value) == new ObjectRecord(write.Key, IsGivenUp: false);

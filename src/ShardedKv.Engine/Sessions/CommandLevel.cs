@@ -12,27 +12,28 @@ internal static class CommandLevel
     private const int Field = 15;
 
     /// <summary>What must be known before it may be sent.</summary>
-    public static int Of(KvRequest request) => request switch
+    public static int Of(KvRequest request)
     {
-        TransactionStep { IsAttempt: true } => FeatureLevels.TransactionAttempts,
-        { IsWrite: true } when ReservedKeys.Contains(request.Key.Span) => FeatureLevels.Objects,
-        { Holding: not null } or AcquireLock or RenewLock or ReleaseLock or GetLock => FeatureLevels.Locks,
-        Batch batch => batch.Operations.Aggregate(FeatureLevels.Batches, (level, operation) => Math.Max(level, Of(operation))),
-        PutMany many => many.Puts.Aggregate(FeatureLevels.Batches, (level, put) => Math.Max(level, Of(put))),
-        GetMany => FeatureLevels.ManyReads,
-        Transaction or TransactionStep or UnfinishedTransaction => FeatureLevels.Transactions,
-        Expire => FeatureLevels.Expiry,
-        Put or CompareAndSet when ExpiryField.After(request) is not null => FeatureLevels.Expiry,
-        Restore { Rows: var rows } when rows.Any(row => row.ExpiresIn is not null) => FeatureLevels.Expiry,
-        Increment => FeatureLevels.Counters,
-        CompareAndDelete or CompareAndSet { Condition: IfPresent } => FeatureLevels.ConditionalDeletes,
-        KvWrite { Id: not null } => FeatureLevels.RequestIds,
-        Restore => FeatureLevels.Restores,
-        Scan => FeatureLevels.Scans,
-        Watch or KeepChanges => FeatureLevels.Watches,
-        Get { Tier: ReadTier.SessionTier } => FeatureLevels.SessionReads,
-        _ => Of(RequestCodec.KindOf(request)),
-    };
+        var operands = request.Operands;
+        var level = Math.Max(request.Type.FeatureLevel, request switch
+        {
+            { NeededLevel: > 0 and var own } => own,
+            { IsWrite: true } when ReservedKeys.Contains(request.Key.Span) => FeatureLevels.Objects,
+            { Holding: not null } => FeatureLevels.Locks,
+            _ when operands.ExpiresAfter is not null => FeatureLevels.Expiry,
+            _ when operands.Condition is IfPresent => FeatureLevels.ConditionalDeletes,
+            KvWrite { Id: not null } => FeatureLevels.RequestIds,
+            { ReadAt: ReadTier.SessionTier } => FeatureLevels.SessionReads,
+            _ => FeatureLevels.First,
+        });
+        if (request.Type.IsOperation)
+        {
+            return level;
+        }
+
+        var partsCountWhole = request.Type != RequestTypes.Transaction && request.Holding is null;
+        return request.Parts.Aggregate(level, (max, part) => Math.Max(max, partsCountWhole ? Of(part) : part.Type.FeatureLevel));
+    }
 
     public static int Of(Command command) => Math.Max(
         Math.Max(Of(command.Request), Of(command.Stamp.Digest, command.Stamp.Name)),
@@ -48,22 +49,27 @@ internal static class CommandLevel
     public static int Of(RequestDigest? digest, SessionId? name) =>
         name is not null ? FeatureLevels.WriteNumbers : digest is not null ? FeatureLevels.RequestIds : FeatureLevels.First;
 
-    private static int Of(in RequestView request) => request.Kind switch
+    private static int Of(in RequestView request)
     {
-        _ when ReservedKeys.Contains(request.Key.Span) => FeatureLevels.Objects,
-        var kind when request.Holding is not null || RequestView.IsOfLock(kind) => FeatureLevels.Locks,
-        RequestKind.Batch => !BatchCodec.TryRead(request.Value, out var operations) ? FeatureLevels.Batches
-            : operations.Aggregate(FeatureLevels.Batches, (level, operation) => Math.Max(level, Of(operation))),
-        RequestKind.Transaction => FeatureLevels.Transactions,
-        RequestKind.Expire => FeatureLevels.Expiry,
-        _ when request.ExpiresAfter != 0 => FeatureLevels.Expiry,
-        RequestKind.Increment => FeatureLevels.Counters,
-        RequestKind.CompareAndDelete => FeatureLevels.ConditionalDeletes,
-        _ => request.Condition.Kind == ConditionKind.Present ? FeatureLevels.ConditionalDeletes : Of(request.Kind),
-    };
+        var level = Math.Max(request.Type.FeatureLevel, request switch
+        {
+            _ when ReservedKeys.Contains(request.Key.Span) => FeatureLevels.Objects,
+            { Holding: not null } => FeatureLevels.Locks,
+            { ExpiresAfter: not 0 } => FeatureLevels.Expiry,
+            { Condition.Kind: ConditionKind.Present } => FeatureLevels.ConditionalDeletes,
+            _ => FeatureLevels.First,
+        });
+        if (request.Type.Subject != Subject.Operations)
+        {
+            return level;
+        }
 
-    public static int Of(RequestKind kind) =>
-        kind is RequestKind.CompareAndSet or RequestKind.PutHash ? FeatureLevels.ConditionalWrites : FeatureLevels.First;
+        // In a transaction or a fenced batch only the types of the parts count. Entries in stored logs name their
+        // levels by this rule, and a stricter one would refuse them.
+        var partsCountWhole = request.Type != RequestTypes.Transaction && request.Holding is null;
+        return LoggedFootprint.PartsOf(request)
+            .Aggregate(level, (max, part) => Math.Max(max, partsCountWhole ? Of(part) : part.Type.FeatureLevel));
+    }
 
     public static int SizeOf(int level) => level == FeatureLevels.First ? 0 : WireWriter.SizeOfNumber(level);
 

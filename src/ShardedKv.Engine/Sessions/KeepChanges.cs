@@ -69,4 +69,6 @@ internal sealed record KeepChanges(RoutingRange Shard) : KvRequest(default(Key))
             ? new KeepChanges(new RoutingRange(first, end)) { OmitsParts = omitsParts != 0 }
             : throw new CoreFormatException($"a command to keep changes has the invalid shard range [{first}, {end})");
     }
+
+    internal override RequestType Type => RequestTypes.KeepChanges;
 }

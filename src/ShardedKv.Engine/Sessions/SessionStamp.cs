@@ -50,12 +50,10 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
 
     /// <summary>A large value that is sent again may be stored under another object id. It is the same request if its
     /// length and SHA-256 are the same.</summary>
-    private static KvWrite ByContent(KvWrite write) => write switch
-    {
-        Put put when ObjectHead.Of(put.Value) is { } head => put with { Value = WithoutId(head) },
-        CompareAndSet set when ObjectHead.Of(set.Value) is { } head => set with { Value = WithoutId(head) },
-        _ => write,
-    };
+    private static KvWrite ByContent(KvWrite write) =>
+        write.Type.Has(RequestTraits.SetsValue) && ObjectHead.Of(write.Operands.Value) is { } head
+            ? write.WithValue(WithoutId(head))
+            : write;
 
     private static byte[] WithoutId(ObjectHead head) => (head with { Id = Guid.Empty }).Encode();
 

@@ -11,4 +11,6 @@ namespace ShardedKv.Core.Sessions;
 internal sealed record UnfinishedTransaction(Key Key, Guid Transaction, Key? Decider, ImmutableArray<Key> Keys) : KvRequest(Key)
 {
     public override bool IsWrite => true;
+
+    internal override RequestType Type => RequestTypes.FinishTransaction;
 }

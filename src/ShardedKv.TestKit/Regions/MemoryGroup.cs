@@ -57,7 +57,7 @@ internal sealed class MemoryGroup
     {
         Look();
         var answer = new TaskCompletionSource<KvReply>(TaskCreationOptions.RunContinuationsAsynchronously);
-        var mayWait = request is Watch or AcquireLock;
+        var mayWait = request.Type.Has(RequestTraits.Waits);
         _router.Accept(answer, request, mayWait ? deadline : Never, Now);
         Go();
         return answer.Task.IsCompleted || mayWait
