@@ -30,12 +30,10 @@ internal static class CommandLine
             WatchVerb.Create(),
             PutVerb.Create(),
             PutManyVerb.Create(),
-            WriteVerb.Append(),
             CompareAndSetVerb.Create(),
             IncrementVerb.Create(),
             BatchVerb.Create(),
             TransactionVerb.Create(),
-            WriteVerb.PutHash(),
             WriteVerb.Delete(),
             ExpireVerb.Create(),
             LockVerb.Create(),
@@ -54,6 +52,12 @@ internal static class CommandLine
             BenchVerb.Create(),
             RepairVerb.Create(),
         };
+
+        var place = root.Subcommands.IndexOf(root.Subcommands.Single(verb => verb.Name == "delete"));
+        foreach (var verb in WriteVerb.Declared())
+        {
+            root.Subcommands.Insert(place++, verb);
+        }
 
         // The parser's own also takes /h and /?, which are keys and values here.
         root.Options.Remove(root.Options.OfType<HelpOption>().Single());

@@ -99,13 +99,9 @@ internal static class BatchExchange
         var value = reply.TryGetProperty("value64", out var bytes) ? Base64Url.DecodeFromChars(bytes.GetString())
             : reply.TryGetProperty("value", out var words) ? Encoding.UTF8.GetBytes(words.GetString()!)
             : [];
-        return operation switch
-        {
-            Get => new Found(value, revision) { ExpiresIn = reply.TryGetProperty("expiresInMs", out var left) ? TimeSpan.FromMilliseconds(left.GetInt64()) : null },
-            PutHash => new Replaced(revision, value),
-            Increment => new Counted(revision, long.Parse(value, System.Globalization.CultureInfo.InvariantCulture)),
-            _ => new Done(revision),
-        };
+        TimeSpan? left = reply.TryGetProperty("expiresInMs", out var time) ? TimeSpan.FromMilliseconds(time.GetInt64()) : null;
+        return KeyOperations.ReplyOf(operation.Type, revision, value, left)
+            ?? throw new FormatException($"The reply does not fit the operation '{operation.Type.Name}'.");
     }
 
     private static void Write(Utf8JsonWriter json, KvRequest operation)
@@ -116,37 +112,35 @@ internal static class BatchExchange
                 "An operation cannot have its own id. Set the id on the batch or transaction.", nameof(operation));
         }
 
-        var (op, value, condition) = operation switch
+        if (operation is not { Type: { IsOperation: true } type, Operands: var operands })
         {
-            Get => ("get", default(ReadOnlyMemory<byte>?), default(Condition)),
-            Put put => ("put", put.Value, null),
-            Append append => ("append", append.Value, null),
-            PutHash hash => ("puthash", hash.Value, null),
-            CompareAndSet set => ("put", set.Value, set.Condition),
-            Delete => ("delete", null, null),
-            CompareAndDelete delete => ("delete", null, delete.Condition),
-            Increment => ("increment", null, null),
-            Expire => ("expire", null, null),
-            _ => throw new ArgumentException(
-                $"{operation?.GetType().Name ?? "null"} is not allowed in a batch or transaction.", nameof(operation)),
-        };
-        json.WriteString("op", op);
+            throw new ArgumentException(
+                $"{operation?.GetType().Name ?? "null"} is not allowed in a batch or transaction.", nameof(operation));
+        }
+
+        if (operation.Holding is not null)
+        {
+            throw new ArgumentException(
+                "An operation cannot have its own lock token. Set it on the batch or transaction.", nameof(operation));
+        }
+
+        json.WriteString("op", KeyOperations.NameOf(type));
         json.WriteString("key64", Base64Url.EncodeToString(operation.Key.Span));
-        if (value is { } bytes)
+        if (type.Has(OperandKinds.Value))
         {
-            json.WriteString("value64", Base64Url.EncodeToString(bytes.Span));
+            json.WriteString("value64", Base64Url.EncodeToString(operands.Value.Span));
         }
 
-        if (operation is Increment increment)
+        if (type.Has(OperandKinds.Number))
         {
-            json.WriteNumber("by", increment.By);
+            json.WriteNumber("by", operands.Number);
         }
 
-        if (operation switch { Put put => put.ExpiresAfter, CompareAndSet set => set.ExpiresAfter, Expire expire => expire.After, _ => null } is { } after)
+        if (operands.ExpiresAfter is { } after)
         {
             json.WriteNumber("expiresAfterMs", (long)Math.Ceiling(after.TotalMilliseconds));
         }
 
-        Write(json, condition);
+        Write(json, operands.Condition);
     }
 }

@@ -42,23 +42,32 @@ internal static class KvExchange
             return many with { TakesTimeout = true };
         }
 
+        return request.Type.IsOperation
+            ? OfOperation(request) with { TakesTimeout = true }
+            : throw new ArgumentException($"The HTTP client cannot send a {request.GetType().Name}.", nameof(request));
+    }
+
+    private static NodeRequest OfOperation(KvRequest request)
+    {
         // Base64url needs no escaping, and no proxy or Uri finds dots or slashes in it to tidy up.
         var target = "/v1/kv?key64=" + Base64Url.EncodeToString(request.Key.Span);
-        var http = request switch
+        if (request.ReadAt is { } tier)
         {
-            Get get => new NodeRequest(HttpMethod.Get, target + TierOf(get.Tier)).With("Object", "head"),
-            Put put => new NodeRequest(HttpMethod.Put, target + ExpiryOf(put.ExpiresAfter), put.Value),
-            Expire expire => new NodeRequest(HttpMethod.Post, target + "&op=expire" + (expire.After is null ? "&expires-after=never" : ExpiryOf(expire.After)), default(ReadOnlyMemory<byte>)),
-            Append append => new NodeRequest(HttpMethod.Post, target + "&op=append", append.Value),
-            PutHash hash => new NodeRequest(HttpMethod.Post, target + "&op=puthash", hash.Value),
-            Increment increment => new NodeRequest(HttpMethod.Post, target + "&op=increment", Encoding.ASCII.GetBytes(increment.By.ToString(CultureInfo.InvariantCulture))),
-            Delete => new NodeRequest(HttpMethod.Delete, target),
-            CompareAndSet set => Under(set.Condition, new NodeRequest(HttpMethod.Put, target + ExpiryOf(set.ExpiresAfter), set.Value)),
-            CompareAndDelete delete => Under(delete.Condition, new NodeRequest(HttpMethod.Delete, target)),
-            _ => throw new ArgumentException(
-                $"{request.GetType().Name} is not a request for a single key.", nameof(request)),
-        };
-        return http with { TakesTimeout = true };
+            return new NodeRequest(HttpMethod.Get, target + TierOf(tier)).With("Object", "head");
+        }
+
+        var (type, operands) = (request.Type, request.Operands);
+        var method = HttpMethod.Parse(KeyOperations.MethodOf(type));
+        var isPosted = method == HttpMethod.Post;
+        target += isPosted ? "&op=" + type.Name : "";
+        target += isPosted && type.Has(OperandKinds.Expiry) && operands.ExpiresAfter is null
+            ? "&expires-after=never"
+            : ExpiryOf(operands.ExpiresAfter);
+        var body = type.Has(OperandKinds.Number)
+            ? Encoding.ASCII.GetBytes(operands.Number.ToString(CultureInfo.InvariantCulture))
+            : operands.Value;
+        var http = method == HttpMethod.Delete ? new NodeRequest(method, target) : new NodeRequest(method, target, body);
+        return type.Has(OperandKinds.Condition) ? Under(operands.Condition!, http) : http;
     }
 
     private static NodeRequest Under(Condition condition, NodeRequest request) => condition switch
@@ -72,13 +81,8 @@ internal static class KvExchange
     };
 
     /// <returns>Null unless the request itself has one.</returns>
-    public static string? TokenOf(KvRequest request) => (request switch
-    {
-        Get get => get.Tier,
-        Scan scan => scan.Tier,
-        GetMany many => many.Tier,
-        _ => null,
-    }) is ReadTier.SessionTier { Token.IsEmpty: false } session ? session.Token.ToText() : null;
+    public static string? TokenOf(KvRequest request) =>
+        request.ReadAt is ReadTier.SessionTier { Token.IsEmpty: false } session ? session.Token.ToText() : null;
 
     public static KvAnswer Read(KvRequest request, NodeAnswer answer) => answer switch
     {
@@ -132,7 +136,7 @@ internal static class KvExchange
                 : new OutcomeUnknown("the response has no replies; a proxy may have changed it");
         }
 
-        if (request is AcquireLock or RenewLock or ReleaseLock or GetLock)
+        if (request.Type.Subject == Subject.Lock)
         {
             return LockExchange.Read(request, answer.Body) is { } known ? known
                 : request.IsWrite ? new OutcomeUnknown(ForeignAnswer)
@@ -144,23 +148,15 @@ internal static class KvExchange
             return ManyExchange.Read(request, answer, Refusal);
         }
 
-        var sum = 0L;
         if (!long.TryParse(answer.ETag.AsSpan().Trim('"'), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            || (request is Increment && !long.TryParse(answer.Body.Span, NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out sum)))
+            || KeyOperations.ReplyOf(request.Type, new Revision(number), answer.Body, answer.ExpiresIn) is not { } reply)
         {
             const string Foreign =
                 "the response has no revision: it did not come from a node of this store, or a proxy changed it";
             return request.IsWrite ? new OutcomeUnknown(Foreign) : new Unavailable(Foreign);
         }
 
-        var revision = new Revision(number);
-        return request switch
-        {
-            Get => new Found(answer.Body, revision) { ExpiresIn = answer.ExpiresIn },
-            PutHash => new Replaced(revision, answer.Body),
-            Increment => new Counted(revision, sum),
-            _ => new Done(revision),
-        };
+        return reply;
     }
 
     public static SessionToken SeenOf(NodeAnswer.Answered answer) => SessionToken.TryParse(answer.Token ?? "", out var seen) ? seen : SessionToken.Empty;
@@ -190,7 +186,7 @@ internal static class KvExchange
         (409, "lock-line") => new Rejected(RejectReason.LockLine, problem.Detail),
         (409, "number-range") => new Rejected(RejectReason.NumberRange, problem.Detail),
         (400, "malformed-expires-after") => new Rejected(RejectReason.ExpiryBounds, problem.Detail),
-        (409, _) => new Rejected(RejectReason.OtherCluster, problem.Detail),
+        (409, "other-cluster") => new Rejected(RejectReason.OtherCluster, problem.Detail),
         (422, _) => new Rejected(RejectReason.RequestIdReused, problem.Detail),
         (400, "several-shards") => new Rejected(RejectReason.SeveralShards, problem.Detail),
         (413, "batch-too-large") => new Rejected(RejectReason.BatchBounds, problem.Detail),

@@ -94,5 +94,6 @@ public sealed class ManyKeysTests
         await Assert.ThrowsAsync<ArgumentException>(() => client.AskAsync(new PutMany([Puts.Puts[0] with { Id = RequestId.FromText("a") }])));
         var fenced = Puts.Puts[0] with { Holding = new LockToken(Puts.Key, 1) };
         await Assert.ThrowsAsync<ArgumentException>(() => client.AskAsync(new PutMany([fenced])));
+        await Assert.ThrowsAsync<ArgumentException>(() => client.AskAsync(new Batch([fenced])));
     }
 }

@@ -14,7 +14,7 @@ internal static class BatchVerb
             "batch",
             "Run several operations on keys of one shard, in order and in one step. The input is a JSON list such as "
             + "[{\"op\":\"get\",\"key\":\"owner\"},{\"op\":\"put\",\"key\":\"owner\",\"value\":\"dave\"}]. "
-            + "The ops are get, put, append, increment, puthash, expire and delete. Prints a list of their replies. "
+            + $"The ops are {KeyOperations.Names}. Prints a list of their replies. "
             + "Exits with 0 if all succeed, and otherwise with the code of the first that failed.");
         verb.AddTo(command);
         input.AddTo(command);

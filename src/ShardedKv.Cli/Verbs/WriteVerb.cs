@@ -1,5 +1,4 @@
 using System.Globalization;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Verbs;
@@ -7,17 +6,9 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary>The verbs that write a value, or delete one, and print the new revision.</summary>
 internal static class WriteVerb
 {
-    public static Command Append() => Create(
-        "append",
-        "Append to a key's value and print its new revision. An absent key counts as an empty value.",
-        (key, value) => new Append(key, value));
-
-    /// <summary>Prints the previous value's bytes instead.</summary>
-    public static Command PutHash() => Create(
-        "puthash",
-        "Replace a key's value with a hash, to test exactly-once execution. The new value is the decimal 32-bit FNV-1a "
-        + "hash of the previous value followed by the given one. Prints the previous value.",
-        (key, value) => new PutHash(key, value));
+    /// <summary>A verb for each operation whose declaration asks for one.</summary>
+    public static IEnumerable<Command> Declared() =>
+        RequestTypes.Operations.Where(type => type.VerbHelp is not null).Select(Create);
 
     public static Command Delete()
     {
@@ -38,15 +29,17 @@ internal static class WriteVerb
         _ => throw new InvalidOperationException("Unexpected reply to a write."),
     };
 
-    private static Command Create(string name, string description, Func<Key, ReadOnlyMemory<byte>, KvRequest> request)
+    private static Command Create(RequestType type)
     {
-        var (verb, value) = (new StoreVerb(new WriteOptions()), new ValueInput());
-        var command = new Command(name, description);
+        var verb = new StoreVerb(new WriteOptions());
+        var input = type.Has(OperandKinds.Value) ? new ValueInput() : null;
+        var command = new Command(type.Name, type.VerbHelp);
         verb.AddTo(command);
-        value.AddTo(command);
+        input?.AddTo(command);
         command.SetAction((arguments, cancellation) => verb.RunAsync(
             arguments,
-            async (key, token) => request(key, await value.ReadAsync(arguments, token).ConfigureAwait(false)),
+            async (key, token) => type.Create!(
+                key, input is null ? default : new Operands(await input.ReadAsync(arguments, token).ConfigureAwait(false))),
             PrintAsync,
             cancellation));
         return command;

@@ -41,6 +41,7 @@ internal enum RequestKind
 internal static class RequestTypes
 {
     private static readonly RequestType?[] ByKind = new RequestType?[64];
+    private static readonly List<RequestType> Declared = [];
 
     public static readonly RequestType Get = Operation(
         "get", RequestKind.Get, FeatureLevels.First, Access.Read, Has.None, ReplyShape.Value,
@@ -54,11 +55,12 @@ internal static class RequestTypes
         "cas", RequestKind.CompareAndSet, FeatureLevels.ConditionalWrites, Access.ReadWrite,
         Has.Value | Has.Condition | Has.Expiry, ReplyShape.Revision,
         (key, with) => new CompareAndSet(key, with.Condition!, with.Value) { ExpiresAfter = with.ExpiresAfter },
-        SetsValue);
+        SetsValue, unconditional: Put);
 
     public static readonly RequestType Append = Operation(
         "append", RequestKind.Append, FeatureLevels.First, Access.Write, Has.Value, ReplyShape.Revision,
-        (key, with) => new Append(key, with.Value), RewritesValue);
+        (key, with) => new Append(key, with.Value), RewritesValue,
+        verbHelp: "Append to a key's value and print its new revision. An absent key counts as an empty value.");
 
     public static readonly RequestType Increment = Operation(
         "increment", RequestKind.Increment, FeatureLevels.Counters, Access.ReadWrite, Has.Number, ReplyShape.Number,
@@ -66,7 +68,9 @@ internal static class RequestTypes
 
     public static readonly RequestType PutHash = Operation(
         "puthash", RequestKind.PutHash, FeatureLevels.ConditionalWrites, Access.ReadWrite, Has.Value,
-        ReplyShape.PreviousValue, (key, with) => new PutHash(key, with.Value));
+        ReplyShape.PreviousValue, (key, with) => new PutHash(key, with.Value),
+        verbHelp: "Replace a key's value with a hash, to test exactly-once execution. The new value is the decimal "
+        + "32-bit FNV-1a hash of the previous value followed by the given one. Prints the previous value.");
 
     public static readonly RequestType Expire = Operation(
         "expire", RequestKind.Expire, FeatureLevels.Expiry, Access.Write, Has.Expiry, ReplyShape.Revision,
@@ -78,7 +82,8 @@ internal static class RequestTypes
 
     public static readonly RequestType CompareAndDelete = Operation(
         "delete", RequestKind.CompareAndDelete, FeatureLevels.ConditionalDeletes, Access.ReadWrite, Has.Condition,
-        ReplyShape.Revision, (key, with) => new CompareAndDelete(key, with.Condition!), StoresNothing);
+        ReplyShape.Revision, (key, with) => new CompareAndDelete(key, with.Condition!), StoresNothing,
+        unconditional: Delete);
 
     public static readonly RequestType Batch = Declare(
         new("batch", RequestKind.Batch, FeatureLevels.Batches, Subject.Operations, Access.ReadWrite), Logged);
@@ -126,15 +131,17 @@ internal static class RequestTypes
             Traits = Urgent,
         };
 
-    /// <summary>The operations on one key, in the order of their kinds.</summary>
-    public static readonly ImmutableArray<RequestType> Operations =
-        [.. ByKind.OfType<RequestType>().Where(type => type.IsOperation)];
+    /// <summary>The operations on one key, in the order above.</summary>
+    public static readonly ImmutableArray<RequestType> Operations = [.. Declared.Where(type => type.IsOperation)];
 
     /// <returns>Null if this program does not know the kind.</returns>
     public static RequestType? Of(long kind) => (ulong)kind < (ulong)ByKind.Length ? ByKind[kind] : null;
 
-    private static RequestType Declare(RequestType type, RequestTraits traits = None) =>
-        ByKind[(int)type.Kind] = type with { Traits = traits };
+    private static RequestType Declare(RequestType type, RequestTraits traits = None)
+    {
+        Declared.Add(type with { Traits = traits });
+        return ByKind[(int)type.Kind] = Declared[^1];
+    }
 
     private static RequestType Operation(
         string name,
@@ -144,9 +151,18 @@ internal static class RequestTypes
         OperandKinds takes,
         ReplyShape gives,
         Func<Keys.Key, Operands, KvRequest> create,
-        RequestTraits traits = None) =>
-        Declare(new(name, kind, level, Subject.Key, access) { Takes = takes, Gives = gives, Create = create },
-            traits | Logged);
+        RequestTraits traits = None,
+        RequestType? unconditional = null,
+        string? verbHelp = null) => Declare(
+        new(name, kind, level, Subject.Key, access)
+        {
+            Takes = takes,
+            Gives = gives,
+            Create = create,
+            Unconditional = unconditional,
+            VerbHelp = verbHelp,
+        },
+        traits | Logged);
 
     private static RequestType Lock(RequestKind kind, Access access, OperandKinds takes, RequestTraits traits) =>
         Declare(new("lock", kind, FeatureLevels.Locks, Subject.Lock, access) { Takes = takes }, traits);

@@ -7,7 +7,13 @@ namespace ShardedKv.Node.Http;
 /// <summary>One operation in the JSON of a batch or a transaction.</summary>
 internal static class BatchOperationJson
 {
-    private const string Operations = "get, put, append, increment, puthash, expire and delete";
+    private static readonly (OperandKinds Operand, string[] Names)[] Fields =
+    [
+        (OperandKinds.Value, ["value", "value64"]),
+        (OperandKinds.Number, ["by"]),
+        (OperandKinds.Condition, ["ifRevision", "ifValue", "ifValue64", "ifAbsent", "ifPresent"]),
+        (OperandKinds.Expiry, ["expiresAfterMs"]),
+    ];
 
     /// <exception cref="FormatException">It is none.</exception>
     public static KvRequest Read(JsonFields fields) => ReadAsWritten(fields) switch
@@ -23,31 +29,19 @@ internal static class BatchOperationJson
         fields.MustBeObject();
         var op = fields.Element.TryGetProperty("op", out var name) && name.ValueKind == JsonValueKind.String
             ? name.GetString()!
-            : throw fields.Wrong($"has no op; the valid ops are {Operations}");
-        var own = op switch
-        {
-            "get" => "",
-            "put" => "value value64 ifRevision ifValue ifValue64 ifAbsent ifPresent expiresAfterMs",
-            "delete" => "ifRevision ifValue ifValue64 ifAbsent ifPresent",
-            "append" or "puthash" => "value value64",
-            "increment" => "by",
-            "expire" => "expiresAfterMs",
-            _ => throw fields.Wrong($"has the unknown op '{Excerpt(op)}'; the valid ops are {Operations}"),
-        };
-        fields.MustHaveOnly(op, $"key key64 {own}".Split(' ', StringSplitOptions.RemoveEmptyEntries), "op");
+            : throw fields.Wrong($"has no op; the valid ops are {KeyOperations.Names}");
+        var type = KeyOperations.Find(op)
+            ?? throw fields.Wrong($"has the unknown op '{Excerpt(op)}'; the valid ops are {KeyOperations.Names}");
+        var takes = (KeyOperations.ConditionalOf(type) ?? type).Takes;
+        fields.MustHaveOnly(
+            op, ["key", "key64", .. Fields.Where(field => takes.HasFlag(field.Operand)).SelectMany(field => field.Names)], "op");
         var key = fields.Key();
-        return op switch
-        {
-            "get" => new Get(key),
-            "put" => Condition(fields) is { } condition
-                ? new CompareAndSet(key, condition, fields.Value()) { ExpiresAfter = fields.ExpiresAfter() }
-                : new Put(key, fields.Value()) { ExpiresAfter = fields.ExpiresAfter() },
-            "delete" => Condition(fields) is { } condition ? new CompareAndDelete(key, condition) : new Delete(key),
-            "append" => new Append(key, fields.Value()),
-            "puthash" => new PutHash(key, fields.Value()),
-            "expire" => new Expire(key, fields.ExpiresAfter()),
-            _ => new Increment(key, fields.Number("by") ?? 1),
-        };
+        var condition = takes.HasFlag(OperandKinds.Condition) ? Condition(fields) : null;
+        return KeyOperations.Create(type, key, new Operands(
+            takes.HasFlag(OperandKinds.Value) ? fields.Value() : default,
+            condition,
+            takes.HasFlag(OperandKinds.Expiry) ? fields.ExpiresAfter() : null,
+            takes.HasFlag(OperandKinds.Number) ? fields.Number("by") ?? 1 : 0));
     }
 
     /// <returns>Null: it has none.</returns>

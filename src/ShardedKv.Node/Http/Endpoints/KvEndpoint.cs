@@ -10,8 +10,8 @@ using ShardedKv.Node.Http.Targets;
 
 namespace ShardedKv.Node.Http.Endpoints;
 
-/// <summary><c>/v1/kv</c>: GET and HEAD, PUT and DELETE with or without a condition, and POST with op=append, op=puthash, op=increment or op=expire. Values are raw
-/// bodies, revisions are ETags.</summary>
+/// <summary><c>/v1/kv</c>: GET and HEAD, PUT and DELETE with or without a condition, and POST for the other
+/// <see cref="KeyOperations"/>. Values are raw bodies, and revisions are ETags.</summary>
 internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
 {
     private const string Methods = "GET, HEAD, PUT, POST, DELETE";
@@ -43,8 +43,9 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
     private static Problem? Check(string method, in RequestTarget target) => CheckOp(method, target) ?? (method, target.Op, target.ExpiresAfter) switch
     {
         not ("PUT", _, _) when target.Offset is not null => RequestProblems.MisplacedOffset,
-        ("PUT", _, _) or ("POST", "expire", not null) => null,
-        ("POST", "expire", null) or (_, _, not null) => RequestProblems.MisplacedExpiry,
+        ("PUT", _, _) => null,
+        (_, var op, var expiry) when (KvWrites.TypeOf(method, op)?.Has(OperandKinds.Expiry) ?? false) != (expiry is not null) =>
+            RequestProblems.MisplacedExpiry,
         _ => null,
     };
 
@@ -52,7 +53,8 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
     {
         ("GET", null) => target.IfValue is null ? null : RequestProblems.ConditionNotTaken,
         ("PUT" or "DELETE", null) => null,
-        ("POST", "append" or "puthash" or "increment" or "expire" or "offset") => null,
+        ("POST", "offset") => null,
+        ("POST", var op) when KvWrites.TypeOf(method, op) is not null => null,
         ("POST", null) => RequestProblems.MissingOp,
         ("GET" or "PUT" or "DELETE" or "POST", { } op) => RequestProblems.UnknownOp(method, op),
         _ => RequestProblems.MethodNotAllowed(method, Methods),

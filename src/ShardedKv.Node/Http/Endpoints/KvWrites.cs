@@ -8,25 +8,33 @@ namespace ShardedKv.Node.Http.Endpoints;
 /// <summary>The write of a key that a method, an op and a condition mean together.</summary>
 internal static class KvWrites
 {
-    public static bool HasBody(string method, string? op) => method != "DELETE" && op is not ("expire" or "offset");
+    /// <returns>Null if they name no write, as <c>op=offset</c> does.</returns>
+    public static RequestType? TypeOf(string method, string? op) => (method, op) switch
+    {
+        ("PUT", null) => RequestTypes.Put,
+        ("DELETE", null) => RequestTypes.Delete,
+        ("POST", _) when KeyOperations.Find(op) is { } type && KeyOperations.Posted.Contains(type) => type,
+        _ => null,
+    };
 
+    public static bool HasBody(string method, string? op) =>
+        TypeOf(method, op)?.Has(OperandKinds.Value | OperandKinds.Number) ?? false;
+
+    /// <param name="method">With the target's op, it names a write.</param>
     /// <param name="value">The body.</param>
     /// <returns>Null: the body is no number to add.</returns>
     public static KvWrite? Of(string method, in RequestTarget target, Key key, Condition? condition, ReadOnlyMemory<byte> value)
     {
-        var after = target.ExpiresAfter?.After;
-        return (method, target.Op, condition) switch
+        var type = TypeOf(method, target.Op)!;
+        var number = 1L;
+        if (type.Has(OperandKinds.Number) && !value.IsEmpty
+            && !long.TryParse(value.Span, NumberStyles.Integer, CultureInfo.InvariantCulture, out number))
         {
-            ("DELETE", _, null or IfPresent) => new Delete(key),
-            ("DELETE", _, _) => new CompareAndDelete(key, condition),
-            (_, "expire", _) => new Expire(key, after),
-            (_, "append", _) => new Append(key, value),
-            (_, "puthash", _) => new PutHash(key, value),
-            (_, "increment", _) => value.IsEmpty ? new Increment(key)
-                : long.TryParse(value.Span, NumberStyles.Integer, CultureInfo.InvariantCulture, out var by) ? new Increment(key, by)
-                : null,
-            (_, _, null) => new Put(key, value) { ExpiresAfter = after },
-            _ => new CompareAndSet(key, condition, value) { ExpiresAfter = after },
-        };
+            return null;
+        }
+
+        // A delete of an absent key is answered "not found" anyway, and the plain one needs a lower feature level.
+        var needed = type == RequestTypes.Delete && condition is IfPresent ? null : condition;
+        return (KvWrite)KeyOperations.Create(type, key, new Operands(value, needed, target.ExpiresAfter?.After, number));
     }
 }

@@ -101,8 +101,11 @@ internal static class RequestProblems
         "To resume an upload, send its original Idempotency-Key. "
         + "POST with op=offset returns the position; pass that to PUT as offset.");
 
+    private static string PostOps =>
+        string.Join(", ", KeyOperations.Posted.Select(type => type.Name).Append("offset").Order(StringComparer.Ordinal));
+
     public static Problem MissingOp { get; } = new(
-        400, "unknown-op", "Unknown operation", "POST takes ?op=append, ?op=expire, ?op=increment, ?op=offset and ?op=puthash.");
+        400, "unknown-op", "Unknown operation", $"POST needs ?op= with one of {PostOps}.");
 
     public static Problem MalformedNumber { get; } = new(
         400, "malformed-number", "Invalid increment",
@@ -250,7 +253,7 @@ internal static class RequestProblems
     public static Problem UnknownOp(string method, string op) => new(
         400, "unknown-op", "Unknown operation",
         $"{Excerpt(method)} does not take op={Excerpt(op)}. "
-        + "Only POST takes op, which must be append, expire, increment, offset or puthash.");
+        + $"Only POST takes op, which must be one of {PostOps}.");
 
     public static Problem MethodNotAllowed(string method, string allow) => new(
         405, "method-not-allowed", "Method not allowed", $"{Excerpt(method)} is not allowed here; allowed: {allow}.")
