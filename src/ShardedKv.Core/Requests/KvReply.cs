@@ -131,8 +131,8 @@ public sealed record NotFound : KvReply
     internal override ReplyOutcome Outcome => ReplyOutcome.Absent;
 }
 
-/// <summary>The <see cref="PutHash"/> was applied.</summary>
-/// <param name="Revision">The key's new revision.</param>
+/// <summary>A write that returns the previous value, such as <see cref="PutHash"/>, was applied.</summary>
+/// <param name="Revision">The revision of the write.</param>
 /// <param name="Previous">The previous value, which is empty if the key did not exist.</param>
 public sealed record Replaced(Revision Revision, ReadOnlyMemory<byte> Previous) : KvReply
 {

@@ -78,8 +78,8 @@ internal static class Rejections
 
     private static readonly Rejected Object = new(
         RejectReason.IsObject,
-        "the key holds a large value that is stored in parts, so it cannot be appended to; nothing was changed. "
-        + "Write the whole value again");
+        "the key holds a large value that is stored in parts, which this operation does not support; nothing was "
+        + "changed. Get, put or delete the whole value instead");
 
     private static readonly Rejected Line = new(
         RejectReason.LockLine,
