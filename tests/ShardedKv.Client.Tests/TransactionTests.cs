@@ -27,6 +27,7 @@ public sealed class TransactionTests
             new([new(B, new IfPresent())], [new CompareAndDelete(B, new IfValue("5"u8.ToArray())), new Expire(C, null)], []),
             new([], [new Put(B, value), new Increment(A)], []),
             new([], [], []),
+            new([], [new Put(B, value), new GetAndDelete(B), new GetAndDelete(B)], []),
         ];
 
         foreach (var transaction in transactions)
@@ -37,6 +38,8 @@ public sealed class TransactionTests
 
         Assert.Equal(A, Assert.IsType<TransactionRefused>((await client.AskAsync(transactions[4])).Reply).Key);
         Assert.Equal(A, Assert.IsType<TransactionDone>((await client.AskAsync(transactions[2])).Reply).Conflict);
+        Assert.Equal(await inProcess.AskAsync(new GetAndDelete(A)), (await client.AskAsync(new GetAndDelete(A))).Reply);
+        Assert.IsType<NotFound>((await client.AskAsync(new GetAndDelete(A))).Reply);
     }
 
     [Fact]

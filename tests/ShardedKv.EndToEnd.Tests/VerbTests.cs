@@ -26,6 +26,9 @@ public class VerbTests
         Assert.Equal((0, "5\n", ""), await skv("cas", ["c", "--if-value64", "MzIxNDczNTcyMA"]));
         Assert.Equal((0, "6\n", ""), await skv("delete", []));
         Assert.Equal((9, "", "skv: The condition failed: The key is absent; nothing was changed.\n"), await skv("cas", ["b", "--if-revision", "5"]));
+        Assert.Equal((0, "7\n", ""), await skv("put", ["job"]));
+        Assert.Equal((0, "job", ""), await skv("get-and-delete", []));
+        Assert.Equal(1, (await skv("get-and-delete", [])).Code);
         Assert.Equal(
             (2, "", "skv: Give exactly one of --if-revision, --if-value, --if-value64 and --if-absent.\n"),
             await skv("cas", ["b", "--if-absent", "--if-revision", "5"]));

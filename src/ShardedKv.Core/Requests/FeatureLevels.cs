@@ -110,7 +110,10 @@ public static class FeatureLevels
     /// <summary>One entry, and one batch or transaction, rewrites only a limited amount of stored values.</summary>
     internal const int BoundedRewrites = 32;
 
+    /// <summary>The request that deletes a key and returns its value.</summary>
+    internal const int GetAndDelete = 33;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = BoundedRewrites;
+    public const int Known = GetAndDelete;
 #pragma warning restore RS0016
 }

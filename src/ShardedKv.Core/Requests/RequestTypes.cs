@@ -31,6 +31,7 @@ internal enum RequestKind
     RenewLock = 19,
     ReleaseLock = 20,
     GetLock = 21,
+    GetAndDelete = 22,
 }
 
 /// <summary>The declaration of every request type.</summary>
@@ -84,6 +85,11 @@ internal static class RequestTypes
         "delete", RequestKind.CompareAndDelete, FeatureLevels.ConditionalDeletes, Access.ReadWrite, Has.Condition,
         ReplyShape.Revision, (key, with) => new CompareAndDelete(key, with.Condition!), StoresNothing,
         unconditional: Delete);
+
+    public static readonly RequestType GetAndDelete = Operation(
+        "get-and-delete", RequestKind.GetAndDelete, FeatureLevels.GetAndDelete, Access.ReadWrite, Has.None,
+        ReplyShape.PreviousValue, (key, _) => new GetAndDelete(key), StoresNothing,
+        verbHelp: "Delete a key and print its value, in one step. Exit code 1 if the key is absent.");
 
     public static readonly RequestType Batch = Declare(
         new("batch", RequestKind.Batch, FeatureLevels.Batches, Subject.Operations, Access.ReadWrite), Logged);

@@ -21,6 +21,7 @@ internal static class KeyRules
             RequestKind.Append => Append(stored, request.Value.Span, shard, limits, scope),
             RequestKind.Delete => Delete(stored, default, shard, scope),
             RequestKind.CompareAndDelete => Delete(stored, request.Condition, shard, scope),
+            RequestKind.GetAndDelete => GetAndDelete(stored, shard, scope),
             RequestKind.CompareAndSet => CompareAndSet(stored, request, expiry, shard, limits, scope),
             RequestKind.PutHash => PutHash(stored, request.Value.Span, shard, limits, scope),
             RequestKind.Increment => Increment(stored, request.Value.Span, shard, limits, scope),
@@ -77,6 +78,20 @@ internal static class KeyRules
         }
 
         return StoredReply.Done(shard.Delete(stored, ChangeKind.Deleted, scope));
+    }
+
+    private static StoredReply GetAndDelete(byte[] stored, ShardGeneration shard, ApplyScope scope)
+    {
+        if (!scope.TryGet(stored, out var row))
+        {
+            return StoredReply.NotFound();
+        }
+
+        // The reply cannot hold a large value, and its parts would be removed after the key.
+        var value = ValueRow.ValueOf(row);
+        return ObjectHead.IsHead(value.Span)
+            ? StoredReply.Rejected(RejectReason.IsObject)
+            : StoredReply.Replaced(shard.Delete(stored, ChangeKind.Deleted, scope), value);
     }
 
     private static StoredReply CompareAndSet(

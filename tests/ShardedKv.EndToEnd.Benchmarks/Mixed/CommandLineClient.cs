@@ -49,6 +49,7 @@ internal sealed class CommandLineClient(IReadOnlyList<Uri> nodes) : IWorkloadCli
             CompareAndSet set when ConditionOf(set.Condition) is { } condition =>
                 (["cas", key, .. condition, .. ExpiryOf(set.ExpiresAfter)], set.Value),
             Delete => (["delete", key], default),
+            GetAndDelete => (["get-and-delete", key], default),
             Append append => (["append", key], append.Value),
             PutHash hash => (["puthash", key], hash.Value),
             Increment increment => (["increment", "--", key, FormattableString.Invariant($"{increment.By}")], default),

@@ -28,7 +28,7 @@ internal static partial class CommandLineReplies
         _ when error.Contains("Exception", StringComparison.Ordinal) => null,
         (_, Batch or Transaction) when output.Length > 0 => ReadList(request, code, output),
         (ExitCode.Ok, Get) => ReadFound(output),
-        (ExitCode.Ok, PutHash) => new Replaced(default, output),
+        (ExitCode.Ok, PutHash or GetAndDelete) => new Replaced(default, output),
         (ExitCode.Ok, Increment) => new Counted(default, Number(Encoding.ASCII.GetString(output))),
         (ExitCode.Ok, _) => new Done(new Revision(Number(Encoding.ASCII.GetString(output)))),
         (ExitCode.Failed, _) when error.Contains("absent", StringComparison.Ordinal) => new NotFound(),

@@ -21,7 +21,8 @@ internal sealed class OperationGenerator(
         < 11 => new Delete(key),
         < 12 => new CompareAndDelete(key, NextCondition(key)),
         < 14 => new Append(key, NextValue()),
-        < 17 => new Increment(key, random.Percent(3) ? long.MaxValue : random.Next(-9, 10)),
+        < 16 => new Increment(key, random.Percent(3) ? long.MaxValue : random.Next(-9, 10)),
+        < 17 => new GetAndDelete(key),
         < 18 => new PutHash(key, NextValue()),
         _ => new Expire(key, NextExpiry()),
     };

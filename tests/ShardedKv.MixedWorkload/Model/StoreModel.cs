@@ -82,14 +82,16 @@ internal sealed class StoreModel(WorkloadOptions options, ChangeLog log, KeyStat
         var key = _state[place];
         return operation switch
         {
-            Get or Delete or CompareAndDelete or Core.Requests.Expire when key.Value is null => new NotFound(),
+            Get or Delete or CompareAndDelete or GetAndDelete or Core.Requests.Expire when key.Value is null =>
+                new NotFound(),
             Get => new Found(Values.Bytes(key.Value!), new Revision(key.Revision)),
             CompareAndSet set when !Holds(set.Condition, key) => Failed(key),
             CompareAndDelete delete when !Holds(delete.Condition, key) => Failed(key),
-            Append or PutHash when Values.IsLarge(key.Value) => Refusal(RejectReason.IsObject),
+            Append or PutHash or GetAndDelete when Values.IsLarge(key.Value) => Refusal(RejectReason.IsObject),
             Put put => new Done(Write(place, Values.Text(put.Value), ExpiryOf(put.ExpiresAfter))),
             CompareAndSet set => new Done(Write(place, Values.Text(set.Value), ExpiryOf(set.ExpiresAfter))),
             Delete or CompareAndDelete => new Done(Write(place, null, null)),
+            GetAndDelete => new Replaced(Write(place, null, null), Values.Bytes(key.Value!)),
             Expire expire => new Done(Write(place, key.Value, ExpiryOf(expire.After))),
             Append append => new Done(Write(place, key.Value + Values.Text(append.Value), key.ExpiresFrom)),
             PutHash hash => new Replaced(
