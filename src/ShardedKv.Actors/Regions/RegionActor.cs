@@ -223,7 +223,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     {
         _instruments.Answered(request, client, reply, way is { Attempts: > 0 } ? way.Shard : null);
         RequestSpan.End(client, reply, way);
-        _admission.Answered(client, _clock.Now);
+        _admission.Answered(client, reply, _clock.Now);
         client.Answer(reply);
     }
 

@@ -48,9 +48,9 @@ internal sealed class RegionAdmission(
     }
 
     /// <summary>To be called with every answer.</summary>
-    public void Answered(in RegionClient client, MonotonicTime now)
+    public void Answered(in RegionClient client, KvReply reply, MonotonicTime now)
     {
-        _queue.Leave(client.Place, now);
+        _queue.Leave(client.Place, now, client.Place.Lane is { CountsReplies: true } ? PayloadSize.Of(reply) : 0);
         if (client.Charged > 0)
         {
             var use = MemoryShares.UseOf(client.Charged);

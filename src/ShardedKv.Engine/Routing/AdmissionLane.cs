@@ -14,11 +14,18 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
     /// <summary>After a pause the next requests may be of another kind.</summary>
     private const long IdleMilliseconds = 1_000;
 
+    private const int RepliesAveraged = 8;
+
     private int _limit;
     private long _bytesLimit;
     private int _requests;
     private long _bytes;
+    private long _replyBytes;
     private MonotonicTime _leftAt;
+
+    /// <summary>Set for reads, which are small but may return a megabyte each. They count with the size of their
+    /// recent replies.</summary>
+    public bool CountsReplies { get; init; }
 
     /// <summary>An empty lane takes a request of any size.</summary>
     public bool TryEnter(long bytes, MonotonicTime now)
@@ -29,7 +36,7 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
             _limit = isIdle ? requestsMin : Math.Max(_limit, requestsMin);
             _bytesLimit = isIdle ? bytesMin : Math.Max(_bytesLimit, bytesMin);
         }
-        else if (_requests >= _limit || _bytes + bytes > _bytesLimit)
+        else if (_requests >= _limit || _bytes + bytes + (_requests * _replyBytes) > _bytesLimit)
         {
             return false;
         }
@@ -39,11 +46,19 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
         return true;
     }
 
-    public void Leave(in AdmissionPlace place, MonotonicTime now)
+    /// <param name="replyBytes">The size of the request's reply.</param>
+    public void Leave(in AdmissionPlace place, MonotonicTime now, long replyBytes)
     {
+        var moved = place.Bytes;
+        if (CountsReplies)
+        {
+            _replyBytes += (replyBytes - _replyBytes) / RepliesAveraged;
+            moved += replyBytes;
+        }
+
         var isSlow = now.Milliseconds - place.Since.Milliseconds >= SlowMilliseconds;
         _limit = Math.Clamp(_limit + (isSlow ? -1 : _requests >= _limit ? 1 : 0), requestsMin, requestsMax);
-        _bytesLimit = Math.Clamp(_bytesLimit + (isSlow ? -place.Bytes : place.Bytes / 4), bytesMin, bytesMax);
+        _bytesLimit = Math.Clamp(_bytesLimit + (isSlow ? -moved : moved / 4), bytesMin, bytesMax);
         _requests--;
         _bytes -= place.Bytes;
         _leftAt = now;

@@ -8,7 +8,7 @@ namespace ShardedKv.Core.Routing;
 /// </summary>
 /// <remarks>
 /// Without it, an overloaded group would take longer than an attempt may, and the repeated attempts would add to its
-/// load. A request that waits here has not been sent, so it can be answered <see cref="Busy"/>. Each group has a lane
+/// load. A request that waits here has not been sent, so it can be answered <see cref="Busy"/>. Each group has lanes
 /// of its own, so that a group without a leader holds up nobody else. Pure: time comes in with each call.
 /// </remarks>
 /// <param name="gatheredBytesMax">For the replies that scans and reads of many keys collect from the shards.</param>
@@ -34,7 +34,7 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
         new(LaneRequestsMax, LaneRequestsMax, gatheredBytesMax, gatheredBytesMax);
 
     private readonly AdmissionLane _unplaced = new(LaneRequestsMax, LaneRequestsMax, LaneBytesMax, LaneBytesMax);
-    private readonly Dictionary<(GroupId Group, bool Rewrites), AdmissionLane> _groups = [];
+    private readonly Dictionary<(GroupId Group, bool Reads, bool Rewrites), AdmissionLane> _groups = [];
     private readonly Dictionary<AdmissionLane, LinkedList<Waiter>> _waiting = [];
     private readonly Queue<AdmissionTurn<TClient>> _turns = new();
     private long _nextRefusalAt = long.MaxValue;
@@ -77,11 +77,12 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
     }
 
     /// <summary>An admitted request is answered.</summary>
-    public void Leave(AdmissionPlace place, MonotonicTime now)
+    /// <param name="replyBytes">The reply's <see cref="PayloadSize"/>.</param>
+    public void Leave(AdmissionPlace place, MonotonicTime now, long replyBytes = 0)
     {
         if (place.Lane is { } lane)
         {
-            lane.Leave(place, now);
+            lane.Leave(place, now, replyBytes);
             Admitted--;
             AdmitWaiters(lane, now);
         }
@@ -125,10 +126,13 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
         }
 
         var rewrites = Rewrites(request);
-        if (!_groups.TryGetValue((group, rewrites), out var lane))
+        if (!_groups.TryGetValue((group, !request.IsWrite, rewrites), out var lane))
         {
-            lane = new AdmissionLane(rewrites ? RewritesMin : LaneRequestsMax, LaneRequestsMax, LaneBytesMin, LaneBytesMax);
-            _groups.Add((group, rewrites), lane);
+            lane = new AdmissionLane(rewrites ? RewritesMin : LaneRequestsMax, LaneRequestsMax, LaneBytesMin, LaneBytesMax)
+            {
+                CountsReplies = !request.IsWrite,
+            };
+            _groups.Add((group, !request.IsWrite, rewrites), lane);
         }
 
         var operationBytes = rewrites ? LaneBytesMax / Batch.OperationsMax : OperationBytes;

@@ -48,6 +48,18 @@ public sealed class AdmissionQueueTests
         Assert.Equal(2, _queue.Admitted);
     }
 
+    [Theory]
+    [InlineData(100, Admission.LaneRequestsMax), InlineData(1 << 20, 3)]
+    public void Reads_are_limited_by_the_size_of_their_recent_replies_and_hold_up_no_write(int replyBytes, int expected)
+    {
+        Offer(new Get(First), 10_000);
+
+        AnswerRounds(3, AdmissionLane.SlowMilliseconds, replyBytes);
+
+        Assert.Equal(expected, _queue.Admitted);
+        Assert.Equal(1, Offer(new Put(First, new byte[1]), 1));
+    }
+
     [Fact]
     public void A_request_is_refused_after_half_of_its_time_also_behind_a_more_patient_one()
     {
@@ -118,20 +130,20 @@ public sealed class AdmissionQueueTests
         return _admitted.Count - before;
     }
 
-    private void Answer(int count)
+    private void Answer(int count, int replyBytes = 0)
     {
         for (var i = 0; i < count; i++)
         {
-            _queue.Leave(_admitted.Dequeue(), _now);
+            _queue.Leave(_admitted.Dequeue(), _now, replyBytes);
         }
     }
 
-    private void AnswerRounds(int rounds, long milliseconds)
+    private void AnswerRounds(int rounds, long milliseconds, int replyBytes = 0)
     {
         for (var round = 0; round < rounds; round++)
         {
             _now = new MonotonicTime(_now.Milliseconds + milliseconds);
-            Answer(_admitted.Count);
+            Answer(_admitted.Count, replyBytes);
             Turns().ForEach(turn => _admitted.Enqueue(turn.Place!.Value));
         }
     }
