@@ -18,6 +18,8 @@ public sealed partial class ScarceCluster : IAsyncLifetime, IDisposable
 
     private const string Application = "ShardedKv.EndToEnd.Benchmarks";
 
+    private static readonly TimeSpan WarmUpTime = TimeSpan.FromSeconds(45);
+
     private readonly TestFolder _folder = new();
     private readonly HttpClient _http = NodeHttp.Client(TimeSpan.FromMinutes(3));
     private readonly Dictionary<TestNode, int> _checkedOutput = [];
@@ -71,7 +73,9 @@ public sealed partial class ScarceCluster : IAsyncLifetime, IDisposable
         {
             await using var few = new BadClients(node.Address, Misbehaviour.StalledDownloads, 9);
             await GoodClients.AreServedAsync(node.Address, TimeSpan.FromSeconds(1));
-            if (MeasuresSpeed)
+
+            // Until the runtime has optimized the code of a put, the speed changes severalfold without any bad client.
+            for (var watch = Stopwatch.StartNew(); MeasuresSpeed && watch.Elapsed < WarmUpTime;)
             {
                 await GoodClients.UsualSpeedAsync(node.Address);
             }
