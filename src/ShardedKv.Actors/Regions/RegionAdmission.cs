@@ -50,7 +50,8 @@ internal sealed class RegionAdmission(
     /// <summary>To be called with every answer.</summary>
     public void Answered(in RegionClient client, KvReply reply, MonotonicTime now)
     {
-        _queue.Leave(client.Place, now, client.Place.Lane is { CountsReplies: true } ? PayloadSize.Of(reply) : 0);
+        var wasRead = client.Place.Lane is { CountsReplies: true } && reply is Found or NotFound;
+        _queue.Leave(client.Place, now, wasRead ? PayloadSize.Of(reply) : null);
         if (client.Charged > 0)
         {
             var use = MemoryShares.UseOf(client.Charged);

@@ -16,12 +16,15 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
 
     private const int RepliesAveraged = 8;
 
+    /// <summary>Assumed until replies have come, so that a burst of reads begins with about 128 of them.</summary>
+    private const long UnknownReplyBytes = 16 << 10;
+
     private int _limit;
     private long _bytesLimit;
     private int _requests;
     private long _bytes;
     private long _replyBytes;
-    private MonotonicTime _leftAt;
+    private MonotonicTime? _leftAt;
 
     /// <summary>Set for reads, which are small but may return a megabyte each. They count with the size of their
     /// recent replies.</summary>
@@ -32,7 +35,8 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
     {
         if (_requests == 0)
         {
-            var isIdle = now.Milliseconds - _leftAt.Milliseconds > IdleMilliseconds;
+            var isIdle = _leftAt is not { } left || now.Milliseconds - left.Milliseconds > IdleMilliseconds;
+            _replyBytes = isIdle && CountsReplies ? UnknownReplyBytes : _replyBytes;
             _limit = isIdle ? requestsMin : Math.Max(_limit, requestsMin);
             _bytesLimit = isIdle ? bytesMin : Math.Max(_bytesLimit, bytesMin);
         }
@@ -46,14 +50,15 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
         return true;
     }
 
-    /// <param name="replyBytes">The size of the request's reply.</param>
-    public void Leave(in AdmissionPlace place, MonotonicTime now, long replyBytes)
+    /// <param name="replyBytes">The size of the request's reply; null if it failed, which says nothing about values.
+    /// </param>
+    public void Leave(in AdmissionPlace place, MonotonicTime now, long? replyBytes)
     {
         var moved = place.Bytes;
-        if (CountsReplies)
+        if (CountsReplies && replyBytes is { } read)
         {
-            _replyBytes += (replyBytes - _replyBytes) / RepliesAveraged;
-            moved += replyBytes;
+            _replyBytes += (read - _replyBytes) / RepliesAveraged;
+            moved += read;
         }
 
         var isSlow = now.Milliseconds - place.Since.Milliseconds >= SlowMilliseconds;

@@ -77,8 +77,8 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
     }
 
     /// <summary>An admitted request is answered.</summary>
-    /// <param name="replyBytes">The reply's <see cref="PayloadSize"/>.</param>
-    public void Leave(AdmissionPlace place, MonotonicTime now, long replyBytes = 0)
+    /// <param name="replyBytes">The reply's <see cref="PayloadSize"/>; null for a failure.</param>
+    public void Leave(AdmissionPlace place, MonotonicTime now, long? replyBytes = null)
     {
         if (place.Lane is { } lane)
         {

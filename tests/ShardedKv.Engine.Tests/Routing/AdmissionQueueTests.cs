@@ -21,7 +21,7 @@ public sealed class AdmissionQueueTests
     [Fact]
     public void A_full_group_holds_up_no_other_and_its_requests_follow_in_order()
     {
-        Assert.Equal(Admission.LaneRequestsMax, Offer(new Get(First), Admission.LaneRequestsMax + 2));
+        Assert.Equal(Admission.LaneRequestsMax, Offer(new Delete(First), Admission.LaneRequestsMax + 2));
         Assert.Equal(1, Offer(new Get(Second), 1));
 
         Answer(2);
@@ -52,7 +52,7 @@ public sealed class AdmissionQueueTests
     [InlineData(100, Admission.LaneRequestsMax), InlineData(1 << 20, 3)]
     public void Reads_are_limited_by_the_size_of_their_recent_replies_and_hold_up_no_write(int replyBytes, int expected)
     {
-        Offer(new Get(First), 10_000);
+        Assert.Equal(128, Offer(new Get(First), 10_000));
 
         AnswerRounds(3, AdmissionLane.SlowMilliseconds, replyBytes);
 
@@ -63,8 +63,8 @@ public sealed class AdmissionQueueTests
     [Fact]
     public void A_request_is_refused_after_half_of_its_time_also_behind_a_more_patient_one()
     {
-        Offer(new Get(First), Admission.LaneRequestsMax + 1);
-        Offer(new Get(First), 1, TimeSpan.FromSeconds(1));
+        Offer(new Delete(First), Admission.LaneRequestsMax + 1);
+        Offer(new Delete(First), 1, TimeSpan.FromSeconds(1));
 
         _queue.Tick(new MonotonicTime(499));
         Assert.Empty(Turns());
@@ -87,7 +87,7 @@ public sealed class AdmissionQueueTests
     [Fact]
     public void Renewals_and_watches_never_wait()
     {
-        Offer(new Get(First), Admission.LaneRequestsMax + 1);
+        Offer(new Delete(First), Admission.LaneRequestsMax + 1);
 
         Assert.Equal(1, Offer(new RenewLock(First, LockHolder.FromText("h"), Deadline), 1));
         Assert.Equal(5_000, Offer(new Watch(KeyRange.All), 5_000));
@@ -108,7 +108,7 @@ public sealed class AdmissionQueueTests
     [Fact]
     public void Closing_refuses_every_request_that_waits()
     {
-        Offer(new Get(First), Admission.LaneRequestsMax + 3);
+        Offer(new Delete(First), Admission.LaneRequestsMax + 3);
 
         _queue.Close(_now);
 
