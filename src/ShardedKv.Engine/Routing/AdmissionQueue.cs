@@ -128,7 +128,8 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
         var rewrites = Rewrites(request);
         if (!_groups.TryGetValue((group, !request.IsWrite, rewrites), out var lane))
         {
-            lane = new AdmissionLane(rewrites ? RewritesMin : LaneRequestsMax, LaneRequestsMax, LaneBytesMin, LaneBytesMax)
+            var requestsMin = rewrites ? RewritesMin : LaneRequestsMax;
+            lane = new AdmissionLane(requestsMin, LaneRequestsMax, LaneBytesMin, LaneBytesMax)
             {
                 CountsReplies = !request.IsWrite,
             };

@@ -28,8 +28,9 @@ internal sealed record ApplicationFence(string System, bool ClosesWhenQuarantine
 
     /// <summary>Why requests are refused, and the remedy; null: they are served.</summary>
     public string? Refusal =>
-        IsDowned ? $"Akka.Cluster has downed this node, and what runs on it may have been started on another: {Remedy}"
-        : ClosesWhenQuarantined && Quarantine is { } quarantine ? $"{quarantine}, and what runs on it may have been started on another: {Remedy}"
+        IsDowned ? $"Akka.Cluster has downed this node, and its actors may have been started on another: {Remedy}"
+        : ClosesWhenQuarantined && Quarantine is { } quarantine
+            ? $"{quarantine}, and its actors may have been started on another: {Remedy}"
         : null;
 
     /// <summary>What is wrong with the actor system, whether requests are refused or not, and the remedy; null: nothing is known.</summary>

@@ -7,7 +7,8 @@ namespace ShardedKv.Core.Routing;
 /// <summary>What a batch must be for the door to take it.</summary>
 internal static class BatchRules
 {
-    private const string Together = ". Keys with the same text in braces lie in one shard: {cart17}/items and {cart17}/owner";
+    private const string Together =
+        ". Keys with the same text in braces are in one shard, such as {cart17}/items and {cart17}/owner";
 
     /// <returns>Null: nothing is wrong with it, as far as it shows by itself.</returns>
     public static Rejected? Refusal(Batch batch)
@@ -44,7 +45,9 @@ internal static class BatchRules
             {
                 return new(
                     RejectReason.SeveralShards,
-                    $"the keys {batch.Key} and {operation.Key} lie in different shards ({first.Shard} and {configuration.Find(place)!.Shard}), and a batch takes keys of one; nothing was done{(hashing == KeyHashing.Tag ? Together : "")}");
+                    $"the keys {batch.Key} and {operation.Key} are in different shards ({first.Shard} and "
+                    + $"{configuration.Find(place)!.Shard}), but all keys of a batch must be in one; nothing was done"
+                    + (hashing == KeyHashing.Tag ? Together : ""));
             }
         }
 

@@ -21,7 +21,7 @@ internal static class FinalReply
 
         // An attempt before may have been applied and its answer lost; the session that would say so is gone.
         Rejected { Reason: RejectReason.SessionExpired or RejectReason.SessionWindow or RejectReason.SessionInFuture } refused when request.MayBeDone =>
-            new OutcomeUnknown($"an attempt before may have been applied, and now {refused.Detail}"),
+            new OutcomeUnknown($"an earlier attempt may have been applied, and now {refused.Detail}"),
         _ => reply.MaySendAgain ? null : reply,
     };
 }

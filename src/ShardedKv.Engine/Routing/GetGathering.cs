@@ -11,7 +11,9 @@ internal sealed class GetGathering(GetMany whole) : ManyGathering(whole.Keys.Len
     private const int ShardBytesMax = 1024 * 1024;
 
     private static readonly Rejected NoRoom = new(
-        RejectReason.BatchBounds, $"the values of one answer have at most {GetMany.ReadBytesMax} bytes together, and this one has no room left; ask for these keys again, by themselves");
+        RejectReason.BatchBounds,
+        $"the reply has reached its limit of {GetMany.ReadBytesMax} bytes of values; "
+        + "read the remaining keys in another request");
 
     private int room = GetMany.ReadBytesMax;
     private bool isFull;

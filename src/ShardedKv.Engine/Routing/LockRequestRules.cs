@@ -9,15 +9,17 @@ internal static class LockRequestRules
     public static Rejected? Refusal(KvRequest request) => request switch
     {
         { Holding: null, Type.Subject: not Subject.Lock } => null,
-        { Holding: not null, Type.Subject: Subject.Lock } => Malformed("a request about a lock carries no token of one"),
+        { Holding: not null, Type.Subject: Subject.Lock } => Malformed("a lock request cannot have a lock token"),
         _ when request.Type.Has(OperandKinds.Holder) && request.Operands.Holder == default => NoHolder,
         { Key.Memory.IsEmpty: true, Type.Subject: Subject.Lock } => Malformed("the lock has no name"),
         { Holding: { } token } when token.Number <= 0 || token.Lock.Memory.IsEmpty => Malformed("the request's lock token has no name, or a number below 1"),
-        { Type.Subject: Subject.Range or Subject.ManyKeys } => Malformed($"a {request.GetType().Name} carries no lock token; a batch of gets and puts, or a transaction of them, does"),
+        { Type.Subject: Subject.Range or Subject.ManyKeys } => Malformed(
+            $"a {request.GetType().Name} cannot have a lock token; use a batch or a transaction of gets and puts"),
         _ => null,
     };
 
-    private static Rejected NoHolder => Malformed("the lock's holder is all zeros, which any other may be, too: make one with LockHolder.New or FromText");
+    private static Rejected NoHolder => Malformed(
+        "the lock's holder is all zeros, so it is not unique; create one with LockHolder.New or LockHolder.FromText");
 
     private static Rejected Malformed(string detail) => new(RejectReason.Malformed, detail);
 }

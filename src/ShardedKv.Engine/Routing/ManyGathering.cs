@@ -101,7 +101,9 @@ internal abstract class ManyGathering : Gathering
 
     /// <summary>Of keys that were to be asked for after others, which have failed.</summary>
     private static KvReply NotAsked(KvReply failed) =>
-        failed is OutcomeUnknown ? new Unavailable("it is not known yet what became of keys before it in the same shard; nothing was done for this one") : failed;
+        failed is OutcomeUnknown
+            ? new Unavailable("an earlier put to the same shard has an unknown outcome; nothing was done for this one")
+            : failed;
 
     private void Answered(int place, KvReply reply)
     {

@@ -17,7 +17,8 @@ internal sealed class MomentGathering(GetMany whole, Func<SessionId> newId, int 
     /// <summary>About a tenth of a second. A read that has waited for its key finds it written, and the next one would wait again: a transaction waits once.</summary>
     private const int AttemptsWhileLocked = 4;
 
-    private static readonly Unavailable NoMoment = new("the keys could not be read at one moment: they are written all the time, or a shard did not answer in time");
+    private static readonly Unavailable NoMoment = new(
+        "a consistent snapshot of the keys could not be read: they keep changing, or a shard did not answer in time");
 
     private Configuration configuration = Configuration.Empty;
     private KeyHashing hashing;

@@ -9,8 +9,8 @@ internal static class ObjectRules
 {
     public static readonly Rejected Copied = new(
         RejectReason.IsObject,
-        "the value only says where the parts of another, large value are, and would lose them; nothing was changed. Copy a large value by its content: GET and PUT, skv get and put, "
-        + "or OpenObjectAsync and PutObjectAsync");
+        "the value is only the placeholder of a large value, and cannot be copied; nothing was changed. "
+        + "Copy a large value by its content: GET and PUT, skv get and put, or OpenObjectAsync and PutObjectAsync");
 
     /// <returns>Null: it copies no head.</returns>
     public static Rejected? Refusal(KvRequest request) => CopiesHead(request) && UploadEndedBy(request) is null ? Copied : null;
@@ -21,10 +21,13 @@ internal static class ObjectRules
 
     private static bool CopiesHead(KvRequest request) => request.Type.IsOperation
         ? HeadOf(request) is not null
-        : request.Parts.Any(part => HeadOf(part) is { } head && !(request is Transaction whole && EndsUpload(whole, head)));
+        : request.Parts.Any(part =>
+            HeadOf(part) is { } head && !(request is Transaction whole && EndsUpload(whole, head)));
 
     private static bool EndsUpload(Transaction transaction, ObjectHead head) => transaction.If.Any(compare => compare.Key == ObjectKeys.Record(head.Id));
 
     private static ObjectHead? HeadOf(KvRequest request) =>
-        request.Type.Has(RequestTraits.SetsValue | RequestTraits.RewritesValue) ? ObjectHead.Of(request.Operands.Value) : null;
+        request.Type.Has(RequestTraits.SetsValue | RequestTraits.RewritesValue)
+            ? ObjectHead.Of(request.Operands.Value)
+            : null;
 }

@@ -215,7 +215,9 @@ public sealed class Router<TClient>
         foreach (var request in _pending.InOrder())
         {
             request.GiveUp();
-            Answer(request, request.MayBeDone ? new OutcomeUnknown($"the write was sent and is not answered, and now {reason}") : new Unavailable(reason));
+            Answer(request, request.MayBeDone
+                ? new OutcomeUnknown($"the write was sent but not answered, and now {reason}")
+                : new Unavailable(reason));
         }
     }
 

@@ -10,7 +10,9 @@ internal static class TransactionRules
     {
         if (transaction.If.IsDefault || transaction.Then.IsDefault || transaction.Else.IsDefault || transaction.If.Length + transaction.Then.Length + transaction.Else.Length == 0)
         {
-            return Malformed("the transaction is empty; it takes comparisons and operations, and lists without any are empty and not left out");
+            return Malformed(
+                "the transaction is empty; it needs a comparison or an operation, and unused lists must be empty, "
+                + "not default");
         }
 
         var count = transaction.If.Length + transaction.Then.Length + transaction.Else.Length;

@@ -21,7 +21,7 @@ public sealed class ApplicationFenceTests
         var fence = Clustered.QuarantinedAt("shop", "10.0.0.2:9101").QuarantinedAt("shop", "10.0.0.3:9101");
 
         Assert.Equal(
-            "this node is quarantined by the actor system at 10.0.0.2:9101, 10.0.0.3:9101, and what runs on it may have been started on another: restart this process, or its actor system",
+            "this node is quarantined by the actor system at 10.0.0.2:9101, 10.0.0.3:9101, and its actors may have been started on another: restart this process, or its actor system",
             fence.Refusal);
         Assert.Equal(fence.Refusal, fence.Fault);
     }
@@ -43,7 +43,7 @@ public sealed class ApplicationFenceTests
     {
         var fence = new ApplicationFence("shop", closesWhenQuarantined).QuarantinedAt("shop", "10.0.0.2:9101").Downed();
 
-        Assert.Equal("Akka.Cluster has downed this node, and what runs on it may have been started on another: restart this process, or its actor system", fence.Refusal);
+        Assert.Equal("Akka.Cluster has downed this node, and its actors may have been started on another: restart this process, or its actor system", fence.Refusal);
     }
 
     /// <summary>A client that watches an actor of the cluster quarantines its node when the line is gone for a while.</summary>

@@ -22,7 +22,7 @@ public sealed class RequestRulesTests
         var sent = _bench.AcceptOne("b", new Batch([gets[0], new Put(gets[0].Key, default), gets[0]]), Deadline);
 
         Assert.Equal(RejectReason.SeveralShards, refused.Reason);
-        Assert.Matches("^the keys k0 and k[0-9]+ lie in different shards \\(s[0-9]+ and s[0-9]+\\), and a batch takes keys of one; nothing was done$", refused.Detail);
+        Assert.Matches("^the keys k0 and k[0-9]+ are in different shards \\(s[0-9]+ and s[0-9]+\\), but all keys of a batch must be in one; nothing was done$", refused.Detail);
         Assert.Null(sent.Reply);
     }
 
