@@ -99,7 +99,9 @@ internal static class BatchExchange
         var value = reply.TryGetProperty("value64", out var bytes) ? Base64Url.DecodeFromChars(bytes.GetString())
             : reply.TryGetProperty("value", out var words) ? Encoding.UTF8.GetBytes(words.GetString()!)
             : [];
-        TimeSpan? left = reply.TryGetProperty("expiresInMs", out var time) ? TimeSpan.FromMilliseconds(time.GetInt64()) : null;
+        TimeSpan? left = reply.TryGetProperty("expiresInMs", out var time)
+            ? TimeSpan.FromMilliseconds(time.GetInt64())
+            : null;
         return KeyOperations.ReplyOf(operation.Type, revision, value, left)
             ?? throw new FormatException($"The reply does not fit the operation '{operation.Type.Name}'.");
     }

@@ -66,7 +66,9 @@ internal static class KvExchange
         var body = type.Has(OperandKinds.Number)
             ? Encoding.ASCII.GetBytes(operands.Number.ToString(CultureInfo.InvariantCulture))
             : operands.Value;
-        var http = method == HttpMethod.Delete ? new NodeRequest(method, target) : new NodeRequest(method, target, body);
+        var http = method == HttpMethod.Delete
+            ? new NodeRequest(method, target)
+            : new NodeRequest(method, target, body);
         return type.Has(OperandKinds.Condition) ? Under(operands.Condition!, http) : http;
     }
 
@@ -149,7 +151,8 @@ internal static class KvExchange
         }
 
         if (!long.TryParse(answer.ETag.AsSpan().Trim('"'), NumberStyles.None, CultureInfo.InvariantCulture, out var number)
-            || KeyOperations.ReplyOf(request.Type, new Revision(number), answer.Body, answer.ExpiresIn) is not { } reply)
+            || KeyOperations.ReplyOf(request.Type, new Revision(number), answer.Body, answer.ExpiresIn)
+                is not { } reply)
         {
             const string Foreign =
                 "the response has no revision: it did not come from a node of this store, or a proxy changed it";

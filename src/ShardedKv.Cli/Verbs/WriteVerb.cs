@@ -38,8 +38,9 @@ internal static class WriteVerb
         input?.AddTo(command);
         command.SetAction((arguments, cancellation) => verb.RunAsync(
             arguments,
-            async (key, token) => type.Create!(
-                key, input is null ? default : new Operands(await input.ReadAsync(arguments, token).ConfigureAwait(false))),
+            async (key, token) => type.Create!(key, input is null
+                ? default
+                : new Operands(await input.ReadAsync(arguments, token).ConfigureAwait(false))),
             PrintAsync,
             cancellation));
         return command;

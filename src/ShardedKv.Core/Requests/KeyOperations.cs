@@ -43,7 +43,8 @@ internal static class KeyOperations
 
     /// <summary>The reply to an operation that succeeded.</summary>
     /// <returns>Null if the value is not what the operation returns.</returns>
-    public static KvReply? ReplyOf(RequestType type, Revision revision, ReadOnlyMemory<byte> value, TimeSpan? expiresIn) =>
+    public static KvReply? ReplyOf(
+        RequestType type, Revision revision, ReadOnlyMemory<byte> value, TimeSpan? expiresIn) =>
         type.Gives switch
         {
             ReplyShape.Revision => new Done(revision),

@@ -65,8 +65,8 @@ public abstract record KvRequest
 
     internal virtual Operands Operands => default;
 
-    /// <summary>The operations that a batch, a transaction or a <see cref="PutMany"/> consists of. In a request that has
-    /// not been validated, some may be null.</summary>
+    /// <summary>The operations that a batch, a transaction or a <see cref="PutMany"/> consists of. In a request that
+    /// has not been validated, some may be null.</summary>
     internal virtual IEnumerable<KvRequest> Parts => [];
 
     /// <summary>The keys, ranges and locks that a valid request can read or write, with repeats. It includes both
@@ -147,8 +147,11 @@ public abstract record KvWrite : KvRequest
     public sealed override bool IsWrite => true;
 
     /// <summary>The same operation with another value.</summary>
-    internal KvWrite WithValue(ReadOnlyMemory<byte> value) =>
-        (KvWrite)Type.Create!(Key, Operands with { Value = value }) with { Id = Id, Number = Number, Holding = Holding };
+    internal KvWrite WithValue(ReadOnlyMemory<byte> value)
+    {
+        var write = (KvWrite)Type.Create!(Key, Operands with { Value = value });
+        return write with { Id = Id, Number = Number, Holding = Holding };
+    }
 }
 
 /// <summary>

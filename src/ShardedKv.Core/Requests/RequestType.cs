@@ -22,7 +22,7 @@ internal sealed record RequestType(string Name, RequestKind Kind, int FeatureLev
     /// <summary>For an operation with a condition: the same operation without one.</summary>
     public RequestType? Unconditional { get; init; }
 
-    /// <summary>If set, <c>skv</c> has a verb for the operation with this help text. It may take only a value.</summary>
+    /// <summary>If set, <c>skv</c> has a verb with this help text. The operation may take only a value.</summary>
     public string? VerbHelp { get; init; }
 
     /// <summary>Makes the request from its parts. Only operations have it.</summary>

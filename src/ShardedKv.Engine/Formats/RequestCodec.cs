@@ -53,7 +53,8 @@ public static class RequestCodec
         var operands = request.Operands;
         return WireWriter.SizeOfNumber((long)KindOf(request))
             + WireWriter.SizeOfBytes(request.Key.Memory.Length)
-            + WireWriter.SizeOfBytes(request is Batch batch ? BatchCodec.SizeOf(batch) : ValueOf(request, operands).Length)
+            + WireWriter.SizeOfBytes(
+                request is Batch batch ? BatchCodec.SizeOf(batch) : ValueOf(request, operands).Length)
             + ConditionView.Of(operands.Condition).Size
             + ReadTierView.Of(request).Size
             + WireWriter.SizeOfNumber(ExpiryField.Of(operands.ExpiresAfter))

@@ -80,7 +80,8 @@ internal readonly struct RequestView(
             LockCodec.ReadHolder(value);
         }
 
-        if (type.Has(OperandKinds.Condition) && condition is <= (long)ConditionKind.None or > (long)ConditionKind.Present)
+        if (type.Has(OperandKinds.Condition)
+            && condition is <= (long)ConditionKind.None or > (long)ConditionKind.Present)
         {
             throw new CoreFormatException($"unknown condition kind {condition}");
         }

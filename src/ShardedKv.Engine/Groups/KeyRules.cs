@@ -11,7 +11,8 @@ internal static class KeyRules
     /// <param name="stored">The key's row. If the key had expired, it has been removed.</param>
     /// <param name="time">The shard's time.</param>
     public static StoredReply Apply(
-        in RequestView request, byte[] stored, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+        in RequestView request, byte[] stored, ShardGeneration shard, LogTime time, StoreLimits limits,
+        ApplyScope scope)
     {
         LogTime? expiry = request.ExpiresAfter == 0 ? null : time.After(request.ExpiresAfter);
         return request.Kind switch

@@ -36,7 +36,8 @@ internal sealed class LockedWrites<TOrigin>(
     /// a later transaction has locked it (<see cref="KvRequest.FoundLockedAt"/>).</summary>
     public void ReadAgain(TOrigin origin, KvRequest read, KeyHashing hashing, MonotonicTime now)
     {
-        if (read.Type.IsOperation || waiters.Refused(origin, now) is not { Reserved: null } waiter || !waiter.Starves(now))
+        if (read.Type.IsOperation
+            || waiters.Refused(origin, now) is not { Reserved: null } waiter || !waiter.Starves(now))
         {
             return;
         }

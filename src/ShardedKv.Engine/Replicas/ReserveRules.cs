@@ -31,7 +31,8 @@ internal static class ReserveRules
 
     private static ReserveLevel? Of(RequestView request) => request.Type switch
     {
-        var type when type.Has(RequestTraits.StoresNothing) => type.ReturnsValue ? ReserveLevel.Ample : ReserveLevel.Low,
+        var type when type.Has(RequestTraits.StoresNothing) =>
+            type.ReturnsValue ? ReserveLevel.Ample : ReserveLevel.Low,
 
         // Whether the time is shorter than before is not known until the entry is applied.
         { Takes: OperandKinds.Expiry } when request.ExpiresAfter > 0 => ReserveLevel.Ample,

@@ -32,7 +32,8 @@ internal static class CommandLevel
         }
 
         var partsCountWhole = request.Type != RequestTypes.Transaction && request.Holding is null;
-        return request.Parts.Aggregate(level, (max, part) => Math.Max(max, partsCountWhole ? Of(part) : part.Type.FeatureLevel));
+        return request.Parts
+            .Aggregate(level, (max, part) => Math.Max(max, partsCountWhole ? Of(part) : part.Type.FeatureLevel));
     }
 
     public static int Of(Command command) => Math.Max(

@@ -33,8 +33,8 @@ internal static class BatchOperationJson
         var type = KeyOperations.Find(op)
             ?? throw fields.Wrong($"has the unknown op '{Excerpt(op)}'; the valid ops are {KeyOperations.Names}");
         var takes = (KeyOperations.ConditionalOf(type) ?? type).Takes;
-        fields.MustHaveOnly(
-            op, ["key", "key64", .. Fields.Where(field => takes.HasFlag(field.Operand)).SelectMany(field => field.Names)], "op");
+        var own = Fields.Where(field => takes.HasFlag(field.Operand)).SelectMany(field => field.Names);
+        fields.MustHaveOnly(op, ["key", "key64", .. own], "op");
         var key = fields.Key();
         var condition = takes.HasFlag(OperandKinds.Condition) ? Condition(fields) : null;
         return KeyOperations.Create(type, key, new Operands(

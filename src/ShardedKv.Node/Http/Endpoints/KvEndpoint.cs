@@ -44,7 +44,8 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
     {
         not ("PUT", _, _) when target.Offset is not null => RequestProblems.MisplacedOffset,
         ("PUT", _, _) => null,
-        (_, var op, var expiry) when (KvWrites.TypeOf(method, op)?.Has(OperandKinds.Expiry) ?? false) != (expiry is not null) =>
+        (_, var op, var expiry)
+            when (KvWrites.TypeOf(method, op)?.Has(OperandKinds.Expiry) ?? false) != (expiry is not null) =>
             RequestProblems.MisplacedExpiry,
         _ => null,
     };

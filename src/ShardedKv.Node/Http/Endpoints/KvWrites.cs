@@ -35,6 +35,7 @@ internal static class KvWrites
 
         // A delete of an absent key is answered "not found" anyway, and the plain one needs a lower feature level.
         var needed = type == RequestTypes.Delete && condition is IfPresent ? null : condition;
-        return (KvWrite)KeyOperations.Create(type, key, new Operands(value, needed, target.ExpiresAfter?.After, number));
+        var operands = new Operands(value, needed, target.ExpiresAfter?.After, number);
+        return (KvWrite)KeyOperations.Create(type, key, operands);
     }
 }

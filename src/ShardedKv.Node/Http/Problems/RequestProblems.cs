@@ -101,8 +101,8 @@ internal static class RequestProblems
         "To resume an upload, send its original Idempotency-Key. "
         + "POST with op=offset returns the position; pass that to PUT as offset.");
 
-    private static string PostOps =>
-        string.Join(", ", KeyOperations.Posted.Select(type => type.Name).Append("offset").Order(StringComparer.Ordinal));
+    private static string PostOps => string.Join(
+        ", ", KeyOperations.Posted.Select(type => type.Name).Append("offset").Order(StringComparer.Ordinal));
 
     public static Problem MissingOp { get; } = new(
         400, "unknown-op", "Unknown operation", $"POST needs ?op= with one of {PostOps}.");
