@@ -4,6 +4,7 @@ using System.Reflection.Metadata;
 using System.Reflection.Metadata.Ecma335;
 using System.Reflection.PortableExecutable;
 using System.Text.RegularExpressions;
+using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 using ShardedKv.Node.Http.Endpoints;
 using ShardedKv.Node.Http.Problems;
@@ -21,11 +22,16 @@ internal static partial class CodeTexts
 
     public static ImmutableArray<string> All { get; } = Read();
 
+    /// <summary>The node takes these from their declarations in Core.</summary>
+    private static IEnumerable<string> Operations => RequestTypes.Operations.Select(type => type.Name);
+
     /// <summary>Those that could be a parameter, its value, or a part of a path.</summary>
-    public static ImmutableArray<string> Names { get; } = [.. All.Where(text => Name().IsMatch(text))];
+    public static ImmutableArray<string> Names { get; } =
+        [.. All.Where(text => Name().IsMatch(text)).Union(Operations)];
 
     /// <summary>The words in all texts: fields of JSON stand several in one.</summary>
-    public static ImmutableArray<string> Words { get; } = [.. All.SelectMany(text => Word().Matches(text)).Select(word => word.Value).Distinct()];
+    public static ImmutableArray<string> Words { get; } =
+        [.. All.SelectMany(text => Word().Matches(text)).Select(word => word.Value).Union(Operations)];
 
     /// <summary>The last parts of the types of all problems: what stands behind a status, or in <see cref="ReplyProblems"/> before a title, where the status is left to a method.</summary>
     public static IEnumerable<string> Problems() => Node.GetTypes()
