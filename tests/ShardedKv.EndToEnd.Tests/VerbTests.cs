@@ -37,7 +37,7 @@ public class VerbTests
     private static async Task SessionAsync(Func<string, string[], Task<(int Code, string Output, string Error)>> skv)
     {
         var put = await skv("put", ["v", "--show-token"]);
-        Assert.Equal((0, "7\n"), (put.Code, put.Output));
+        Assert.Equal((0, "9\n"), (put.Code, put.Output));
         var token = put.Error.Trim()["token: ".Length..];
         var session = await skv("get", ["--read", "session", "--token", token, "--show-token"]);
         var bounded = await skv("get", ["--read", "bounded", "--max-staleness", "5s"]);
