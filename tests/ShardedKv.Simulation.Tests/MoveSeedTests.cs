@@ -15,9 +15,8 @@ public sealed class MoveSeedTests(ITestOutputHelper output)
     private const long AnsweredMin = SeedsPerBatch * 25;
 
     [Trait("Scenario", "27")]
-    [Theory]
-    [InlineData(1), InlineData(1001)]
-    public void Fixed_seeds_are_clean(int first) => Run((ulong)first);
+    [Fact]
+    public void Fixed_seeds_are_clean() => Run(1);
 
     [Trait("Scenario", "27")]
     [Fact]

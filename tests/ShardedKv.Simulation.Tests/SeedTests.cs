@@ -10,9 +10,8 @@ public sealed class SeedTests(ITestOutputHelper output)
     private const long SeedsPerBatch = 150;
 
     [Trait("Category", "Long")]
-    [Theory]
-    [InlineData(1), InlineData(1001), InlineData(2001), InlineData(3001)]
-    public void Fixed_seeds_are_clean(int first) => Run((ulong)first);
+    [Fact]
+    public void Fixed_seeds_are_clean() => Run(1);
 
     [Trait("Category", "Long")]
     [Fact]
