@@ -42,10 +42,12 @@ internal sealed class BenchRun(BenchSettings settings, Func<Uri, byte[], IBenchC
                 .ConfigureAwait(false);
         }
 
-        var running = clients.Select(client => Task.Run(() => client.RunAsync(cancellation), CancellationToken.None)).ToArray();
+        // Without a warm-up the clients start only once the measurement has begun, so that their first requests count.
+        var running = settings.Warmup > TimeSpan.Zero ? Start(clients, cancellation) : null;
         await WaitAsync(settings.Warmup, "warm-up", clients, cancellation).ConfigureAwait(false);
         var (began, processor) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
         _phases.Current = BenchPhase.Measured;
+        running ??= Start(clients, cancellation);
         await WaitAsync(settings.Time, "measuring", clients, cancellation).ConfigureAwait(false);
         _phases.Current = BenchPhase.Over;
         var time = Stopwatch.GetElapsedTime(began);
@@ -53,6 +55,9 @@ internal sealed class BenchRun(BenchSettings settings, Func<Uri, byte[], IBenchC
         await Task.WhenAll(running).ConfigureAwait(false);
         return BenchResult.Of(settings, time, processor, clients.Select(client => client.Counters));
     }
+
+    private static Task[] Start(BenchClient[] clients, CancellationToken cancellation) =>
+        [.. clients.Select(client => Task.Run(() => client.RunAsync(cancellation), CancellationToken.None))];
 
     private async Task WaitAsync(TimeSpan time, string phase, BenchClient[] clients, CancellationToken cancellation)
     {
