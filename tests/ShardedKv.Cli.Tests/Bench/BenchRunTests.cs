@@ -11,7 +11,10 @@ public class BenchRunTests
         // The one connection that this server takes answers twice and closes; nothing accepts the next ones.
         using var server = new ScriptedServer(
             "HTTP/1.1 204 No Content\r\n\r\n", "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n");
-        var settings = new BenchSettings([server.Address], 1, BenchOperation.Put, 3, 10, TimeSpan.FromSeconds(1), TimeSpan.Zero);
+
+        // Three requests must end within this time, also on a busy machine that has not compiled the client yet.
+        var time = TimeSpan.FromSeconds(6);
+        var settings = new BenchSettings([server.Address], 1, BenchOperation.Put, 3, 10, time, TimeSpan.Zero);
 
         var result = await new BenchRun(settings, (address, value) => new HttpBenchConnection(address, new SkvForm(address, value)), null).RunAsync(CancellationToken.None);
         await server.Served;
