@@ -59,8 +59,12 @@ public sealed record RestoreMark(RestoreId Id, Revision Base, long Rows, long Pa
             }
         }
 
-        return id is { } named && @base >= 0 && rows >= 0 && parts >= 0
+        return Checked(id, @base, rows, parts);
+    }
+
+    /// <exception cref="CoreFormatException">The id is missing, or a number is negative.</exception>
+    internal static RestoreMark Checked(Guid? id, long @base, long rows, long parts) =>
+        id is { } named && @base >= 0 && rows >= 0 && parts >= 0
             ? new RestoreMark(new RestoreId(named), new Revision(@base), rows, parts)
             : throw new CoreFormatException("the bytes are not a valid restore mark");
-    }
 }

@@ -1,5 +1,3 @@
-using System.Buffers.Binary;
-
 namespace ShardedKv.Core.Formats;
 
 /// <summary>Reads protobuf's wire form over memory that it slices and never copies: generated types copy each bytes field.
@@ -11,6 +9,9 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
     private int at;
 
     public readonly bool IsAtEnd => at == span.Length;
+
+    /// <summary>The number of bytes read so far.</summary>
+    public readonly int Position => at;
 
     /// <summary>Field number and wire type of the next field; false at the end.</summary>
     public bool TryReadTag(out int field, out WireType type)
@@ -57,17 +58,6 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
     public long ReadNumber(WireType type) => type == WireType.Varint
         ? (long)ReadVarint()
         : throw new CoreFormatException($"expected a varint, but found the wire type {type}");
-
-    public ulong ReadFixed64(WireType type)
-    {
-        if (type != WireType.Fixed64)
-        {
-            throw new CoreFormatException($"expected a fixed-size number, but found the wire type {type}");
-        }
-
-        SkipFixed(8);
-        return BinaryPrimitives.ReadUInt64LittleEndian(span[(at - 8)..]);
-    }
 
     public ReadOnlyMemory<byte> ReadBytes(WireType type)
     {

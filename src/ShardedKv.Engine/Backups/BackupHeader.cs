@@ -1,7 +1,10 @@
+using Google.Protobuf;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Backups;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Backups;
@@ -21,91 +24,61 @@ public sealed record BackupHeader(
     LogPosition At,
     RestoreMark? Restored)
 {
-    private const int HashingField = 12;
+    private const uint NewestFormat = 2;
 
     /// <summary>By which the shard's keys lie in <see cref="Range"/>.</summary>
     public KeyHashing Hashing { get; init; }
 
     /// <summary>A program that knows only whole keys would call the rows of a second one damaged.</summary>
-    private long Format => Hashing == KeyHashing.WholeKey ? 1 : 2;
+    private uint Format => Hashing == KeyHashing.WholeKey ? 1u : 2u;
 
     /// <summary>BackupHeaderMessage of backup.proto.</summary>
-    internal byte[] Encode()
+    internal byte[] Encode() => new BackupHeaderMessage
     {
-        var restored = Restored?.Size ?? 0;
-        var bytes = new byte[WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfMessage(16)
-            + WireWriter.SizeOfNumber(Keyspace.Value) + WireWriter.SizeOfNumber(Shard.Value)
-            + WireWriter.SizeOfNumber(Range.First) + WireWriter.SizeOfNumber(Range.End)
-            + WireWriter.SizeOfNumber(Configuration.Value) + WireWriter.SizeOfNumber(Revision.Value)
-            + WireWriter.SizeOfNumber(At.Index.Value) + WireWriter.SizeOfNumber(At.Term.Value)
-            + (Restored is null ? 0 : WireWriter.SizeOfMessage(restored)) + WireWriter.SizeOfNumber((long)Hashing)];
-        var writer = new WireWriter(bytes);
-        writer.Number(1, Format);
-        writer.Id(2, Cluster.Value);
-        writer.Number(3, Keyspace.Value);
-        writer.Number(4, Shard.Value);
-        writer.Number(5, Range.First);
-        writer.Number(6, Range.End);
-        writer.Number(7, Configuration.Value);
-        writer.Number(8, Revision.Value);
-        writer.Number(9, At.Index.Value);
-        writer.Number(10, At.Term.Value);
-        if (Restored is not null)
-        {
-            writer.Message(11, restored);
-            Restored.Write(ref writer);
-        }
-
-        writer.Number(HashingField, (long)Hashing);
-
-        return bytes;
-    }
+        Format = Format,
+        Cluster = Ids.Write(Cluster.Value),
+        Keyspace = Keyspace.Value,
+        Shard = Shard.Value,
+        First = Range.First,
+        End = Range.End,
+        Configuration = Configuration.Value,
+        Revision = Revision.Value,
+        AppliedIndex = At.Index.Value,
+        AppliedTerm = At.Term.Value,
+        Restored = RestoreMarkCodec.Write(Restored),
+        Hashing = (uint)Hashing,
+    }.ToByteArray();
 
     /// <exception cref="CoreFormatException">No header, or one of a newer format.</exception>
     internal static BackupHeader Decode(ReadOnlyMemory<byte> bytes)
     {
-        Guid cluster = default;
-        var numbers = new long[11];
-        RestoreMark? restored = null;
-        var hashing = 0L;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
+        var message = StrictParser.Parse(BackupHeaderMessage.Parser, bytes);
+        if (message.Format > NewestFormat)
         {
-            switch (field)
-            {
-                case 1:
-                    numbers[1] = reader.ReadFormat(type, newest: 2);
-                    break;
-                case 2:
-                    cluster = reader.ReadId(type);
-                    break;
-                case >= 3 and <= 10:
-                    numbers[field] = reader.ReadNumber(type);
-                    break;
-                case 11:
-                    restored = RestoreMark.Read(reader.ReadBytes(type));
-                    break;
-                case HashingField:
-                    hashing = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
+            throw new CoreFormatException(
+                $"format {message.Format} is not supported; this version reads format {NewestFormat} and older");
         }
 
-        var range = new RoutingRange(numbers[5], numbers[6]);
-        if (numbers[1] == 0 || numbers.Any(number => number < 0) || numbers[3] > int.MaxValue || numbers[4] > int.MaxValue
-            || hashing is < (long)KeyHashing.WholeKey or > (long)KeyHashing.Tag || range.First >= range.End || range.End > RoutingRange.EndMax)
+        var range = new RoutingRange(message.First, message.End);
+        var hashing = (KeyHashing)message.Hashing;
+        if (message.Format == 0 || message.Keyspace < 0 || message.Shard < 0 || message.Configuration < 0
+            || message.Revision < 0 || message.AppliedIndex < 0 || message.AppliedTerm < 0 || !Enum.IsDefined(hashing)
+            || range.First < 0 || range.First >= range.End || range.End > RoutingRange.EndMax)
         {
             throw new CoreFormatException("the header does not describe a valid shard");
         }
 
         return new BackupHeader(
-            new ClusterId(cluster), new KeyspaceId((int)numbers[3]), new ShardId((int)numbers[4]), range,
-            new ConfigNumber(numbers[7]), new Revision(numbers[8]), new LogPosition(new LogIndex(numbers[9]), new Term(numbers[10])), restored)
+            new ClusterId(Ids.Read(message.Cluster)),
+            new KeyspaceId(message.Keyspace),
+            new ShardId(message.Shard),
+            range,
+            new ConfigNumber(message.Configuration),
+            new Revision(message.Revision),
+            new LogPosition(new LogIndex(message.AppliedIndex), new Term(message.AppliedTerm)),
+            RestoreMarkCodec.Read(message.Restored))
         {
-            Hashing = (KeyHashing)hashing,
+            Hashing = hashing,
         };
     }
 }

@@ -53,6 +53,7 @@ public sealed class ExportCheck
         }
     }
 
+    /// <summary>Reads a BackupRowsMessage by hand, because the generated class would copy each value.</summary>
     private ImmutableArray<BackupRow> Rows(ReadOnlyMemory<byte> payload)
     {
         var rows = ImmutableArray.CreateBuilder<BackupRow>();

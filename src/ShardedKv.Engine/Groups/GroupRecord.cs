@@ -36,6 +36,7 @@ internal static class GroupRecord
             : throw new CoreFormatException($"the store belongs to g{row.Group}, not to {group}");
     }
 
+    /// <summary>Writes a LogTimeRow by hand, so that applying a log entry allocates no message object.</summary>
     public static byte[] EncodeLogTime(LogTime logTime)
     {
         var bytes = new byte[WireWriter.SizeOfNumber(1) + WireWriter.SizeOfNumber(logTime.UnixMilliseconds)];

@@ -1,12 +1,18 @@
+using Google.Protobuf;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;
 
 /// <summary>The record, in its group's store, of one generation of a shard (ShardRow of store.proto).</summary>
+/// <remarks>
+/// This is a hot path: every log entry writes the records of the shards that it touches, and a read decodes one if its
+/// snapshot is older than the last write. The codec is hand-written because the generated one encodes more slowly.
+/// </remarks>
 /// <param name="Restored">The newest restore into the shard; null when there was none.</param>
 internal sealed record ShardRecord(
     ShardState State, ConfigNumber Generation, RoutingRange Range, Revision Revision, RestoreMark? Restored = null)
@@ -44,8 +50,10 @@ internal sealed record ShardRecord(
 
     public byte[] Encode()
     {
+        var copy = Copy?.ToMessage().ToByteArray();
         var bytes = new byte[SizeOfNumbers() + (Restored is null ? 0 : WireWriter.SizeOfMessage(Restored.Size))
-            + (Copy is null ? 0 : WireWriter.SizeOfMessage(Copy.Size)) + (Changes is null ? 0 : WireWriter.SizeOfMessage(Changes.Size))];
+            + (copy is null ? 0 : WireWriter.SizeOfMessage(copy.Length))
+            + (Changes is null ? 0 : WireWriter.SizeOfMessage(Changes.Size))];
         var writer = new WireWriter(bytes);
         writer.Number(1, Format);
         writer.Number(2, (long)State);
@@ -62,10 +70,10 @@ internal sealed record ShardRecord(
         writer.Number(8, LostAt?.Value ?? 0);
         writer.Number(9, To?.Value ?? 0);
         writer.Number(10, From?.Value ?? 0);
-        if (Copy is not null)
+        if (copy is not null)
         {
-            writer.Message(CopyField, Copy.Size);
-            Copy.Write(ref writer);
+            writer.Message(CopyField, copy.Length);
+            writer.Raw(copy);
         }
 
         writer.Number(12, FrozenAt.Value);
@@ -99,7 +107,7 @@ internal sealed record ShardRecord(
                     restored = RestoreMark.Read(reader.ReadBytes(type));
                     break;
                 case CopyField:
-                    copy = CopyCursor.Read(reader.ReadBytes(type).ToArray());
+                    copy = CopyCursor.From(StrictParser.Parse(CopyCursorMessage.Parser, reader.ReadBytes(type)));
                     break;
                 case LocksField:
                     hasLocks = reader.ReadNumber(type) != 0;

@@ -1,3 +1,4 @@
+using Google.Protobuf;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
@@ -18,10 +19,6 @@ public sealed record CopyCursor(CopyPhase Phase, LogIndex Since, LogIndex Until,
     /// <summary>All rows are there, and the changes up to <paramref name="since"/>.</summary>
     public static CopyCursor ChangesFrom(LogIndex since) => new(CopyPhase.Changes, since, LogIndex.Zero, default);
 
-    /// <summary>As CopyCursorMessage of handoff.proto.</summary>
-    internal int Size => WireWriter.SizeOfNumber((long)Phase) + WireWriter.SizeOfNumber(Since.Value)
-        + WireWriter.SizeOfNumber(Until.Value) + WireWriter.SizeOfBytes(After.Length) + WireWriter.SizeOfNumber(Changed.Value);
-
     public bool Equals(CopyCursor? other) =>
         other is not null && Phase == other.Phase && Since == other.Since && Until == other.Until && Changed == other.Changed && After.Span.SequenceEqual(other.After.Span);
 
@@ -30,50 +27,40 @@ public sealed record CopyCursor(CopyPhase Phase, LogIndex Since, LogIndex Until,
     public override string ToString() =>
         $"{Phase} since {Since}{(Until == LogIndex.Zero ? "" : $" until {Until}")}{(After.IsEmpty ? "" : $" after {Convert.ToHexString(After.Span)}")}";
 
-    internal void Write(ref WireWriter writer)
+    internal CopyCursorMessage ToMessage() => new()
     {
-        writer.Number(1, (long)Phase);
-        writer.Number(2, Since.Value);
-        writer.Number(3, Until.Value);
-        writer.Bytes(4, After.Span);
-        writer.Number(5, Changed.Value);
-    }
+        Phase = (uint)Phase,
+        Since = Since.Value,
+        Until = Until.Value,
+        After = UnsafeByteOperations.UnsafeWrap(After),
+        Changed = Changed.Value,
+    };
 
-    /// <exception cref="CoreFormatException">The bytes are no cursor.</exception>
-    internal static CopyCursor Read(ReadOnlyMemory<byte> bytes)
+    /// <returns>Null if the message is absent.</returns>
+    /// <exception cref="CoreFormatException">The message is not a valid cursor.</exception>
+    internal static CopyCursor? From(CopyCursorMessage? message)
     {
-        long phase = 0, since = 0, until = 0, changed = 0;
-        ReadOnlyMemory<byte> after = default;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
+        if (message is null)
         {
-            switch (field)
-            {
-                case 1:
-                    phase = reader.ReadNumber(type);
-                    break;
-                case 2:
-                    since = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    until = reader.ReadNumber(type);
-                    break;
-                case 4:
-                    after = reader.ReadBytes(type);
-                    break;
-                case 5:
-                    changed = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
+            return null;
         }
 
-        // A part of the rows ends with a row; a round of changes that came in part has its end.
-        var isWhole = phase == (long)CopyPhase.Rows ? !after.IsEmpty && until == 0 : after.IsEmpty == (until == 0) && (until == 0 || until > since);
-        return phase is (long)CopyPhase.Rows or (long)CopyPhase.Changes && since > 0 && changed >= 0 && isWhole
-            ? new CopyCursor((CopyPhase)phase, new LogIndex(since), new LogIndex(until), after) { Changed = new Revision(changed) }
-            : throw new CoreFormatException("the bytes are not a valid hand-off cursor");
+        // A partial copy of the rows names its last row. A partial round of changes names its last row and its end.
+        var phase = (CopyPhase)message.Phase;
+        var isConsistent = phase switch
+        {
+            CopyPhase.Rows => !message.After.IsEmpty && message.Until == 0,
+            CopyPhase.Changes => message.After.IsEmpty ? message.Until == 0 : message.Until > message.Since,
+            _ => false,
+        };
+        if (!isConsistent || message.Since <= 0 || message.Changed < 0)
+        {
+            throw new CoreFormatException("the bytes are not a valid hand-off cursor");
+        }
+
+        return new CopyCursor(phase, new LogIndex(message.Since), new LogIndex(message.Until), message.After.Memory)
+        {
+            Changed = new Revision(message.Changed),
+        };
     }
 }

@@ -3,6 +3,7 @@ using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Core.HandOff;
 
@@ -35,62 +36,42 @@ public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time
     /// <summary>As <see cref="Groups.KeptChanges.OmitsParts"/>.</summary>
     internal bool ChangesOmitParts { get; init; }
 
-    /// <summary>As HandOffManifestMessage of handoff.proto.</summary>
-    internal int Size => WireWriter.SizeOfNumber((long)Hash) + WireWriter.SizeOfNumber(Revision.Value)
-        + WireWriter.SizeOfNumber(Time.UnixMilliseconds) + (Restored is null ? 0 : WireWriter.SizeOfMessage(Restored.Size))
-        + WireWriter.SizeOfNumber(Range.First) + WireWriter.SizeOfNumber(Range.End) + WireWriter.SizeOfNumber(IsShardTime ? 1 : 0)
-        + WireWriter.SizeOfNumber(ChangesUntil?.UnixMilliseconds ?? 0)
-        + WireWriter.SizeOfNumber(ChangesOmitParts ? 1 : 0);
-
-    internal void Write(ref WireWriter writer)
+    internal HandOffManifestMessage ToMessage() => new()
     {
-        writer.Number(1, (long)Hash);
-        writer.Number(2, Revision.Value);
-        writer.Number(3, Time.UnixMilliseconds);
-        if (Restored is not null)
+        Hash = Hash,
+        Revision = Revision.Value,
+        LogTimeMs = Time.UnixMilliseconds,
+        Restored = RestoreMarkCodec.Write(Restored),
+        First = Range.First,
+        End = Range.End,
+        IsShardTime = IsShardTime,
+        ChangesUntilMs = ChangesUntil?.UnixMilliseconds ?? 0,
+        ChangesOmitParts = ChangesOmitParts,
+    };
+
+    /// <returns>Null if the message is absent.</returns>
+    /// <exception cref="CoreFormatException">The message is not a valid manifest.</exception>
+    internal static HandOffManifest? From(HandOffManifestMessage? message)
+    {
+        if (message is null)
         {
-            writer.Message(4, Restored.Size);
-            Restored.Write(ref writer);
+            return null;
         }
 
-        writer.Number(5, Range.First);
-        writer.Number(6, Range.End);
-        writer.Number(7, IsShardTime ? 1 : 0);
-        writer.Number(8, ChangesUntil?.UnixMilliseconds ?? 0);
-        writer.Number(9, ChangesOmitParts ? 1 : 0);
-    }
-
-    /// <exception cref="CoreFormatException">The bytes are no manifest.</exception>
-    internal static HandOffManifest Read(ReadOnlyMemory<byte> bytes)
-    {
-        var numbers = new long[10];
-        RestoreMark? restored = null;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
+        var range = new RoutingRange(message.First, message.End);
+        if (message.Revision < 0 || message.LogTimeMs < 0
+            || range.First < 0 || range.First >= range.End || range.End > RoutingRange.EndMax)
         {
-            switch (field)
-            {
-                case 4:
-                    restored = RestoreMark.Read(reader.ReadBytes(type));
-                    break;
-                case >= 1 and < 10:
-                    numbers[field] = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
+            throw new CoreFormatException("the bytes are not a valid hand-off manifest");
         }
 
-        var range = new RoutingRange(numbers[5], numbers[6]);
-        return numbers[2] >= 0 && numbers[3] >= 0 && range.First >= 0 && range.First < range.End && range.End <= RoutingRange.EndMax
-            ? new HandOffManifest((ulong)numbers[1], new Revision(numbers[2]), new LogTime(numbers[3]), restored, range)
-            {
-                IsShardTime = numbers[7] != 0,
-                ChangesUntil = numbers[8] > 0 ? new LogTime(numbers[8]) : null,
-                ChangesOmitParts = numbers[9] != 0,
-            }
-            : throw new CoreFormatException("the bytes are not a valid hand-off manifest");
+        var (revision, time) = (new Revision(message.Revision), new LogTime(message.LogTimeMs));
+        return new HandOffManifest(message.Hash, revision, time, RestoreMarkCodec.Read(message.Restored), range)
+        {
+            IsShardTime = message.IsShardTime,
+            ChangesUntil = message.ChangesUntilMs > 0 ? new LogTime(message.ChangesUntilMs) : null,
+            ChangesOmitParts = message.ChangesOmitParts,
+        };
     }
 }
 

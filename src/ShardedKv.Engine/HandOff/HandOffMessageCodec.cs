@@ -1,8 +1,9 @@
-using System.Collections.Immutable;
+using Google.Protobuf;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
+using Kind = ShardedKv.Core.Formats.HandOffWireMessage.Types.Kind;
 
 namespace ShardedKv.Core.HandOff;
 
@@ -10,221 +11,101 @@ namespace ShardedKv.Core.HandOff;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class HandOffMessageCodec
 {
-    private const int Format = 1;
-    private const int RowsField = 9;
-
-    private enum Kind
-    {
-        PullRows = 1,
-        PullChanges = 2,
-        CollectRequest = 3,
-        PulledRows = 4,
-        PulledChanges = 5,
-        CollectAnswer = 6,
-        PullRefused = 7,
-    }
+    private const int RowsField = HandOffWireMessage.RowsFieldNumber;
 
     public static byte[] Encode(HandOffMessage message)
     {
-        var fields = Fields.Of(message);
-        var bytes = new byte[fields.Size];
+        var otherFields = WithoutRows(message).ToByteArray();
+        var rows = (message as PulledRows)?.Rows ?? (message as PulledChanges)?.Rows ?? [];
+        var bytes = new byte[otherFields.Length + StagedRows.SizeOf(rows)];
         var writer = new WireWriter(bytes);
-        fields.Write(ref writer);
+        StagedRows.Write(ref writer, otherFields, RowsField, rows);
         return bytes;
     }
 
-    /// <summary>Keys and values are slices of <paramref name="bytes"/>.</summary>
+    /// <summary>The keys and values of the rows are slices of <paramref name="bytes"/>.</summary>
     /// <exception cref="CoreFormatException">No such message, or one beyond its bounds.</exception>
     public static HandOffMessage Decode(ReadOnlyMemory<byte> bytes)
     {
-        var fields = new Fields();
-        var rows = new StagedRows();
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
+        var (wire, rows) = StagedRows.Read(HandOffWireMessage.Parser, RowsField, bytes);
+        Messages.CheckFormat(wire.Format, "a hand-off message");
+        if (wire.Shard < 0 || wire.Number < 1 || wire.Since < 0 || wire.Until < 0 || wire.At < 0 || wire.Changed < 0)
         {
-            switch (field)
-            {
-                case 1:
-                    reader.ReadFormat(type);
-                    break;
-                case 2:
-                    fields.Kind = (Kind)reader.ReadNumber(type);
-                    break;
-                case 3:
-                    fields.Shard = reader.ReadNumber(type);
-                    break;
-                case 4:
-                    fields.Number = reader.ReadNumber(type);
-                    break;
-                case 5:
-                    fields.Since = reader.ReadNumber(type);
-                    break;
-                case 6:
-                    fields.Until = reader.ReadNumber(type);
-                    break;
-                case 7:
-                    fields.After = reader.ReadBytes(type);
-                    break;
-                case 8:
-                    fields.At = reader.ReadNumber(type);
-                    break;
-                case RowsField:
-                    rows.Add(reader.ReadBytes(type));
-                    break;
-                case 10:
-                    fields.SessionsFrom = reader.ReadBytes(type);
-                    break;
-                case 11:
-                    fields.IsEnd = reader.ReadNumber(type) != 0;
-                    break;
-                case 12:
-                    fields.Manifest = HandOffManifest.Read(reader.ReadBytes(type));
-                    break;
-                case 13:
-                    fields.Refusal = reader.ReadNumber(type);
-                    break;
-                case 14:
-                    fields.Changed = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
+            throw new CoreFormatException(
+                $"a hand-off message is invalid: shard {wire.Shard}, configuration {wire.Number}");
         }
 
-        fields.Rows = rows.Taken();
-        return fields.ToMessage();
+        var (shard, number) = (new ShardId(wire.Shard), new ConfigNumber(wire.Number));
+        var (since, until, at) = (new LogIndex(wire.Since), new LogIndex(wire.Until), new LogIndex(wire.At));
+        var after = wire.After.Memory;
+        var manifest = HandOffManifest.From(wire.Manifest);
+        var refusal = (PullRefusal)wire.Refusal;
+        return wire.Kind switch
+        {
+            Kind.PullRows => new PullRows(shard, number, since, after),
+            Kind.PullChanges =>
+                new PullChanges(shard, number, since, until, after) { Changed = new Revision(wire.Changed) },
+            Kind.CollectRequest => new CollectRequest(shard, number),
+            Kind.PulledRows when wire.At >= Math.Max(wire.Since, 1) =>
+                new PulledRows(shard, number, since, after, at, rows, wire.IsEnd),
+            Kind.PulledChanges when at >= until && until >= since => new PulledChanges(
+                shard, number, since, until, after, at, rows, wire.SessionsFrom.Memory, wire.IsEnd, manifest),
+            Kind.CollectAnswer => new CollectAnswer(shard, number),
+            Kind.PullRefused when Enum.IsDefined(refusal) => new PullRefused(shard, number, since, refusal),
+            _ => throw new CoreFormatException($"a hand-off message of kind {(int)wire.Kind} is unknown or incomplete"),
+        };
     }
 
-    /// <summary>All that any of the messages says.</summary>
-    private sealed class Fields
+    private static HandOffWireMessage WithoutRows(HandOffMessage message)
     {
-        public Kind Kind { get; set; }
-
-        public long Shard { get; set; }
-
-        public long Number { get; set; }
-
-        public long Since { get; set; }
-
-        public long Until { get; set; }
-
-        public ReadOnlyMemory<byte> After { get; set; }
-
-        public long At { get; set; }
-
-        public ImmutableArray<StagedRow> Rows { get; set; } = [];
-
-        public ReadOnlyMemory<byte> SessionsFrom { get; set; }
-
-        public bool IsEnd { get; set; }
-
-        public HandOffManifest? Manifest { get; set; }
-
-        public long Refusal { get; set; }
-
-        public long Changed { get; set; }
-
-        public int Size => WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber((long)Kind) + WireWriter.SizeOfNumber(Shard)
-            + WireWriter.SizeOfNumber(Number) + WireWriter.SizeOfNumber(Since) + WireWriter.SizeOfNumber(Until)
-            + WireWriter.SizeOfBytes(After.Length) + WireWriter.SizeOfNumber(At) + Rows.Sum(row => row.SizeInList)
-            + WireWriter.SizeOfBytes(SessionsFrom.Length) + WireWriter.SizeOfNumber(IsEnd ? 1 : 0)
-            + (Manifest is null ? 0 : WireWriter.SizeOfMessage(Manifest.Size)) + WireWriter.SizeOfNumber(Refusal)
-            + WireWriter.SizeOfNumber(Changed);
-
-        public static Fields Of(HandOffMessage message)
+        HandOffWireMessage wire = message switch
         {
-            var fields = message switch
+            PullRows pull => new()
             {
-                PullRows pull => new Fields { Kind = Kind.PullRows, Since = pull.Since.Value, After = pull.After },
-                PullChanges pull => new Fields
-                {
-                    Kind = Kind.PullChanges,
-                    Since = pull.Since.Value,
-                    Until = pull.Until.Value,
-                    After = pull.After,
-                    Changed = pull.Changed.Value,
-                },
-                CollectRequest => new Fields { Kind = Kind.CollectRequest },
-                PulledRows pulled => new Fields
-                {
-                    Kind = Kind.PulledRows,
-                    Since = pulled.Since.Value,
-                    After = pulled.After,
-                    At = pulled.At.Value,
-                    Rows = pulled.Rows,
-                    IsEnd = pulled.IsEnd,
-                },
-                PulledChanges pulled => new Fields
-                {
-                    Kind = Kind.PulledChanges,
-                    Since = pulled.Since.Value,
-                    Until = pulled.Until.Value,
-                    After = pulled.After,
-                    At = pulled.At.Value,
-                    Rows = pulled.Rows,
-                    SessionsFrom = pulled.SessionsFrom,
-                    IsEnd = pulled.IsEnd,
-                    Manifest = pulled.Manifest,
-                },
-                CollectAnswer => new Fields { Kind = Kind.CollectAnswer },
-                PullRefused refused => new Fields { Kind = Kind.PullRefused, Since = refused.Since.Value, Refusal = (long)refused.Reason },
-                _ => throw new InvariantException("every type of hand-off message is handled"),
-            };
-            fields.Shard = message.Shard.Value;
-            fields.Number = message.Number.Value;
-            return fields;
-        }
-
-        public void Write(ref WireWriter writer)
-        {
-            writer.Number(1, Format);
-            writer.Number(2, (long)Kind);
-            writer.Number(3, Shard);
-            writer.Number(4, Number);
-            writer.Number(5, Since);
-            writer.Number(6, Until);
-            writer.Bytes(7, After.Span);
-            writer.Number(8, At);
-            foreach (var row in Rows)
+                Kind = Kind.PullRows,
+                Since = pull.Since.Value,
+                After = UnsafeByteOperations.UnsafeWrap(pull.After),
+            },
+            PullChanges pull => new()
             {
-                writer.Message(RowsField, row.Size);
-                row.Write(ref writer);
-            }
-
-            writer.Bytes(10, SessionsFrom.Span);
-            writer.Number(11, IsEnd ? 1 : 0);
-            if (Manifest is not null)
+                Kind = Kind.PullChanges,
+                Since = pull.Since.Value,
+                Until = pull.Until.Value,
+                After = UnsafeByteOperations.UnsafeWrap(pull.After),
+                Changed = pull.Changed.Value,
+            },
+            CollectRequest => new() { Kind = Kind.CollectRequest },
+            PulledRows pulled => new()
             {
-                writer.Message(12, Manifest.Size);
-                Manifest.Write(ref writer);
-            }
-
-            writer.Number(13, Refusal);
-            writer.Number(14, Changed);
-        }
-
-        public HandOffMessage ToMessage()
-        {
-            if (Shard is < 0 or > int.MaxValue || Number < 1 || Since < 0 || Until < 0 || At < 0 || Changed < 0)
+                Kind = Kind.PulledRows,
+                Since = pulled.Since.Value,
+                After = UnsafeByteOperations.UnsafeWrap(pulled.After),
+                At = pulled.At.Value,
+                IsEnd = pulled.IsEnd,
+            },
+            PulledChanges pulled => new()
             {
-                throw new CoreFormatException($"a hand-off message is invalid: shard {Shard}, configuration {Number}");
-            }
-
-            var (shard, number, since) = (new ShardId((int)Shard), new ConfigNumber(Number), new LogIndex(Since));
-            return Kind switch
+                Kind = Kind.PulledChanges,
+                Since = pulled.Since.Value,
+                Until = pulled.Until.Value,
+                After = UnsafeByteOperations.UnsafeWrap(pulled.After),
+                At = pulled.At.Value,
+                SessionsFrom = UnsafeByteOperations.UnsafeWrap(pulled.SessionsFrom),
+                IsEnd = pulled.IsEnd,
+                Manifest = pulled.Manifest?.ToMessage(),
+            },
+            CollectAnswer => new() { Kind = Kind.CollectAnswer },
+            PullRefused refused => new()
             {
-                Kind.PullRows => new PullRows(shard, number, since, After),
-                Kind.PullChanges => new PullChanges(shard, number, since, new LogIndex(Until), After) { Changed = new Revision(Changed) },
-                Kind.CollectRequest => new CollectRequest(shard, number),
-                Kind.PulledRows when At >= Math.Max(Since, 1) => new PulledRows(shard, number, since, After, new LogIndex(At), Rows, IsEnd),
-                Kind.PulledChanges when At >= Until && Until >= Since => new PulledChanges(
-                    shard, number, since, new LogIndex(Until), After, new LogIndex(At), Rows, SessionsFrom, IsEnd, Manifest),
-                Kind.CollectAnswer => new CollectAnswer(shard, number),
-                Kind.PullRefused when Refusal is >= (long)PullRefusal.NotReady and <= (long)PullRefusal.NotLeader =>
-                    new PullRefused(shard, number, since, (PullRefusal)Refusal),
-                _ => throw new CoreFormatException($"a hand-off message of kind {(long)Kind} is unknown or incomplete"),
-            };
-        }
+                Kind = Kind.PullRefused,
+                Since = refused.Since.Value,
+                Refusal = (uint)refused.Reason,
+            },
+            _ => throw new InvariantException("every type of hand-off message is handled"),
+        };
+        wire.Format = 1;
+        wire.Shard = message.Shard.Value;
+        wire.Number = message.Number.Value;
+        return wire;
     }
 }

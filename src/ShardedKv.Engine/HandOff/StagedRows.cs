@@ -1,19 +1,73 @@
+using System.Buffers;
 using System.Collections.Immutable;
+using Google.Protobuf;
 using ShardedKv.Core.Formats;
+using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Core.HandOff;
 
-/// <summary>The rows of one command or answer as they are read: bounded, and in the order of their keys.</summary>
-internal struct StagedRows()
+/// <summary>Writes and reads a hand-off command or message together with its rows.</summary>
+/// <remarks>
+/// The generated class handles every field except the rows. A chunk holds thousands of rows and is decoded on threads
+/// that also serve clients. Generated code would copy each key and value and allocate several objects for each row.
+/// </remarks>
+internal static class StagedRows
 {
-    private readonly ImmutableArray<StagedRow>.Builder rows = ImmutableArray.CreateBuilder<StagedRow>();
-    private int bytes;
+    public static int SizeOf(ImmutableArray<StagedRow> rows) => rows.Sum(row => row.SizeInList);
 
-    /// <exception cref="CoreFormatException">No row, not behind the one before, or more of them than belong together.</exception>
-    public void Add(ReadOnlyMemory<byte> encoded)
+    /// <summary>Writes all fields in the order of their numbers, as protobuf does.</summary>
+    /// <param name="otherFields">The encoded message without its rows.</param>
+    public static void Write(ref WireWriter writer, byte[] otherFields, int rowsField, ImmutableArray<StagedRow> rows)
     {
-        var row = StagedRow.Read(encoded);
-        bytes += WireWriter.SizeOfMessage(encoded.Length);
+        var reader = new WireReader(otherFields);
+        var rowsAt = 0;
+        while (reader.TryReadTag(out var field, out var type) && field < rowsField)
+        {
+            reader.Skip(type);
+            rowsAt = reader.Position;
+        }
+
+        writer.Raw(otherFields.AsSpan(..rowsAt));
+        foreach (var row in rows)
+        {
+            writer.Message(rowsField, row.Size);
+            row.Write(ref writer);
+        }
+
+        writer.Raw(otherFields.AsSpan(rowsAt..));
+    }
+
+    /// <returns>The message without its rows, and the rows as slices of <paramref name="bytes"/>.</returns>
+    /// <exception cref="CoreFormatException">The bytes are damaged, or the rows are unsorted or too large.</exception>
+    public static (T Message, ImmutableArray<StagedRow> Rows) Read<T>(
+        MessageParser<T> parser, int rowsField, ReadOnlyMemory<byte> bytes)
+        where T : IMessage<T>
+    {
+        var otherFields = new ArrayBufferWriter<byte>();
+        var rows = ImmutableArray.CreateBuilder<StagedRow>();
+        var rowBytes = 0;
+        var reader = new WireReader(bytes);
+        for (var start = 0; reader.TryReadTag(out var field, out var type); start = reader.Position)
+        {
+            if (field == rowsField)
+            {
+                var encoded = reader.ReadBytes(type);
+                rowBytes += WireWriter.SizeOfMessage(encoded.Length);
+                Add(rows, StagedRow.Read(encoded), rowBytes);
+            }
+            else
+            {
+                reader.Skip(type);
+                otherFields.Write(bytes.Span[start..reader.Position]);
+            }
+        }
+
+        return (StrictParser.Parse(parser, otherFields.WrittenMemory), rows.ToImmutable());
+    }
+
+    /// <param name="bytes">The encoded size of all rows so far, including this one.</param>
+    private static void Add(ImmutableArray<StagedRow>.Builder rows, StagedRow row, int bytes)
+    {
         if (bytes > (rows.Count == 0 ? HandOffBounds.RowBytesMax : HandOffBounds.ChunkBytesMax))
         {
             throw new CoreFormatException(
@@ -27,6 +81,4 @@ internal struct StagedRows()
 
         rows.Add(row);
     }
-
-    public readonly ImmutableArray<StagedRow> Taken() => rows.ToImmutable();
 }

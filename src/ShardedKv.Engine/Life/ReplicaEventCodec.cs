@@ -1,5 +1,7 @@
 using System.Runtime.InteropServices;
+using Google.Protobuf;
 using ShardedKv.Core.Formats;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;
@@ -31,18 +33,17 @@ public static class ReplicaEventCodec
     {
         var state = replicaEvent.HardState;
         var votedFor = state.VotedFor.GetValueOrDefault().Value;
-        var (startField, position, membership) = replicaEvent.Start switch
+        var (startField, start) = replicaEvent.Start switch
         {
-            null => (0, default, []),
-            LogReset reset => (ResetField, reset.Position, reset.Membership is { } known ? MembershipCodec.Encode(known) : []),
-            Compact compact => (CompactField, compact.Position, MembershipCodec.Encode(compact.Membership)),
+            null => (0, []),
+            LogReset reset => (ResetField, EncodeStart(reset.Position, reset.Membership)),
+            Compact compact => (CompactField, EncodeStart(compact.Position, compact.Membership)),
             _ => throw new InvariantException("every type of change to the log's start is handled"),
         };
         var format = startField == 0 ? PlainFormat : StartFormat;
-        var startSize = SizeOf(position) + WireWriter.SizeOfBytes(membership.Length);
         var size = WireWriter.SizeOfNumber(format) + WireWriter.SizeOfNumber(state.Term.Value)
             + WireWriter.SizeOfNumber(state.VotedFor is null ? 0 : 1) + WireWriter.SizeOfNumber(votedFor)
-            + (startField == 0 ? 0 : WireWriter.SizeOfMessage(startSize));
+            + (startField == 0 ? 0 : WireWriter.SizeOfMessage(start.Length));
         foreach (var entry in replicaEvent.Entries)
         {
             size += WireWriter.SizeOfMessage(SizeOf(entry));
@@ -87,10 +88,8 @@ public static class ReplicaEventCodec
 
         void WriteStart(ref WireWriter to)
         {
-            to.Message(startField, startSize);
-            to.Number(1, position.Index.Value);
-            to.Number(2, position.Term.Value);
-            to.Bytes(3, membership);
+            to.Message(startField, start.Length);
+            to.Raw(start);
         }
     }
 
@@ -141,31 +140,22 @@ public static class ReplicaEventCodec
         return new ReplicaEvent(state, ImmutableCollectionsMarshal.AsImmutableArray(entries.ToArray()), start);
     }
 
-    private static StartChange DecodeStart(int startField, ReadOnlyMemory<byte> bytes)
+    private static byte[] EncodeStart(LogPosition position, Membership? membership)
     {
-        long index = 0, term = 0;
-        Membership? membership = null;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
+        var message = new StartMessage { Index = position.Index.Value, Term = position.Term.Value };
+        if (membership is not null)
         {
-            switch (field)
-            {
-                case 1:
-                    index = reader.ReadNumber(type);
-                    break;
-                case 2:
-                    term = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    membership = DecodeMembership(reader.ReadBytes(type));
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
+            message.Membership = UnsafeByteOperations.UnsafeWrap(MembershipCodec.Encode(membership));
         }
 
-        var position = new LogPosition(new LogIndex(index), new Term(term));
+        return message.ToByteArray();
+    }
+
+    private static StartChange DecodeStart(int startField, ReadOnlyMemory<byte> bytes)
+    {
+        var message = StrictParser.Parse(StartMessage.Parser, bytes);
+        var position = new LogPosition(new LogIndex(message.Index), new Term(message.Term));
+        var membership = message.HasMembership ? DecodeMembership(message.Membership.Memory) : null;
         return startField == ResetField
             ? new LogReset(position, membership)
             : new Compact(position, membership
