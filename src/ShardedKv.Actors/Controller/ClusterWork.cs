@@ -170,7 +170,7 @@ internal sealed class ClusterWork
         _peers.There,
         [.. _peers.All],
         _peers.Clients,
-        local is null ? null : new MetaReplica(local.Leads ? local.Report!.Status.Term : null, local.Leader, local.IsWhole),
+        local?.AsMetaReplica(),
         _directory.Bootstrap));
 
     private void CarryOut(LocalReplica<IActorRef>? local)

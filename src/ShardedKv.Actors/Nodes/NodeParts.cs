@@ -11,6 +11,7 @@ using ShardedKv.Core.Failures;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Status;
 
@@ -46,11 +47,3 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
 
 /// <param name="Address">Of its actor system, as it says itself.</param>
 internal sealed record HeardRow(string Node, string Address);
-
-/// <param name="Keys">Null in reports of programs that do not count them.</param>
-internal sealed record SizeRow(int Shard, long Bytes, long? Keys = null);
-
-/// <param name="Number">Of the configuration that gives the shard to the group.</param>
-/// <param name="Rows">That were copied since this replica leads; 0 where it does not.</param>
-/// <param name="IsClose">What is missing is copied in a moment.</param>
-internal sealed record CopyRow(int Shard, long Number, int From, bool IsAnnounced, long Rows, long Bytes, bool IsClose);

@@ -1,8 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
-using ShardedKv.Raft;
+using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Status;
 
@@ -14,19 +13,6 @@ internal static class ReportedFacts
         Disk = new DiskReport(!report.RefusesWrites, TimeSpan.FromMilliseconds(report.JournalWriteMilliseconds)) { IsStopping = report.IsStopping },
         FeatureLevel = report.FeatureLevel,
         Heard = [.. report.Heard.Select(heard => KeyValuePair.Create(new NodeName(heard.Node), heard.Address))],
-        Replicas = [.. report.Replicas.Select(Of)],
+        Replicas = [.. report.Replicas.Select(ReplicaRows.FactsOf)],
     };
-
-    private static ReplicaFacts Of(ReplicaReportRow row)
-    {
-        var (group, leads) = (new GroupId(row.Group), row.Role == "leader");
-        return new ReplicaFacts(group, new ReplicaId(row.Replica), new Term(row.Term), leads)
-        {
-            Members = leads && row.Members is { IsSettled: true } members ? members.Membership() : null,
-            PlacementVersion = row.Members?.PlacementVersion ?? 0,
-            EmptyAt = row.IsClear && row.Serving.IsEmpty ? new ConfigNumber(row.Configuration) : null,
-            Close = leads ? [.. row.Copies.Where(copy => copy.IsClose).Select(copy => new PreCopy(new ShardId(copy.Shard), new ConfigNumber(copy.Number), group))] : [],
-            ShardBytes = leads ? [.. row.Sizes.Select(size => KeyValuePair.Create(new ShardId(size.Shard), size.Bytes))] : [],
-        };
-    }
 }

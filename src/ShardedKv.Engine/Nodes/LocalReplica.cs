@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Routing;
 using ShardedKv.Raft;
@@ -65,6 +66,9 @@ internal sealed class LocalReplica<TActor>(HostedReplica hosted, ImmutableSorted
 
     /// <summary>Also of a replica that is down: whom it followed last.</summary>
     public NodeName? LastLeader => Report?.Status.Leader is { } leader && Nodes.TryGetValue(leader, out var node) ? node : null;
+
+    /// <summary>What a <see cref="ClusterNode{TAsker}"/> needs to know about this replica of the meta group.</summary>
+    public MetaReplica AsMetaReplica() => new(Leads ? Report!.Status.Term : null, Leader, IsWhole);
 
     public IEnumerable<NodeName> OtherNodes(NodeName self) => Nodes.Values.Where(node => node != self).Distinct();
 

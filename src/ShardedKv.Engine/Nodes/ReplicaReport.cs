@@ -17,9 +17,33 @@ internal sealed record ReplicaReport(
     ImmutableArray<CopyProgress> Copies,
     ImmutableSortedDictionary<ShardId, RangeSize> Sizes)
 {
+    /// <summary>The shortest time between two reports, unless a change is urgent.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
+
     /// <summary>The version of the placement that it brings its group's members to when it leads; 0: it knows none.</summary>
     public long PlacementVersion { get; init; }
 
     /// <summary>As in <see cref="Replicas.CatchUp"/>.</summary>
     public bool IsLevel { get; init; }
+
+    /// <summary>Whether the node must get a new report at once.</summary>
+    public bool MissesUrgentChange(ReplicaStatus status, bool isLevel) =>
+        Status.Leader != status.Leader || Status.Term != status.Term || Status.Role != status.Role
+        || IsLevel != isLevel;
+
+    /// <summary>Whether the node must get a new report once <see cref="Interval"/> has passed.</summary>
+    public bool MissesProgress(
+        ReplicaStatus status,
+        ImmutableArray<CopyProgress> copies,
+        ImmutableSortedDictionary<ShardId, RangeSize> sizes,
+        long placementVersion) =>
+        Status.Applied != status.Applied || !ReferenceEquals(sizes, Sizes) || !Copies.SequenceEqual(copies)
+        || PlacementVersion != placementVersion || MissesMemberChange(status);
+
+    // A learner's progress counts too, because it may receive a snapshot while nothing is applied.
+    private bool MissesMemberChange(ReplicaStatus status) =>
+        Status.MembershipIndex != status.MembershipIndex
+        || Status.Membership != status.Membership
+        || Status.Commit >= status.MembershipIndex != status.Commit >= status.MembershipIndex
+        || (!status.Membership.Learners.IsEmpty && !Status.Followers.SequenceEqual(status.Followers));
 }

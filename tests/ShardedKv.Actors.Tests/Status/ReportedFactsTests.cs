@@ -3,6 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Status;

@@ -4,6 +4,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Status;

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 
-namespace ShardedKv.Actors.Status;
+namespace ShardedKv.Engine.Nodes;
 
+/// <summary>One replica in the report that a node sends to other nodes. The member names are sent as JSON.</summary>
 /// <param name="Leader">The node that this replica knows as its leader's; null when it knows none.</param>
 /// <param name="Configuration">The configuration number that the group has applied here.</param>
 /// <param name="Serving">The shards that the group serves by this replica's store.</param>
@@ -23,3 +24,11 @@ internal sealed record ReplicaReportRow(
     /// <summary>The group's members, from its leader; null elsewhere, and in reports of programs that do not know how members change.</summary>
     public MembersRow? Members { get; init; }
 }
+
+/// <param name="Keys">Null in reports of programs that do not count them.</param>
+internal sealed record SizeRow(int Shard, long Bytes, long? Keys = null);
+
+/// <param name="Number">Of the configuration that gives the shard to the group.</param>
+/// <param name="Rows">That were copied since this replica leads; 0 where it does not.</param>
+/// <param name="IsClose">What is missing is copied in a moment.</param>
+internal sealed record CopyRow(int Shard, long Number, int From, bool IsAnnounced, long Rows, long Bytes, bool IsClose);

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Members;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Actors.Status;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>A group's members, as the replica that leads it has them.</summary>
 /// <param name="Learners">They get the log and do not vote.</param>
