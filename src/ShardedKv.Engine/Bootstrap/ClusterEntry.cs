@@ -191,8 +191,11 @@ internal sealed class ClusterEntry
 
     private bool IsNewer(MetaState meta) => Meta is null || meta.Version > Meta.Version;
 
-    private bool Founds(MetaState meta) => meta.Placements[MetaState.MetaGroup].Replicas
-        .Any(replica => replica.Node == self.Name && replica.Incarnation == self.Incarnation);
+    /// <remarks>A replica of g0 is not enough: the controller may place one on a new node before that node has heard
+    /// from the cluster, and nobody sends such a node the founders' record.</remarks>
+    private bool Founds(MetaState meta) => meta.Placements[MetaState.MetaGroup] is var placement
+        && placement.Replicas.Any(replica => replica.Node == self.Name && replica.Incarnation == self.Incarnation
+            && placement.Founders.Contains(replica.Replica));
 
     private bool Join(Joiner newcomer, MetaState meta)
     {

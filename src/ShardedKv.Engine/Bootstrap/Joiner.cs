@@ -44,17 +44,19 @@ public sealed class Joiner
     /// <summary>The record that <see cref="MetaSeen"/> returned is durable.</summary>
     public void Persisted(BootstrapRecord record) => Record = record;
 
-    private static BootstrapRecord RecordOf(MetaState state) => new(
+    /// <remarks>The record leaves this node out, even if g0 is already placed on it. A node that finds itself in its
+    /// record starts its replica with the record's members as g0's first voters, which they need not be.</remarks>
+    private BootstrapRecord RecordOf(MetaState state) => new(
         state.Cluster,
         [
-            .. state.Placements[MetaState.MetaGroup].Replicas.Select(replica => new BootstrapMember(
-                replica.Node,
-                replica.Incarnation,
-                replica.Replica,
-                state.Nodes.GetValueOrDefault(replica.Node)?.Address ?? "",
-                state.Nodes.GetValueOrDefault(replica.Node)?.HttpAddress ?? "")
-            {
-                Zone = state.Nodes.GetValueOrDefault(replica.Node)?.Zone ?? "",
-            }),
+            .. state.Placements[MetaState.MetaGroup].Replicas
+                .Where(replica => replica.Node != self.Name || replica.Incarnation != self.Incarnation)
+                .Select(replica => MemberOf(replica, state.Nodes.GetValueOrDefault(replica.Node))),
         ]);
+
+    private static BootstrapMember MemberOf(ReplicaPlacement replica, NodeRecord? node) =>
+        new(replica.Node, replica.Incarnation, replica.Replica, node?.Address ?? "", node?.HttpAddress ?? "")
+        {
+            Zone = node?.Zone ?? "",
+        };
 }

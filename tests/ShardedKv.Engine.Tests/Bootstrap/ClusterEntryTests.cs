@@ -3,6 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Tests.Meta;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Bootstrap;
 
@@ -69,6 +70,23 @@ public sealed class ClusterEntryTests
         var record = Assert.IsType<PersistBootstrap>(Assert.Single(Drain(entry))).Record;
         Assert.Equal(MetaUnderTest.Node(1).Incarnation, record.Find(lost.Name)!.Incarnation);
         Assert.Equal([new Bootstrapped(record)], Drain(Entry(lost, record)));
+    }
+
+    /// <summary>Node 2 is named in the settings and has lost its data directory; node 7 is not named.</summary>
+    [Theory, InlineData(2), InlineData(7)]
+    public void A_new_node_that_is_given_a_replica_of_g0_before_it_hears_of_the_cluster_joins_as_no_founder(int number)
+    {
+        var self = MetaUnderTest.Node(number, incarnation: 1);
+        var entry = Entry(self, kept: null);
+        var state = With(self);
+        var first = state.Placements[MetaState.MetaGroup];
+        var placed = first.Next(first.Replicas.Add(new(new ReplicaId(9), self.Name, self.Incarnation)));
+
+        Assert.True(entry.MetaSeen(state with { Placements = state.Placements.SetItem(placed.Group, placed) }));
+
+        var record = Assert.IsType<PersistBootstrap>(Assert.Single(Drain(entry))).Record;
+        Assert.Equal([1, 2, 3], record.Members.Select(member => member.Replica.Value));
+        Assert.Equal([new Bootstrapped(record)], Drain(Entry(self, record)));
     }
 
     /// <summary>Its replica of g0 may tell it the first state before the record comes.</summary>
