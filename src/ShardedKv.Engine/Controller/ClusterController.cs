@@ -104,6 +104,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     public ControllerFacts Facts(MetaState? meta) => new()
     {
         Close = reports.Close(),
+        CopiesFor = reports.CopiesFor(),
         EmptyAt = reports.EmptyAt(),
         ShardBytes = reports.ShardBytes(),
         PlanAge = PlanAge(meta),

@@ -47,7 +47,8 @@ public static class ControllerDirector
             ?? (state.OldestPending() is { } operation
                 ? OperationDirector.Next(state, operation, settings, facts)
                 : GroupPlanner.Next(state, settings, facts))
-            ?? Dissolution(state, settings, facts);
+            ?? (MetaCommand?)Dissolution(state, settings, facts)
+            ?? DropAbandonedCopies(state, settings, facts);
     }
 
     /// <summary>A node that is away may come back with the program that it had: nothing rises without its word.</summary>
@@ -63,6 +64,23 @@ public static class ControllerDirector
         var done = state.Operations.FirstOrDefault(
             operation => operation is { IsPending: true, Body: Drain drain } && DrainRules.IsDone(state, drain));
         return done is null ? null : OperationDirector.Finish(state, done, settings, new OperationDone(state.LastConfiguration().Number));
+    }
+
+    /// <summary>
+    /// An operation that is refused after its plan was announced leaves copies of shards behind. A group drops them
+    /// when it applies the next configuration, and cannot be dissolved before, so an unchanged one is published.
+    /// </summary>
+    private static PutConfiguration? DropAbandonedCopies(
+        MetaState state, DirectorSettings settings, ControllerFacts facts)
+    {
+        var last = state.LastConfiguration();
+        if (state.OldestPending() is not null || facts.CopiesFor <= last.Number)
+        {
+            return null;
+        }
+
+        var id = StepId.Of(state, settings, "drop copies", last.Number.Value);
+        return new PutConfiguration(id, last.Number, state.Epoch, last.Shards);
     }
 
     private static DissolveGroup? Dissolution(MetaState state, DirectorSettings settings, ControllerFacts facts)

@@ -16,6 +16,9 @@ public sealed record ControllerFacts
     /// <summary>Copies that lack so little that the rest is copied in a moment.</summary>
     public IReadOnlySet<PreCopy> Close { get; init; } = ImmutableHashSet<PreCopy>.Empty;
 
+    /// <summary>The newest configuration for which any group holds an unfinished copy of a shard; 0: none.</summary>
+    internal ConfigNumber CopiesFor { get; init; }
+
     /// <summary>For how long the caller has seen the plan that stands; zero when there is none. Each controller counts from its own beginning, on its own monotonic clock, so that
     /// no two clocks are compared.</summary>
     public TimeSpan PlanAge { get; init; }

@@ -20,6 +20,9 @@ internal sealed class GroupReports
     /// <summary>Copies ahead that lack little.</summary>
     public ImmutableHashSet<PreCopy> Close() => [.. Replicas.SelectMany(replica => replica.Close)];
 
+    /// <summary>The newest configuration for which any replica holds an unfinished copy of a shard; 0: none.</summary>
+    public ConfigNumber CopiesFor() => Replicas.Select(replica => replica.CopiesFor).DefaultIfEmpty().Max();
+
     /// <summary>Groups without a shard, and without a word that they owe, each as of the newest configuration that a replica of it says so of.</summary>
     public ImmutableDictionary<GroupId, ConfigNumber> EmptyAt() => Replicas
         .Where(replica => replica.EmptyAt is not null)

@@ -17,6 +17,9 @@ internal sealed record ReplicaFacts(GroupId Group, ReplicaId Replica, Term Term,
     /// <summary>The group has no shard and owes no other group a word, as of this configuration. Null: it has or owes one.</summary>
     public ConfigNumber? EmptyAt { get; init; }
 
+    /// <summary>The newest configuration for which the replica holds an unfinished copy of a shard; 0: none.</summary>
+    public ConfigNumber CopiesFor { get; init; }
+
     /// <summary>Copies ahead that lack little; of a leader, for only that fetches.</summary>
     public ImmutableArray<PreCopy> Close { get; init; } = [];
 

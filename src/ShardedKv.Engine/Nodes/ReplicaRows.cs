@@ -22,6 +22,7 @@ internal static class ReplicaRows
             Members = leads && row.Members is { IsSettled: true } members ? members.Membership() : null,
             PlacementVersion = row.Members?.PlacementVersion ?? 0,
             EmptyAt = row.IsClear && row.Serving.IsEmpty ? new ConfigNumber(row.Configuration) : null,
+            CopiesFor = new ConfigNumber(row.Copies.Select(copy => copy.Number).DefaultIfEmpty().Max()),
             Close = leads ? [.. row.Copies.Where(copy => copy.IsClose).Select(PreCopyOf)] : [],
             ShardBytes = leads
                 ? [.. row.Sizes.Select(size => KeyValuePair.Create(new ShardId(size.Shard), size.Bytes))]
