@@ -40,7 +40,7 @@ internal sealed class Settling(World world)
 
         if (missing is not null)
         {
-            throw new PropertyViolation(Property.Liveness, $"{(world.Time.Now - world.Scenario.Duration).TotalSeconds:F0}s after the faults {missing}");
+            throw new PropertyViolation(Property.Liveness, $"{(world.Time.Now - world.FaultsEndAt).TotalSeconds:F0}s after the faults {missing}");
         }
     }
 
@@ -49,8 +49,9 @@ internal sealed class Settling(World world)
     /// <summary>A repeated upload leaves a row that expires minutes later. Waiting for it is no lack of progress, and
     /// the last bound still catches a row that never goes.</summary>
     private bool AwaitsEndOfUpload() => world.Scenario.Mixed is not null
-        && world.Nodes.SelectMany(node => node.Shells).Any(shell =>
-            shell.Machine.FirstExpiry <= shell.Machine.LogTime.After((long)ObjectCleaner.ForUploader.TotalMilliseconds));
+        && world.Nodes.SelectMany(node => node.Shells).Any(shell => shell.HoldsShards
+            && shell.Machine.FirstExpiry
+                <= shell.Machine.LogTime.After((long)ObjectCleaner.ForUploader.TotalMilliseconds));
 
     /// <summary>Entries in all stores.</summary>
     private long Applied() => world.Operator.Keepers.SelectMany(keeper => Shells(keeper.Group)).Sum(shell => shell.Disk.Store.Applied.Index.Value);
@@ -59,7 +60,8 @@ internal sealed class Settling(World world)
     private string? Missing() =>
         world.Watchers.Any(watcher => !watcher.HasAll) ? "a watcher has not been told everything"
         : world.Clients.Any(client => !client.IsIdle) || world.History.Calls.Any(call => !call.HasEnded) ? "a request is still under way"
-        : world.Operator.Keepers.Select(MissingOf).FirstOrDefault(text => text is not null) ?? world.Director?.Missing();
+        : world.Operator.Keepers.Select(MissingOf).FirstOrDefault(text => text is not null)
+            ?? world.Director?.Missing() ?? world.Cluster?.Missing();
 
     private string? MissingOf(GroupKeeper keeper)
     {
@@ -82,7 +84,22 @@ internal sealed class Settling(World world)
             return $"{group} is not at one position: {Describe(shells)}";
         }
 
-        var number = world.Placements.Configuration.Number;
+        if (shells[0].HoldsShards && MissingOfShards(shells) is { } missing)
+        {
+            return missing;
+        }
+
+        if (shells.FirstOrDefault(shell => !shell.HasCaughtUp) is { } behind)
+        {
+            return $"{behind.Disk} does not say that it has caught up";
+        }
+
+        return shells.FirstOrDefault(shell => shell.Waiting > 0) is { } silent ? $"{silent.Disk} owes {silent.Waiting} answers" : null;
+    }
+
+    private string? MissingOfShards(ReplicaShell[] shells)
+    {
+        var number = world.Meta.LastConfiguration().Number;
         if (world.Scenario.Moves is not null
             && shells.FirstOrDefault(shell => shell.Machine.ConfigurationAt != number || !shell.Machine.HandOffs.IsClear) is { } moving)
         {
@@ -102,12 +119,7 @@ internal sealed class Settling(World world)
             return $"{waiting.Disk} at {waiting.Machine.LogTime} has a transaction that is to be finished from {waiting.Machine.FirstUnfinished} on";
         }
 
-        if (shells.FirstOrDefault(shell => !shell.HasCaughtUp) is { } behind)
-        {
-            return $"{behind.Disk} does not say that it has caught up";
-        }
-
-        return shells.FirstOrDefault(shell => shell.Waiting > 0) is { } silent ? $"{silent.Disk} owes {silent.Waiting} answers" : null;
+        return null;
     }
 
     private static string Describe(ReplicaShell[] shells) => string.Join(

@@ -1,8 +1,11 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Clients;
+using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Disks;
 using ShardedKv.Simulation.Faults;
 using ShardedKv.Simulation.Network;
@@ -28,7 +31,9 @@ internal sealed class World
 
     private readonly SeededRandom _random;
     private readonly Dictionary<NodeName, SimulatedNode> _byName;
-    private readonly ShardMover _mover;
+    private readonly GroupId[] _firstGroups;
+    private readonly Placements? _standIn;
+    private readonly ShardMover? _mover;
 
     public World(Scenario scenario, TextWriter? trace)
     {
@@ -40,15 +45,21 @@ internal sealed class World
         DiskNews = new DiskNews(this);
         Nodes = [.. Enumerable.Range(0, scenario.Nodes).Select(number => new SimulatedNode(this, number))];
         _byName = Nodes.ToDictionary(node => node.Name);
-        GroupId[] groups = [.. Enumerable.Range(1, scenario.Groups).Select(number => new GroupId(number))];
-        Placements = new Placements(groups, scenario.Shards, scenario.Limits, FirstReplicas(groups));
-        if (scenario.Mixed?.RaiseAt is not null)
+        _firstGroups = [.. Enumerable.Range(1, scenario.Groups).Select(number => new GroupId(number))];
+        FaultsEndAt = scenario.Duration;
+        if (scenario.Cluster is null)
         {
-            Placements.SetLevel(MixedProfile.PreviousLevel);
+            _standIn = new Placements(_firstGroups, scenario.Shards, scenario.Limits, FirstReplicas(_firstGroups));
+            _mover = new ShardMover(this, Source("moves"));
+            if (scenario.Mixed?.RaiseAt is not null)
+            {
+                _standIn.SetLevel(MixedProfile.PreviousLevel);
+            }
         }
 
-        Groups = groups;
-        Checks = new Checks.Checks(Time, Disks, groups, Placements.Configuration, 1000 + scenario.DriftPerMille)
+        // The checks use it only to find a key's shard, which never changes.
+        var shards = new Configuration(new(1), 1, InitialPlan.Spread(scenario.Shards, _firstGroups));
+        Checks = new Checks.Checks(Time, Disks, shards, 1000 + scenario.DriftPerMille)
         {
             FollowsRequests = scenario.Mixed is null,
         };
@@ -56,8 +67,8 @@ internal sealed class World
         History = new ClientHistory(Time);
         Regions = [.. Enumerable.Range(scenario.Nodes, scenario.Load.Regions).Select(endpoint => new SimulatedRegion(this, endpoint))];
         Operator = new Operator(this);
-        Director = scenario.Members is { } members ? new MemberDirection(this, members) : null;
-        _mover = new ShardMover(this, Source("moves"));
+        Director = scenario is { Members: { } members, Cluster: null } ? new MemberDirection(this, members) : null;
+        Cluster = scenario.Cluster is { } cluster ? new RealCluster(this, cluster) : null;
         Clients =
         [
             .. Enumerable.Range(1, scenario.Load.Clients)
@@ -80,7 +91,8 @@ internal sealed class World
 
     public DiskNews DiskNews { get; }
 
-    public IReadOnlyList<GroupId> Groups { get; }
+    /// <summary>The groups that exist now, including the meta group where it is real.</summary>
+    public IReadOnlyList<GroupId> Groups => Cluster?.Groups ?? _firstGroups;
 
     public IReadOnlyList<SimulatedNode> Nodes { get; }
 
@@ -93,7 +105,15 @@ internal sealed class World
     /// <summary>Null: the world has clients that each use one feature.</summary>
     public MixedLoad? Mixed { get; }
 
-    public Placements Placements { get; }
+    /// <summary>Null: <see cref="Placements"/> stands in for the meta group.</summary>
+    public RealCluster? Cluster { get; }
+
+    public Placements Placements => _standIn ?? throw new InvalidOperationException("the meta group is real");
+
+    /// <summary>The newest committed state of the meta group or its stand-in. Nodes may not know it yet.</summary>
+    public MetaState Meta => Cluster is null ? Placements.State : Cluster.Committed;
+
+    public TimeSpan FaultsEndAt { get; private set; }
 
     public SimulatedNetwork Network { get; }
 
@@ -103,7 +123,7 @@ internal sealed class World
 
     public Operator Operator { get; }
 
-    /// <summary>Null: an operator tends the groups' members.</summary>
+    /// <summary>Null: an operator or the real meta group tends the groups' members.</summary>
     public MemberDirection? Director { get; }
 
     /// <summary>Until then all clients are silent together, so that groups may fall asleep in the midst of faults.</summary>
@@ -170,17 +190,37 @@ internal sealed class World
         Tell();
     }
 
-    public void Raise(int level)
+    /// <summary>Brings the cluster to the newest feature level.</summary>
+    /// <param name="raised">Called when all regions know the new level.</param>
+    public void Upgrade(TimeSpan after, Action raised)
     {
-        Placements.SetLevel(level);
-        Trace.Line("meta", $"raises the feature level to {level}");
-        Tell();
+        if (Cluster is not null)
+        {
+            Cluster.Upgrade.Begin(after, raised);
+            return;
+        }
+
+        Time.After(after, () =>
+        {
+            Placements.SetLevel(FeatureLevels.Known);
+            Trace.Line("meta", $"raises the feature level to {FeatureLevels.Known}");
+            Tell();
+        });
+        Time.After(after + PlacementDelay, raised);
+    }
+
+    /// <summary>Switches the failures of single packets and disk operations off or on.</summary>
+    public void SetCalm(bool isCalm)
+    {
+        Network.Profile = isCalm ? NetworkProfile.Calm : Scenario.Network;
+        Disk = isCalm ? Scenario.Disk.Calmed() : Scenario.Disk;
     }
 
     /// <exception cref="Simulation.Checks.PropertyViolation">A property does not hold.</exception>
     public void Run()
     {
         Start();
+        FaultsEndAt = Time.Now + Scenario.Duration;
         if (Mixed is null)
         {
             BeginClients();
@@ -190,7 +230,7 @@ internal sealed class World
             Mixed.Begin();
         }
 
-        var nemesis = new Nemesis(this);
+        var nemesis = new Nemesis(this, Source("nemesis"));
         nemesis.Begin();
         if (Scenario.Raft.QuiesceAfterTicks > 0)
         {
@@ -198,7 +238,8 @@ internal sealed class World
             Time.Every(LullPause, Lull);
         }
 
-        Time.RunUntil(Scenario.Duration, () => Mixed?.IsClosing == true);
+        // The real meta group has operations to carry out even when the clients are done.
+        Time.RunUntil(FaultsEndAt, () => Cluster is null && Mixed?.IsClosing == true);
         Trace.Line("world", "the faults end");
         nemesis.End();
         End();
@@ -235,9 +276,10 @@ internal sealed class World
         }
 
         DiskNews.Begin();
+        Cluster?.Begin();
         Operator.Begin();
         Director?.Begin();
-        _mover.Begin();
+        _mover?.Begin();
     }
 
     /// <summary>Nobody asks any more, and nothing disturbs: all must come to rest, and what clients saw is judged.</summary>
@@ -246,9 +288,8 @@ internal sealed class World
     {
         TakesLoad = false;
         DiskNews.End();
-        Network.Profile = NetworkProfile.Calm;
-        Disk = Scenario.Disk.Calmed();
-        _mover.End();
+        SetCalm(true);
+        _mover?.End();
         Mixed?.End();
         new Settling(this).Run();
         foreach (var watcher in Watchers)
@@ -297,6 +338,10 @@ internal sealed class World
         if (endpoint < Nodes.Count)
         {
             Nodes[endpoint].Receive(packet);
+        }
+        else if (packet is NodePacket fromNode)
+        {
+            Cluster!.Clients[endpoint - Nodes.Count].Receive(fromNode);
         }
         else
         {

@@ -59,7 +59,9 @@ internal static class ReplicaRows
             Sizes = [.. report.Sizes.Select(size => new SizeRow(size.Key.Value, size.Value.Bytes, size.Value.Rows))],
             IsClear = report.HandOffs is { IsClear: true },
             Frozen = report.HandOffs is { } handOffs ? [.. handOffs.Frozen.Select(frozen => frozen.Shard.Value)] : [],
-            Copies = report.HandOffs is { } coming ? [.. coming.Staging.Select(staged => Copy(staged, report.Copies))] : [],
+            Copies = report.HandOffs is { } coming
+                ? [.. coming.Staging.Select(staged => Copy(staged, report.Copies))]
+                : [],
         };
     }
 

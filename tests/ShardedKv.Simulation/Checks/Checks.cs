@@ -3,6 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
@@ -18,7 +19,7 @@ internal sealed class Checks
 {
     private readonly VirtualTime _time;
     private readonly DiskRegistry _disks;
-    private readonly Dictionary<GroupId, CommittedLog> _committed;
+    private readonly Dictionary<GroupId, CommittedLog> _committed = [];
     private readonly ElectionSafetyCheck _elections = new();
     private readonly PreVoteCheck _preVotes = new();
     private readonly TransferCheck _transfers = new();
@@ -34,13 +35,12 @@ internal sealed class Checks
     private readonly SessionMonotonicityCheck _sessions;
     private readonly MembershipCheck _memberships;
 
-    public Checks(VirtualTime time, DiskRegistry disks, IEnumerable<GroupId> groups, Configuration configuration, int fastestPerMille)
+    public Checks(VirtualTime time, DiskRegistry disks, Configuration configuration, int fastestPerMille)
     {
         _logTimes = new LogTimeCheck(fastestPerMille);
         _reference = new ReferenceStore(fastestPerMille);
         _time = time;
         _disks = disks;
-        _committed = groups.ToDictionary(group => group, _ => new CommittedLog());
         _durability = new DurabilityCheck(disks);
         _sleep = new SleepCheck(disks);
         _once = new AtMostOnceCheck(_reference, configuration, fastestPerMille);
@@ -49,6 +49,7 @@ internal sealed class Checks
         _sessions = new SessionMonotonicityCheck(configuration);
         _memberships = new MembershipCheck(disks);
         HandOffs = new HandOffCheck(disks);
+        Meta = new MetaCheck(HandOffs);
         Scans = new ScanCheck(_reference, configuration, time);
         Watches = new WatchCheck(_reference, configuration);
     }
@@ -60,6 +61,9 @@ internal sealed class Checks
     public bool FollowsRequests { get; init; } = true;
 
     public HandOffCheck HandOffs { get; }
+
+    /// <summary>Only used where the meta group is real.</summary>
+    public MetaCheck Meta { get; }
 
     public ScanCheck Scans { get; }
 
@@ -77,27 +81,28 @@ internal sealed class Checks
 
     public long Installs { get; private set; }
 
-    public CommittedLog Log(GroupId group) => _committed[group];
+    public CommittedLog Log(GroupId group) =>
+        _committed.TryGetValue(group, out var log) ? log : _committed[group] = new();
 
-    public void Started(ReplicaDisk disk) => StateMachineSafetyCheck.Jumped(disk, _committed[disk.Group]);
+    public void Started(ReplicaDisk disk) => StateMachineSafetyCheck.Jumped(disk, Log(disk.Group));
 
     /// <summary>A snapshot is in the store's place.</summary>
     public void Jumped(ReplicaDisk disk)
     {
         Installs++;
-        StateMachineSafetyCheck.Jumped(disk, _committed[disk.Group]);
+        StateMachineSafetyCheck.Jumped(disk, Log(disk.Group));
     }
 
     public void Crashed(ReplicaDisk disk)
     {
         _logTimes.FellBack(disk);
-        StateMachineSafetyCheck.Jumped(disk, _committed[disk.Group]);
+        StateMachineSafetyCheck.Jumped(disk, Log(disk.Group));
     }
 
     public void Written(ReplicaDisk disk, ReplicaEvent replicaEvent)
     {
         PersistenceCheck.Written(disk, replicaEvent);
-        LogStartCheck.Written(disk, replicaEvent, _committed[disk.Group]);
+        LogStartCheck.Written(disk, replicaEvent, Log(disk.Group));
         _logs.Written(disk, replicaEvent);
         _memberships.Written(disk, replicaEvent);
     }
@@ -127,7 +132,7 @@ internal sealed class Checks
         PersistenceCheck.Led(disk, term);
         _elections.Led(disk, term);
         _leases.Led(disk.Group, term, disk.Replica);
-        LeaderCompletenessCheck.Led(disk, term, _committed[disk.Group]);
+        LeaderCompletenessCheck.Led(disk, term, Log(disk.Group));
     }
 
     /// <summary>A replica that thinks that it leads has done something, or another was elected.</summary>
@@ -146,11 +151,11 @@ internal sealed class Checks
     public void Slept(ReplicaDisk leader, Term term) => _sleep.Slept(leader, term);
 
     /// <param name="machine">After the entry.</param>
-    public void Applied(ReplicaDisk disk, Entry entry, ImmutableArray<ApplyResult> results, ShardGroupMachine machine)
+    public void Applied(ReplicaDisk disk, Entry entry, ImmutableArray<ApplyResult> results, IGroupMachine machine)
     {
         PersistenceCheck.Applied(disk, entry.Position);
         _logTimes.Applied(disk, machine.LogTime, _time.Now);
-        var log = _committed[disk.Group];
+        var log = Log(disk.Group);
         if (entry.Index > log.Last)
         {
             _durability.Committed(disk, entry.Position);
@@ -169,7 +174,13 @@ internal sealed class Checks
 
             if (results.Any(result => result.Reply is ConfigurationApplied or HandOffDone))
             {
-                HandOffs.Applied(disk, machine, isAlone: !results.Any(result => result.Reply is KvReply));
+                var isAlone = !results.Any(result => result.Reply is KvReply);
+                HandOffs.Applied(disk, (ShardGroupMachine)machine, isAlone);
+            }
+
+            if (machine is MetaGroupMachine { State: { } state })
+            {
+                Meta.Committed(state);
             }
         }
         else

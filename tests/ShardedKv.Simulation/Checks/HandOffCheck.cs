@@ -67,6 +67,11 @@ internal sealed class HandOffCheck(DiskRegistry disks)
         }
     }
 
+    /// <summary>The shards that the group serves or has frozen, as of its newest applied entry.</summary>
+    public IEnumerable<ShardId> HeldBy(GroupId group) => _groups.GetValueOrDefault(group, [])
+        .Where(status => status.State != ShardState.Staging)
+        .Select(status => status.Shard);
+
     /// <summary>A copy was said to be whole and had another hash than its source.</summary>
     public void Differed(ReplicaDisk disk)
     {
@@ -77,8 +82,9 @@ internal sealed class HandOffCheck(DiskRegistry disks)
     /// <summary>All members are at one position, no hand-off is under way.</summary>
     public static void Ended(World world)
     {
-        var last = world.Placements.Configuration;
-        foreach (var disk in world.Nodes.SelectMany(node => node.Shells).Select(shell => shell.Disk))
+        var last = world.Meta.LastConfiguration();
+        var shells = world.Nodes.SelectMany(node => node.Shells).Where(shell => shell.HoldsShards);
+        foreach (var disk in shells.Select(shell => shell.Disk))
         {
             var served = new ShardGroupMachine(disk.Group, disk.Store).Status(disk.Store).Shards;
             var owned = last.Shards.Where(shard => shard.Group == disk.Group).Select(shard => shard.Shard).Order();

@@ -11,6 +11,11 @@ internal static class MembersCheck
 {
     public static void Removes(World world, ReplicaDisk disk)
     {
+        if (world.Meta.IsDissolved(disk.Group))
+        {
+            return;
+        }
+
         // The newest log holds all that is committed, whether anybody has applied it yet or not.
         var disks = world.Disks.Of(disk.Group);
         var log = disks.MaxBy(other => other.Journal.Written.Last)!.Journal.Written;
@@ -20,6 +25,15 @@ internal static class MembersCheck
         Must(
             index <= log.Start.Index || world.Disks.IsHeld(disk.Group, new LogPosition(index, log.TermAt(index)!.Value), members),
             $"{disk.Replica} of {disk.Group} is removed from its node before its group goes on as {members}");
+    }
+
+    /// <summary>A log only records changes of members, so all replicas must start from the same first ones.</summary>
+    public static void Created(ReplicaDisk disk, IReadOnlyList<ReplicaDisk> earlier)
+    {
+        if (earlier is [var first, ..])
+        {
+            Must(disk.Initial == first.Initial, $"{disk} starts from {disk.Initial}, and {first} from {first.Initial}");
+        }
     }
 
     /// <summary>A placement has changed.</summary>

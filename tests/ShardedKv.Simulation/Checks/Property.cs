@@ -29,6 +29,9 @@ internal static class Property
     public const string HandOff = "hand-off";
     public const string Rest = "rest";
     public const string Members = "members";
+    public const string MetaState = "meta state";
+    public const string Operation = "operation";
+    public const string FeatureLevel = "feature level";
     public const string LeaderDisk = "leader's disk";
     public const string FullDisks = "full disks";
     public const string CatchUp = "catching up";

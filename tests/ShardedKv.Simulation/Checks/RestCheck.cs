@@ -34,7 +34,7 @@ internal static class RestCheck
         var settled = world.Time.Now;
         Pass(world);
         var timeEntriesBefore = TimeEntries(world, settled).Sum();
-        var (elections, terms, committed, packets) = (world.Checks.Elections, Terms(world), world.Checks.Committed, world.Network.Sent);
+        var (elections, terms, committed, packets) = (world.Checks.Elections, Terms(world), world.Checks.Committed, GroupPackets(world));
         Pass(world);
         Must(world.Checks.Elections == elections, $"{world.Checks.Elections - elections} leaders are elected");
         Must(Terms(world) == terms, $"terms rise by {Terms(world) - terms}");
@@ -44,7 +44,7 @@ internal static class RestCheck
         Must(timeEntries.All(count => count <= 1), "a group logs its time more than once");
 
         // An entry takes packets of its own, and wakes a group that sleeps.
-        var sent = world.Network.Sent - packets;
+        var sent = GroupPackets(world) - packets;
         Must(sent <= PacketsMax(world) || timeEntries.Sum() > 0, $"{sent} packets are sent, at most {PacketsMax(world)} are needed");
 
         void Must(bool condition, string sentence)
@@ -55,6 +55,9 @@ internal static class RestCheck
             }
         }
     }
+
+    /// <summary>Leaves out the packets of links and of the controller, which never stop.</summary>
+    private static long GroupPackets(World world) => world.Network.Sent - (world.Cluster?.PacketsSent ?? 0);
 
     /// <summary>For each group, how many entries since then carry nothing but the time.</summary>
     private static List<int> TimeEntries(World world, TimeSpan since) =>

@@ -12,13 +12,15 @@ namespace ShardedKv.Simulation.Checks;
 /// Deletes, lock renewals and lock releases are never refused: simulated disks keep their reserve.</summary>
 internal sealed class WriteRefusalCheck(ReplicaDisk disk)
 {
-    private Placement? _placement;
+    private ImmutableSortedDictionary<ReplicaId, NodeName>? _nodes;
     private ImmutableDictionary<NodeName, DiskReport> _reports = ImmutableDictionary<NodeName, DiskReport>.Empty;
     private Membership? _members;
 
     /// <summary>On each tick.</summary>
-    public void Told(Placement placement, ImmutableDictionary<NodeName, DiskReport> reports, Membership members) =>
-        (_placement, _reports, _members) = (placement, reports, members);
+    public void Told(
+        ImmutableSortedDictionary<ReplicaId, NodeName> nodes,
+        ImmutableDictionary<NodeName, DiskReport> reports,
+        Membership members) => (_nodes, _reports, _members) = (nodes, reports, members);
 
     /// <param name="members">In force now; the replica may go by those of its last tick.</param>
     public void Refused(Membership members)
@@ -39,5 +41,5 @@ internal sealed class WriteRefusalCheck(ReplicaDisk disk)
     }
 
     private bool HaveRoom(Membership members) => Quorums.Of(members, voter =>
-        _placement!.Replicas.FirstOrDefault(placed => placed.Replica == voter) is { } placed && _reports.TryGetValue(placed.Node, out var report) && report.HasRoom);
+        _nodes!.TryGetValue(voter, out var node) && _reports.TryGetValue(node, out var report) && report.HasRoom);
 }

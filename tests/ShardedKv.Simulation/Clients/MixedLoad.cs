@@ -1,4 +1,3 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Linearizability.Checking;
@@ -36,8 +35,7 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
 
         // Entries of the previous level keep its rules, which are wrong for these options.
         Start(Options("a") with { ExpiryMax = null, ForgesTokens = false, LargePercent = 0, ComparesKeysTwice = false });
-        world.Time.After(raiseAt, () => world.Raise(FeatureLevels.Known));
-        world.Time.After(raiseAt + World.PlacementDelay, () => Start(Options("b")));
+        world.Upgrade(raiseAt, () => Start(Options("b")));
     }
 
     /// <exception cref="PropertyViolation">A reply was wrong, or a round could not be judged.</exception>
@@ -84,7 +82,7 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     private WorkloadOptions Options(string prefix) => new(SeedOf(prefix), prefix, ShardOf)
     {
         RequestsPerClient = profile.Requests,
-        DurationMax = world.Scenario.Duration - world.Time.Now,
+        DurationMax = world.FaultsEndAt - world.Time.Now,
         ThinkMax = profile.ThinkMax,
         Deadline = world.Scenario.Load.Deadline,
         ShortDeadlineMax = profile.Pace * 4,
@@ -95,7 +93,7 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
         StalenessSlack = world.Scenario.Tick * 2,
     };
 
-    private ShardId ShardOf(Key key) => world.Placements.Configuration.Find(key.RoutingKey)!.Shard;
+    private ShardId ShardOf(Key key) => world.Meta.LastConfiguration().Find(key.RoutingKey)!.Shard;
 
     private void Start(WorkloadOptions options)
     {

@@ -41,7 +41,11 @@ internal sealed class SimulatedRegion
         };
         _router = new Router<ClientCall>(
             options, () => new SessionId(new Guid(endpoint, 0, 0, BitConverter.GetBytes((long)++_sessions))), local: world.Nodes[endpoint % world.Nodes.Count].Name);
-        Learn(world.Placements.State);
+        if (world.Scenario.Cluster is null)
+        {
+            Learn(world.Placements.State);
+        }
+
         world.Time.Every(world.Scenario.Mixed is null ? TickInterval : ShortTickInterval, Tick);
     }
 

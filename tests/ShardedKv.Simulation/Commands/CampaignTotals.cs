@@ -33,6 +33,8 @@ internal sealed record CampaignTotals
 
     public long Drained { get; init; }
 
+    public long Operations { get; init; }
+
     public CampaignTotals With(SeedResult result) => new()
     {
         Seeds = Seeds + 1,
@@ -47,6 +49,7 @@ internal sealed record CampaignTotals
         HandOffs = HandOffs + result.HandOffs,
         Replaced = Replaced + result.Replaced,
         Drained = Drained + result.Drained,
+        Operations = Operations + result.Operations,
         Changes = Changes + result.Changes,
         DirectReads = DirectReads + result.DirectReads,
         Installs = Installs + result.Installs,
@@ -55,5 +58,6 @@ internal sealed record CampaignTotals
     public string Describe(TimeSpan wall) =>
         $"{Seeds} seeds, {Failed} failed, in {wall.TotalSeconds:F1}s: {Seeds / wall.TotalMinutes:F0} seeds a minute, "
         + $"{Simulated.TotalHours / wall.TotalHours:F0} simulated hours an hour; "
-        + $"{Steps} steps, {Packets} packets, {Elections} elections, {Committed} entries, {Answered} requests answered, {DirectReads} direct reads, {Installs} snapshots, {Changes} changes of members, {Wipes} lost disks, {HandOffs} shards handed over, {Replaced} replicas replaced, {Drained} nodes drained";
+        + $"{Steps} steps, {Packets} packets, {Elections} elections, {Committed} entries, {Answered} requests answered, {DirectReads} direct reads, {Installs} snapshots, {Changes} changes of members, {Wipes} lost disks, {HandOffs} shards handed over, {Replaced} replicas replaced, {Drained} nodes drained"
+        + $", {Operations} cluster operations";
 }

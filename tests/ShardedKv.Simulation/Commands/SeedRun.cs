@@ -1,3 +1,4 @@
+using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Scenarios;
@@ -10,6 +11,7 @@ internal static class SeedRun
     public static SeedResult Run(ulong seed, TextWriter? trace = null, WorldKind worlds = WorldKind.Any) => Run(
         worlds switch
         {
+            WorldKind.Cluster => ClusterWorlds.Of(seed),
             WorldKind.Mixed => MixedWorlds.Of(seed),
             WorldKind.Members => MemberWorlds.Of(seed),
             WorldKind.Moves => MoveWorlds.Of(seed),
@@ -39,6 +41,7 @@ internal static class SeedRun
 #pragma warning restore CA1031
 
         trace?.Write(violation is null ? "clean\n" : $"{violation.Message}\n{violation.Cause}\n");
+        var meta = scenario.Cluster is null ? world?.Meta : world?.Checks.Meta.State;
         return new SeedResult(
             scenario, violation, world?.Time.Now ?? TimeSpan.Zero, world?.Time.Steps ?? 0, world?.Network.Sent ?? 0,
             world?.Checks.Committed ?? 0, world?.Checks.Elections ?? 0,
@@ -49,8 +52,9 @@ internal static class SeedRun
             Changes = world?.Checks.Changes ?? 0,
             Wipes = world?.Wipes ?? 0,
             HandOffs = world?.Checks.HandOffs.Installs ?? 0,
-            Replaced = world?.Director?.Removed ?? 0,
-            Drained = world?.Placements.State.Drained.Length ?? 0,
+            Replaced = world?.Director?.Removed ?? world?.Checks.Meta.Replaced ?? 0,
+            Drained = meta?.Drained.Length ?? 0,
+            Operations = meta?.Operations.Count(operation => operation.Outcome is OperationDone) ?? 0,
         };
     }
 }
@@ -73,4 +77,7 @@ internal sealed record SeedResult(
     public long Replaced { get; init; }
 
     public long Drained { get; init; }
+
+    /// <summary>Cluster operations that were carried out.</summary>
+    public long Operations { get; init; }
 }

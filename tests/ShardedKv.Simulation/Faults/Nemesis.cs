@@ -7,9 +7,9 @@ using ShardedKv.Simulation.Time;
 namespace ShardedKv.Simulation.Faults;
 
 /// <summary>Brings one fault after another out of the scenario's kinds, each for a while of its own, so that several are there at once.</summary>
-internal sealed class Nemesis(World world)
+internal sealed class Nemesis(World world, SeededRandom random)
 {
-    private readonly SeededRandom _random = world.Source("nemesis");
+    private readonly SeededRandom _random = random;
     private bool _isOn = true;
 
     public void Begin()
@@ -130,7 +130,7 @@ internal sealed class Nemesis(World world)
                 break;
             case FaultKind.Wipe:
                 var lost = AnyNode();
-                if (world.Operator.Keepers.All(keeper => keeper.BearsLossOf(lost)))
+                if (world.Operator.BearsLossOf(lost))
                 {
                     lost.Wipe();
                     After(3000, lost.Start);

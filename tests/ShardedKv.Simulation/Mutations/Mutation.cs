@@ -18,7 +18,7 @@ internal sealed record Mutation(string Name, string File, string Breaks, string 
     private const string FindMark = "\n--- find\n";
     private const string ReplaceMark = "\n--- replace\n";
 
-    /// <summary>A file of the catalogue: the lines "file: …" and "breaks: …", maybe "worlds: moves" (or members, or mixed) and "found by: …", then the two texts, each after
+    /// <summary>A file of the catalogue: the lines "file: …" and "breaks: …", maybe "worlds: moves" (or another kind) and "found by: …", then the two texts, each after
     /// its mark.</summary>
     /// <exception cref="FormatException">It has another form.</exception>
     public static Mutation Read(string path)

@@ -6,12 +6,12 @@ using ShardedKv.Raft;
 namespace ShardedKv.Simulation.Network;
 
 /// <summary>What travels. Closed; contents that the product encodes travel as its bytes.</summary>
-/// <param name="Group">Whose replica is to have it; null: it is for a region.</param>
+/// <param name="Group">Whose replica is to have it; null: it is for a region, or for a node itself.</param>
 internal abstract record Packet(GroupId? Group);
 
 /// <summary>One message between replicas.</summary>
 /// <param name="Sender">A receiver takes nothing from another incarnation than the cluster knows: with another directory it has forgotten what the former one promised.</param>
-internal sealed record RaftPacket(GroupId To, IncarnationId Sender, byte[] Bytes) : Packet(To);
+internal sealed record RaftPacket(GroupId To, NodeName From, IncarnationId Sender, byte[] Bytes) : Packet(To);
 
 /// <summary>A region's request to a replica of the group.</summary>
 internal sealed record RequestPacket(int Region, Correlation Correlation, GroupId To, bool IsWrite, ReadOnlyMemory<byte> Bytes) : Packet(To);

@@ -61,15 +61,15 @@ internal sealed class Applier(ReplicaContext context, KeyReader reads)
             return;
         }
 
-        var results = context.Machine.Apply(apply.Entry);
+        var results = context.AnyMachine.Apply(apply.Entry);
         context.Trace.Line(context.Who, $"applies {apply.Entry}");
-        context.Checks.Applied(context.Disk, apply.Entry, results, context.Machine);
+        context.Checks.Applied(context.Disk, apply.Entry, results, context.AnyMachine);
         ScheduleSync();
         Answer(apply, results);
         if (context.Node.Lives())
         {
             reads.TellWatches();
-            context.Replica.Applied(apply.Entry.Index, context.Machine.HandOffs);
+            context.Replica.Applied(apply.Entry.Index, context.Shards?.HandOffs);
         }
     }
 

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
 using ShardedKv.Core.Replicas;
@@ -30,7 +31,20 @@ internal sealed class HostedShells(World world, SimulatedNode node, SeededRandom
         TickLater();
     }
 
+    /// <summary>As the running process knows them.</summary>
+    public LocalReplicas<ReplicaShell> Replicas => _replicas!.Replicas;
+
+    public void Enter(BootstrapRecord record) => Input(replicas => replicas.Enter(record));
+
     public void Follow(MetaState meta) => Input(replicas => replicas.Follow(meta));
+
+    /// <returns>True if the replica has become its group's leader.</returns>
+    public bool Reported(ReplicaReport report)
+    {
+        var isElected = false;
+        Input(replicas => isElected = replicas.Reported(report));
+        return isElected;
+    }
 
     public void Crash()
     {
@@ -96,6 +110,11 @@ internal sealed class HostedShells(World world, SimulatedNode node, SeededRandom
                 if (node.Directory.Find(record.Hosted.Group) is null)
                 {
                     var made = new ReplicaDisk(record.Hosted.Group, record.Hosted.Replica, record.Hosted.Initial);
+                    if (node.Cluster is not null)
+                    {
+                        MembersCheck.Created(made, world.Disks.Of(made.Group));
+                    }
+
                     node.Directory.Add(made);
                     world.Disks.Add(made);
                 }
@@ -103,7 +122,7 @@ internal sealed class HostedShells(World world, SimulatedNode node, SeededRandom
                 replicas.Recorded(record);
                 break;
             case HostingEffect.Begin begin:
-                Begin(replicas, node.Directory.Find(begin.Group)!);
+                Begin(replicas, node.Directory.Find(begin.Group)!, begin.CampaignsFirst && node.Cluster is not null);
                 break;
             case HostingEffect.BeginLater later:
                 // When is the product's to say, and any time must do.
@@ -132,7 +151,7 @@ internal sealed class HostedShells(World world, SimulatedNode node, SeededRandom
         }
     }
 
-    private void Begin(NodeReplicas<ReplicaShell> replicas, ReplicaDisk disk)
+    private void Begin(NodeReplicas<ReplicaShell> replicas, ReplicaDisk disk, bool campaignsFirst)
     {
         if (disk.NeedsRepair)
         {
@@ -148,7 +167,7 @@ internal sealed class HostedShells(World world, SimulatedNode node, SeededRandom
 
         var shell = new ReplicaShell(world, node, disk, random.NextUInt64());
         replicas.Begun(disk.Group, shell);
-        shell.Begin();
+        shell.Begin(campaignsFirst);
     }
 
     private void TickLater() => world.Time.After(TickInterval, node.OfThisBoot(() =>

@@ -72,7 +72,7 @@ internal sealed class KeyReader(ReplicaContext context)
     /// <summary>Whenever the store has changed.</summary>
     public void TellWatches()
     {
-        if (_watches.Ready(context.Machine, context.Node.Clock.Now) is { IsEmpty: false } ready)
+        if (context.Shards is { } shards && _watches.Ready(shards, context.Node.Clock.Now) is { IsEmpty: false } ready)
         {
             Serve(new ReadKeys<Caller>(ready, Lease: null));
         }
@@ -129,7 +129,8 @@ internal sealed class KeyReader(ReplicaContext context)
 
     private long Revision(KvRequest request)
     {
-        var shard = context.World.Placements.Configuration.Find(request.PlaceBy(context.World.Placements.State.Limits.Hashing))!.Shard;
+        var meta = context.World.Meta;
+        var shard = meta.LastConfiguration().Find(request.PlaceBy(meta.Limits.Hashing))!.Shard;
         foreach (var status in context.Machine.Status(context.Disk.Store).Shards)
         {
             if (status.Shard == shard && status.State == ShardState.Serving)

@@ -16,6 +16,12 @@ internal sealed class NodeDirectory(IncarnationId incarnation) : IReplicaRecords
 
     public IncarnationId Incarnation => incarnation;
 
+    /// <summary>Null until the node belongs to a cluster. Only used where the meta group is real.</summary>
+    public BootstrapRecord? Bootstrap { get; set; }
+
+    /// <summary>The newest encoded state of the meta group that another node sent; null: none.</summary>
+    public ReadOnlyMemory<byte>? SavedMeta { get; set; }
+
     public IEnumerable<ReplicaDisk> Replicas => _replicas.Values;
 
     IReadOnlyList<HostedReplica> IReplicaRecords.Replicas => [.. _replicas.Values.Select(disk => new HostedReplica(disk.Group, disk.Replica, disk.Initial))];

@@ -8,8 +8,9 @@ internal sealed class OperatorOrders(ReplicaContext context)
 {
     private readonly Dictionary<MembershipTag, Action<MembershipAnswer>> _changes = [];
     private readonly Dictionary<TransferTag, Action<TransferAnswer>> _transfers = [];
+    private int _handOvers;
 
-    public int Waiting => _changes.Count + _transfers.Count;
+    public int Waiting => _changes.Count + _transfers.Count + _handOvers;
 
     /// <summary>The one under way; null: none is.</summary>
     public TransferTag? Transfer => _transfers.Count == 0 ? null : _transfers.Keys.First();
@@ -23,6 +24,9 @@ internal sealed class OperatorOrders(ReplicaContext context)
     {
         _transfers.Add(context.Replica.TransferLeadership(target), answered);
     }
+
+    /// <summary>A transfer that the controller wants. Nobody waits for its outcome.</summary>
+    public void HandOver(ReplicaId to) => _handOvers += context.Replica.HandOver(to) ? 1 : 0;
 
     public void Answer(AnswerMembership answer)
     {
@@ -38,7 +42,13 @@ internal sealed class OperatorOrders(ReplicaContext context)
 
     public void Answer(AnswerTransfer answer)
     {
-        Invariant.Holds(_transfers.Remove(answer.Tag, out var answered), "a transfer's outcome comes once");
-        answered(answer.Answer);
+        if (_transfers.Remove(answer.Tag, out var answered))
+        {
+            answered(answer.Answer);
+        }
+        else
+        {
+            Invariant.Holds(_handOvers-- > 0, "a transfer's outcome comes once");
+        }
     }
 }

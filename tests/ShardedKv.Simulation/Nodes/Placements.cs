@@ -14,17 +14,11 @@ internal sealed class Placements
     // As many were formed once: the controller forms none for nodes that come.
     private const int GroupsEver = 1000;
 
-    private readonly Dictionary<GroupId, Membership> _initial = [];
     private readonly List<MetaState> _versions = [];
 
     public Placements(IReadOnlyList<GroupId> groups, int shards, StoreLimits limits, IEnumerable<ReplicaPlacement[]> replicas)
     {
         var placements = groups.Zip(replicas, (group, placed) => new Placement(group, 1, [.. placed])).ToArray();
-        foreach (var placement in placements)
-        {
-            _initial.Add(placement.Group, Membership.Of(placement.Replicas.Select(replica => replica.Replica)));
-        }
-
         var first = new Configuration(new ConfigNumber(1), 1, InitialPlan.Spread(shards, groups));
         State = new MetaState(
             new ClusterId(new Guid(1, 0, 0, new byte[8])), limits, shards, 1,
@@ -41,9 +35,6 @@ internal sealed class Placements
     public MetaState Recent(int versions) => _versions[Math.Max(0, _versions.Count - 1 - versions)];
 
     public Configuration Configuration => State.LastConfiguration();
-
-    /// <summary>The members at the group's creation; in force while a log says nothing else.</summary>
-    public Membership Initial(GroupId group) => _initial[group];
 
     /// <returns>A replica that no node ever had.</returns>
     public ReplicaId NextReplica()

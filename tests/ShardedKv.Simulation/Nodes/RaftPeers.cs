@@ -12,9 +12,8 @@ internal sealed class RaftPeers(ReplicaContext context, ReplicaWitness witness, 
 
     public void Receive(RaftPacket packet)
     {
-        // Nobody speaks for a replica but the incarnation that the cluster placed it on.
         var message = MessageCodec.Read(packet.Bytes);
-        if (message.To == context.Disk.Replica && context.Placed(message.From) is { } sender && sender.Incarnation == packet.Sender)
+        if (message.To == context.Disk.Replica && context.Trusts(message.From, packet))
         {
             witness.Heard(message);
             context.Replica.Receive(message);
@@ -29,13 +28,14 @@ internal sealed class RaftPeers(ReplicaContext context, ReplicaWitness witness, 
             context.Checks.Ordered(context.Disk, order, () => !context.IsOver && orders.Transfer == transfer);
         }
 
-        if (context.Placed(message.To) is { } target)
+        if (context.NodeOf(message.To) is { } target)
         {
             _buffer.ResetWrittenCount();
             MessageCodec.Write(message, _buffer);
             context.Trace.Line(context.Who, $"to {message.To}: {MessageText.Of(message)}");
-            var packet = new RaftPacket(context.Disk.Group, context.Node.Directory.Incarnation, _buffer.WrittenSpan.ToArray());
-            context.World.Send(context.Node, context.World.NodeOf(target.Node).Number, packet);
+            var (node, bytes) = (context.Node, _buffer.WrittenSpan.ToArray());
+            var packet = new RaftPacket(context.Disk.Group, node.Name, node.Directory.Incarnation, bytes);
+            context.World.Send(context.Node, target.Number, packet);
         }
     }
 }

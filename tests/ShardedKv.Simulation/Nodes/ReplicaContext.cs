@@ -1,10 +1,13 @@
+using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Life;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Disks;
+using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Reports;
 using ShardedKv.Simulation.Time;
 
@@ -14,6 +17,9 @@ namespace ShardedKv.Simulation.Nodes;
 internal sealed class ReplicaContext
 {
     private readonly Action _carryOut;
+    private Placement? _placement;
+    private ImmutableSortedDictionary<ReplicaId, NodeName> _nodes =
+        ImmutableSortedDictionary<ReplicaId, NodeName>.Empty;
 
     /// <param name="seed">Another in each life.</param>
     /// <param name="carryOut">Follows each input of the life.</param>
@@ -32,8 +38,8 @@ internal sealed class ReplicaContext
 
         var store = new StoreState(disk.Store.Applied, StoredMembership.Load(disk.Store));
         Life = recovery.Finish(store, world.Scenario.Raft with { Self = disk.Replica }, seed, world.Scenario.Life);
-        Machine = new ShardGroupMachine(disk.Group, disk.Store);
-        Replica = new GroupReplica<Caller>(disk.Group, Life, Machine.HandOffs, new GroupReplicaOptions
+        AnyMachine = LoadMachine();
+        Replica = new GroupReplica<Caller>(disk.Group, Life, Shards?.HandOffs, new GroupReplicaOptions
         {
             TickInterval = world.Scenario.Tick,
             LagMax = world.Scenario.Raft.AppendEntriesMax,
@@ -55,7 +61,13 @@ internal sealed class ReplicaContext
 
     public GroupReplica<Caller> Replica { get; }
 
-    public ShardGroupMachine Machine { get; private set; }
+    public IGroupMachine AnyMachine { get; private set; }
+
+    /// <summary>Null for the meta group.</summary>
+    public ShardGroupMachine? Shards => AnyMachine as ShardGroupMachine;
+
+    /// <summary>For work that only data groups get.</summary>
+    public ShardGroupMachine Machine => (ShardGroupMachine)AnyMachine;
 
     /// <summary>The process died, the life stopped, or the replica was removed: nothing happens any more.</summary>
     public bool IsOver { get; set; }
@@ -71,7 +83,7 @@ internal sealed class ReplicaContext
     public TimeSpan DiskTime => Random.Between(World.Disk.WriteMin, World.Disk.WriteMax) * Node.DiskSlowness;
 
     /// <summary>Another store is in place: what the machine cached of the old one is void.</summary>
-    public void ReloadMachine() => Machine = new ShardGroupMachine(Disk.Group, Disk.Store);
+    public void ReloadMachine() => AnyMachine = LoadMachine();
 
     /// <summary>When the disk has done it.</summary>
     public void Later(Action action) => After(DiskTime, action);
@@ -89,7 +101,34 @@ internal sealed class ReplicaContext
         }
     }));
 
-    /// <summary>Null: not placed, as far as this node knows.</summary>
-    public ReplicaPlacement? Placed(ReplicaId? replica) =>
-        Node.Meta!.Placements[Disk.Group].Replicas.FirstOrDefault(placed => placed.Replica == replica);
+    /// <summary>Where this node believes the group's replicas are. The same object until that changes.</summary>
+    public ImmutableSortedDictionary<ReplicaId, NodeName> Locations()
+    {
+        if (Node.Cluster is { } cluster)
+        {
+            _nodes = cluster.Replicas.Find(Disk.Group)!.Nodes;
+        }
+        else if (Node.Meta!.Placements[Disk.Group] is var placement && placement != _placement)
+        {
+            _placement = placement;
+            _nodes = placement.Replicas.ToImmutableSortedDictionary(placed => placed.Replica, placed => placed.Node);
+        }
+
+        return _nodes;
+    }
+
+    /// <returns>Null if this node does not know where the replica is, or has no link to it.</returns>
+    public SimulatedNode? NodeOf(ReplicaId replica) =>
+        Locations().TryGetValue(replica, out var node) && Node.Cluster?.Links.Has(node) != false
+            ? World.NodeOf(node)
+            : null;
+
+    /// <summary>Only the incarnation that the cluster knows may speak for a replica.</summary>
+    public bool Trusts(ReplicaId replica, RaftPacket packet) => Node.Cluster is { } cluster
+        ? cluster.Links.Trusts(packet.From, packet.Sender)
+        : Node.Meta!.Placements[Disk.Group].Find(replica)?.Incarnation == packet.Sender;
+
+    private IGroupMachine LoadMachine() => Disk.Group == MetaState.MetaGroup
+        ? new MetaGroupMachine(Disk.Store)
+        : new ShardGroupMachine(Disk.Group, Disk.Store);
 }

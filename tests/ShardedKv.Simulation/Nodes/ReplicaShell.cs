@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Groups;
@@ -8,6 +7,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
+using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Disks;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Time;
@@ -27,8 +27,8 @@ internal sealed class ReplicaShell
     private readonly HandOffPeers _handOffs;
     private readonly ReplicaWitness _witness;
     private readonly RaftPeers _peers;
+    private readonly ReplicaNews? _news;
     private bool _carriesOut;
-    private Placement? _placement;
 
     public ReplicaShell(World world, SimulatedNode node, ReplicaDisk disk, ulong seed)
     {
@@ -41,6 +41,7 @@ internal sealed class ReplicaShell
         _operator = new OperatorOrders(_context);
         _witness = new ReplicaWitness(_context);
         _peers = new RaftPeers(_context, _witness, _operator);
+        _news = node.Cluster is { } cluster ? new ReplicaNews(_context, cluster) : null;
     }
 
     public ReplicaDisk Disk => _context.Disk;
@@ -67,11 +68,15 @@ internal sealed class ReplicaShell
         _witness.Ended();
     }
 
-    public void Begin() => Input(() =>
+    /// <param name="campaignsFirst">On an empty log, the replica stands for election at once.</param>
+    public void Begin(bool campaignsFirst) => Input(() =>
     {
-        Locate();
-        _context.Replica.Follow(Known);
-        _context.Replica.Tick(_context.Machine.LogTime);
+        Follow();
+        _context.Replica.Tick(_context.AnyMachine.LogTime);
+        if (campaignsFirst && Status is { LastLog.Index.Value: 0, Term.Value: 0 })
+        {
+            _context.Replica.Campaign();
+        }
     });
 
     /// <summary>A replica that sleeps may be left out.</summary>
@@ -83,14 +88,14 @@ internal sealed class ReplicaShell
             Locate();
             if (isLeftOut)
             {
-                _context.Replica.Follow(_context.Machine.FirstExpiry);
+                _context.Replica.Follow(_context.Shards?.FirstExpiry);
             }
-            else if (_context.Replica.Tick(_context.Machine.LogTime, _context.Machine.FirstExpiry))
+            else if (_context.Replica.Tick(_context.AnyMachine.LogTime, _context.Shards?.FirstExpiry))
             {
                 _witness.Ticked();
             }
 
-            _context.Replica.FinishTransactions(_context.Machine.FirstUnfinished);
+            _context.Replica.FinishTransactions(_context.Shards?.FirstUnfinished);
         });
     }
 
@@ -100,11 +105,18 @@ internal sealed class ReplicaShell
         : null;
 
     /// <summary>The node knows of a newer state of the cluster: a group that sleeps wakes to follow it.</summary>
-    public void Learned() => Input(() =>
-    {
-        Locate();
-        _context.Replica.Follow(Known);
-    });
+    public void Learned() => Input(Follow);
+
+    /// <summary>Proposes a command to the meta group.</summary>
+    public void Propose(ReadOnlyMemory<byte> command) => Input(() => _context.Replica.Propose(command));
+
+    public void Confirm(MetaRead read) => Input(() => _context.Replica.Read(read));
+
+    /// <summary>The controller wants another replica to lead.</summary>
+    public void HandOver(ReplicaId to) => Input(() => _operator.HandOver(to));
+
+    /// <summary>False for the meta group, which has no <see cref="Machine"/>.</summary>
+    public bool HoldsShards => _context.Shards is not null;
 
     public (TimeSpan Time, MonotonicTime At) JournalPace => _context.Replica.JournalPace;
 
@@ -148,21 +160,23 @@ internal sealed class ReplicaShell
         }
     });
 
-    /// <summary>Where members are directed by an operator, the group's own placement says nothing to it.</summary>
-    private MetaState Known => _context.World.Scenario.Members is null
-        ? _context.Node.Meta! with { Placements = _context.Node.Meta.Placements.Remove(Disk.Group) }
-        : _context.Node.Meta!;
+    private void Follow()
+    {
+        Locate();
+        if (_context.Node.Meta is { } meta)
+        {
+            // Where an operator changes the members, the group must not follow its placement by itself.
+            var isTended = _context.World.Scenario.Members is null;
+            _context.Replica.Follow(isTended ? meta with { Placements = meta.Placements.Remove(Disk.Group) } : meta);
+        }
+    }
 
     private void Locate()
     {
-        if (_context.Node.Meta!.Placements[Disk.Group] is var placement && placement != _placement)
-        {
-            _placement = placement;
-            _context.Replica.LocatedAt(placement.Replicas.ToImmutableSortedDictionary(placed => placed.Replica, placed => placed.Node));
-        }
-
+        var nodes = _context.Locations();
+        _context.Replica.LocatedAt(nodes);
         _context.Replica.DisksAre(_context.World.DiskNews.Reports);
-        _witness.Told(_placement!, _context.World.DiskNews.Reports);
+        _witness.Told(nodes, _context.World.DiskNews.Reports);
     }
 
     private void Input(Action input)
@@ -192,6 +206,7 @@ internal sealed class ReplicaShell
 
         _carriesOut = false;
         _witness.CarriedOut();
+        _news?.Tell();
     }
 
     private void CarryOut(LifeEffect effect)
@@ -250,6 +265,12 @@ internal sealed class ReplicaShell
                 break;
             case FindUnfinished look:
                 _reads.Find(look);
+                break;
+            case StateConfirmed { Read: MetaRead read }:
+                _news!.Confirmed(read);
+                break;
+            case StateNotConfirmed { Read: MetaRead }:
+                // The node that wants to know asks again.
                 break;
             case StateConfirmed confirmed:
                 _reads.Serve((ForwardedRead)confirmed.Read);

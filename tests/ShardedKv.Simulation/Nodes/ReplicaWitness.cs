@@ -40,7 +40,9 @@ internal sealed class ReplicaWitness
         _context.Checks.Received(_context.Disk, message, _context.Replica.Status.LastLog);
     }
 
-    public void Told(Placement placement, ImmutableDictionary<NodeName, DiskReport> disks) => _refusals.Told(placement, disks, _context.Replica.Status.Membership);
+    public void Told(
+        ImmutableSortedDictionary<ReplicaId, NodeName> nodes, ImmutableDictionary<NodeName, DiskReport> disks) =>
+        _refusals.Told(nodes, disks, _context.Replica.Status.Membership);
 
     public void Refuses(KvReply reply, IEnumerable<Caller> callers)
     {

@@ -3,6 +3,7 @@ using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Raft;
+using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Time;
 
@@ -19,6 +20,7 @@ internal sealed class SimulatedNode
     private readonly SeededRandom _random;
     private readonly HostedShells _replicas;
     private readonly Queue<Action> _backlog = [];
+    private MetaState? _standInMeta;
     private int _incarnations;
     private int _boot;
 
@@ -42,7 +44,10 @@ internal sealed class SimulatedNode
     public NodeDirectory Directory { get; private set; }
 
     /// <summary>What this node knows of the cluster; may be behind.</summary>
-    public MetaState? Meta { get; private set; }
+    public MetaState? Meta => Cluster is null ? _standInMeta : Cluster.Meta;
+
+    /// <summary>Of the running process. Null while the node is down, and where the meta group is a stand-in.</summary>
+    public ClusterShell? Cluster { get; private set; }
 
     public bool IsUp { get; private set; }
 
@@ -98,16 +103,17 @@ internal sealed class SimulatedNode
         _boot++;
         _world.Trace.Line($"{Name}", $"starts, incarnation {Directory.Incarnation}");
 
-        // Its own copy of what the cluster knows may be behind.
-        Meta = null;
         _replicas.Start();
-        Learn(_world.Placements.Recent(_random.Next(3)));
-        _world.Time.After(_random.UpTo(TimeSpan.FromSeconds(1)), OfThisBoot(() =>
+        if (_world.Cluster is { } cluster)
         {
-            Learn(_world.Placements.State);
-            _world.Director?.Register(this);
-            HasRegistered = true;
-        }));
+            Cluster = new ClusterShell(_world, this, _replicas, cluster.SetupOf(this));
+            Cluster.Begin();
+        }
+        else
+        {
+            FollowStandIn();
+        }
+
         ScheduleTick(_boot, _random.UpTo(_world.Scenario.Tick));
     }
 
@@ -124,6 +130,7 @@ internal sealed class SimulatedNode
         _backlog.Clear();
         EffectsLeft = null;
         _replicas.Crash();
+        Cluster = null;
 
         _world.Crashed(this);
     }
@@ -192,7 +199,7 @@ internal sealed class SimulatedNode
             return;
         }
 
-        Meta = meta;
+        _standInMeta = meta;
         _replicas.Follow(meta);
         foreach (var shell in Shells.ToArray())
         {
@@ -206,6 +213,9 @@ internal sealed class SimulatedNode
         {
             case { Group: { } group } when Find(group) is { } shell:
                 shell.Receive(packet);
+                break;
+            case NodePacket fromNode:
+                Cluster!.Receive(fromNode);
                 break;
             case RequestPacket request:
                 _world.Send(this, request.Region, Replies.NotLeader(request, null));
@@ -277,6 +287,19 @@ internal sealed class SimulatedNode
     public void Repair() => _replicas.Repair();
 
     public void Stopped(ReplicaShell shell, ReplicaStops stop) => _replicas.Stopped(shell, stop);
+
+    private void FollowStandIn()
+    {
+        // Its own copy of what the cluster knows may be behind.
+        _standInMeta = null;
+        Learn(_world.Placements.Recent(_random.Next(3)));
+        _world.Time.After(_random.UpTo(TimeSpan.FromSeconds(1)), OfThisBoot(() =>
+        {
+            Learn(_world.Placements.State);
+            _world.Director?.Register(this);
+            HasRegistered = true;
+        }));
+    }
 
     private void Do(Action step)
     {

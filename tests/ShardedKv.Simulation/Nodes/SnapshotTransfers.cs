@@ -78,7 +78,7 @@ internal sealed class SnapshotTransfers(ReplicaContext context, KeyReader reads)
         {
             context.ReloadMachine();
             reads.TellWatches();
-            context.Replica.StoreSwapped(snapshot.Id, context.Machine.HandOffs);
+            context.Replica.StoreSwapped(snapshot.Id, context.Shards?.HandOffs);
         }
     });
 
@@ -135,9 +135,9 @@ internal sealed class SnapshotTransfers(ReplicaContext context, KeyReader reads)
         switch (effect)
         {
             case FetchEffect.Ask ask:
-                if (context.Placed(snapshot.Source) is { } placed)
+                if (context.NodeOf(snapshot.Source) is { } source)
                 {
-                    Send(context.World.NodeOf(placed.Node).Number, snapshot.Source, snapshot.Id, ask.Question);
+                    Send(source.Number, snapshot.Source, snapshot.Id, ask.Question);
                 }
 
                 return null;

@@ -18,13 +18,14 @@ internal sealed class GroupKeeper(World world, GroupId group, SeededRandom rando
     public GroupId Group => group;
 
     /// <summary>Committed, or the first.</summary>
-    public Membership Committed => world.Checks.Log(group).Membership ?? world.Placements.Initial(group);
+    public Membership Committed =>
+        world.Checks.Log(group).Membership ?? Membership.Of(world.Meta.Placements[group].Founders);
 
-    public ImmutableArray<ReplicaPlacement> Placed => world.Placements.State.Placements[group].Replicas;
+    public ImmutableArray<ReplicaPlacement> Placed => world.Meta.Placements[group].Replicas;
 
     /// <summary>Nothing is left to do: the members are those that are placed, on disks that are there.</summary>
     public bool IsDone =>
-        !Committed.IsJoint && _candidates.Count == 0 && (world.Director is null || IsWhole) && Committed.Members.SequenceEqual(Placed.Select(placed => placed.Replica).Order())
+        !Committed.IsJoint && _candidates.Count == 0 && (world.Scenario.Members is null || IsWhole) && Committed.Members.SequenceEqual(Placed.Select(placed => placed.Replica).Order())
         && !Placed.Any(IsLost);
 
     /// <summary>A member's disk may be lost only while all others are there: two losses may take what was acknowledged with them.</summary>
@@ -48,7 +49,7 @@ internal sealed class GroupKeeper(World world, GroupId group, SeededRandom rando
     /// <summary>The next step towards members that are placed and whole.</summary>
     public void Tend()
     {
-        if (world.Director is not null)
+        if (world.Scenario.Members is not null)
         {
             return;
         }

@@ -185,10 +185,10 @@ internal sealed class MemberDirection
         var node = _random.Pick(_world.Nodes);
         switch (_random.Next(4))
         {
-            case 0 when IsSpare(node) && _world.Operator.Keepers.All(keeper => keeper.BearsLossOf(node)):
+            case 0 when _world.Operator.CanSpare(node) && _world.Operator.BearsLossOf(node):
                 node.BeGone();
                 break;
-            case 1 when IsSpare(node) || node.IsGone:
+            case 1 when _world.Operator.CanSpare(node) || node.IsGone:
                 Apply(new SubmitOperation(NewRequest(), new Drain([node.Name])));
                 break;
             case 2 or 3 when node.IsGone || !State.Nodes.ContainsKey(node.Name):
@@ -197,13 +197,6 @@ internal sealed class MemberDirection
             default:
                 break;
         }
-    }
-
-    /// <summary>Without it there are nodes enough that live and stay, and one more: whose replica is to leave and lives on keeps its node from getting another.</summary>
-    private bool IsSpare(SimulatedNode node)
-    {
-        var draining = State.Draining();
-        return _world.Nodes.Count(other => other != node && !other.IsGone && State.Nodes.ContainsKey(other.Name) && !draining.Contains(other.Name)) > _world.Scenario.Replicas;
     }
 
     private RequestId NewRequest() => new(new Guid(++_requests, 1, 1, new byte[8]));

@@ -67,6 +67,9 @@ internal sealed record Scenario
     /// <summary>Null: the clients of <see cref="Load"/> run, and others that each use one feature.</summary>
     public MixedProfile? Mixed { get; init; }
 
+    /// <summary>Null: a stand-in replaces the meta group.</summary>
+    public ClusterProfile? Cluster { get; init; }
+
     /// <summary>Of the ticks of a replica that sleeps; the others are left out.</summary>
     public int SleepTickPercent { get; init; } = 100;
 
@@ -94,6 +97,7 @@ internal sealed record Scenario
 
     public WorldKind Worlds => this switch
     {
+        { Cluster: not null } => WorldKind.Cluster,
         { Mixed: not null } => WorldKind.Mixed,
         { Members: not null } => WorldKind.Members,
         { Moves: not null } => WorldKind.Moves,
@@ -120,6 +124,6 @@ internal sealed record Scenario
           faults every {FaultPause.TotalMilliseconds}ms at most: {string.Join(", ", Faults)}
           operations every {OperationPause.TotalMilliseconds}ms at most: {string.Join(", ", Operations)}
           moves: {Moves?.ToString() ?? "none"}, {HandOffs}
-          members: {Members?.ToString() ?? "tended"}
+          members: {Members?.ToString() ?? "tended"}{(Cluster is null ? "" : $", {Cluster}")}
         """;
 }

@@ -13,4 +13,7 @@ internal enum WorldKind
 
     /// <summary>Whose clients send requests of every kind to the same few keys.</summary>
     Mixed,
+
+    /// <summary>The same clients, on nodes that found a cluster and run its meta group and controller.</summary>
+    Cluster,
 }

@@ -1,0 +1,66 @@
+using System.Globalization;
+using ShardedKv.Simulation.Commands;
+using ShardedKv.Simulation.Scenarios;
+using Xunit.Abstractions;
+
+namespace ShardedKv.Simulation.Tests;
+
+/// <summary>Worlds that run the mixed workload on nodes with the real meta group and controller.</summary>
+public sealed class ClusterSeedTests(ITestOutputHelper output)
+{
+    [Fact]
+    public void The_first_seeds_are_clean() => Run(1, seeds: 5);
+
+    [Trait("Category", "Long")]
+    [Fact]
+    public void Fixed_seeds_are_clean() => Run(6, seeds: 20);
+
+    /// <summary>As with <see cref="FoundSeeds"/>, a test of the engine tells each story itself.</summary>
+    [Theory]
+    [InlineData(120, "a node that was given a replica of g0 before it had heard of the cluster never joined")]
+    [InlineData(230, "a group that was formed for a refused join kept its copies and was never dissolved")]
+    public void A_seed_that_found_something_is_clean(int seed, string found)
+    {
+        var result = SeedRun.Run((ulong)seed, worlds: WorldKind.Cluster);
+
+        Assert.True(result.Violation is null, $"{result.Violation?.Message}; this seed once found that {found}");
+    }
+
+    [Fact]
+    public void A_rolling_upgrade_raises_the_feature_level_and_gives_the_same_trace_again()
+    {
+        var drawn = ClusterWorlds.Of(1);
+        var world = drawn with
+        {
+            Duration = TimeSpan.FromSeconds(3),
+            Mixed = drawn.Mixed! with { RaiseAt = TimeSpan.Zero, Requests = 5 },
+        };
+
+        var (first, second) = (Trace(world), Trace(world));
+
+        Assert.Contains("proposes RaiseLevel", first, StringComparison.Ordinal);
+        Assert.EndsWith("clean\n", first, StringComparison.Ordinal);
+        Assert.Equal(first, second);
+    }
+
+    private static string Trace(Scenario world)
+    {
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        SeedRun.Run(world, text);
+        return text.ToString();
+    }
+
+    private void Run(ulong first, long seeds)
+    {
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        var options = Options.Parse(["--cluster", "--seed", $"{first}", "--seeds", $"{seeds}"]);
+
+        var totals = new Campaign(options, text).Run();
+
+        output.WriteLine(text.ToString());
+        Assert.True(totals.Failed == 0, text.ToString());
+        Assert.True(totals.Answered > seeds * 50, $"too few requests are answered: {text}");
+        Assert.True(totals.Operations > seeds * 2 && totals.HandOffs > seeds, $"too few shards move: {text}");
+        Assert.True(totals.Replaced > seeds && totals.Drained > 0, $"too few nodes leave: {text}");
+    }
+}

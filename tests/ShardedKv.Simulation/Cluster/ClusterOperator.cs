@@ -1,0 +1,130 @@
+using ShardedKv.Actors.Controller;
+using ShardedKv.Core.Bootstrap;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
+using ShardedKv.Raft;
+using ShardedKv.Simulation.Nodes;
+using ShardedKv.Simulation.Scenarios;
+using ShardedKv.Simulation.Time;
+
+namespace ShardedKv.Simulation.Cluster;
+
+/// <summary>
+/// Submits cluster operations at random nodes, and repeats each under its id until the answer is final. It also reads
+/// the cluster's state, loses machines for good, and brings empty ones.
+/// </summary>
+internal sealed class ClusterOperator(World world, ClusterProfile profile, SeededRandom random)
+{
+    /// <summary>No group is added beyond this number, because each one makes the world slower.</summary>
+    private const int GroupsMax = 4;
+
+    /// <summary>Operations without a final answer. No other one is submitted while there are so many.</summary>
+    private const int OpenMax = 4;
+
+    private static readonly TimeSpan Wait = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan ReadPauseMax = TimeSpan.FromMilliseconds(400);
+
+    private readonly List<(RequestId Id, OperationBody Body)> _open = [];
+    private int _operations;
+
+    public void Begin()
+    {
+        Repeat(profile.OperationPause, ChangeShards);
+        Repeat(world.Scenario.Members!.Pause, ChangeNodes);
+        Repeat(ReadPauseMax, ReadState);
+    }
+
+    /// <returns>Null if every operation has a final answer.</returns>
+    public string? Missing() => _open is [var (id, body), ..] ? $"{body} ({id}) has no final answer" : null;
+
+    private void Repeat(TimeSpan pauseMax, Action step) => world.Time.After(random.UpTo(pauseMax), () =>
+    {
+        if (world.TakesLoad)
+        {
+            step();
+            Repeat(pauseMax, step);
+        }
+    });
+
+    private void ChangeShards()
+    {
+        if (_open.Count >= OpenMax)
+        {
+            return;
+        }
+
+        var (state, replicas) = (world.Meta, world.Scenario.Replicas);
+        var groups = state.DataGroups();
+        Submit(random.Next(6) switch
+        {
+            0 when groups.Length < GroupsMax => new JoinAuto(1, replicas),
+            1 when groups.Length < GroupsMax => new Join([[.. random.Shuffled(state.Nodes.Keys).Take(replicas)]]),
+            2 => new Leave([random.Pick(groups)]),
+            _ => new Move(random.Pick(state.LastConfiguration().Shards).Shard, random.Pick(groups)),
+        });
+    }
+
+    private void ChangeNodes()
+    {
+        var node = random.Pick(world.Nodes);
+        var mayGo = world.Meta.Nodes.ContainsKey(node.Name) && world.Operator.CanSpare(node)
+            && !_open.Any(operation => operation.Body is Drain);
+        if (node.IsGone || Registration.IsDrained(world.Meta, node.Record))
+        {
+            // An old version could join just before the level rises, and the simulator cannot run it above its level.
+            world.Cluster!.Upgrade.Old.Remove(node.Name);
+            node.BeReplaced();
+        }
+        else if (mayGo && random.Chance(60))
+        {
+            if (random.Chance(50) && world.Operator.BearsLossOf(node))
+            {
+                node.BeGone();
+            }
+
+            Submit(new Drain([node.Name]));
+        }
+    }
+
+    private void ReadState()
+    {
+        var (node, committed) = (random.Pick(world.Nodes), world.Meta.Version);
+        node.Cluster?.ReadState(Wait, answer =>
+        {
+            if (answer is MetaConfirmation.Confirmed confirmed)
+            {
+                world.Checks.Meta.Confirmed(node.Name, confirmed.State, committed);
+            }
+        });
+    }
+
+    private void Submit(OperationBody body)
+    {
+        var id = new RequestId(new Guid(++_operations, 1, 1, new byte[8]));
+        _open.Add((id, body));
+        Attempt(id, body);
+    }
+
+    private void Attempt(RequestId id, OperationBody body)
+    {
+        if (!_open.Any(operation => operation.Id == id))
+        {
+            return;
+        }
+
+        var node = random.Pick(world.Nodes);
+        world.Trace.Line("operator", $"submits {id} at {node.Name}: {body}");
+        node.Cluster?.Submit(id, body, Wait, answer => Answered(id, body, node, answer));
+        world.Time.After(Wait + random.UpTo(Wait), () => Attempt(id, body));
+    }
+
+    private void Answered(RequestId id, OperationBody body, SimulatedNode node, OperationAnswer answer)
+    {
+        world.Trace.Line("operator", $"is told of {id} by {node.Name}: {answer}");
+        world.Checks.Meta.Operations.Answered(id, body, answer, world.Meta);
+        if (answer is OperationAnswer.Done or OperationAnswer.Refused)
+        {
+            _open.RemoveAll(operation => operation.Id == id);
+        }
+    }
+}

@@ -1,0 +1,287 @@
+using ShardedKv.Actors.Controller;
+using ShardedKv.Core.Bootstrap;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
+using ShardedKv.Raft;
+using ShardedKv.Simulation.Network;
+using ShardedKv.Simulation.Nodes;
+using ShardedKv.Simulation.Time;
+
+namespace ShardedKv.Simulation.Cluster;
+
+/// <summary>
+/// What the product's node actor is to a node: one process's shell around <see cref="ClusterNode{TAsker}"/> and
+/// <see cref="ClusterEntry"/>. It gives them the same inputs, in the same order.
+/// </summary>
+internal sealed class ClusterShell
+{
+    private static readonly TimeSpan TickInterval = TimeSpan.FromSeconds(1);
+
+    /// <summary>The time between two steps of the controller while something is under way.</summary>
+    private static readonly TimeSpan BusyInterval = TimeSpan.FromMilliseconds(100);
+
+    private static readonly TimeSpan MailDelayMax = TimeSpan.FromMilliseconds(2);
+
+    private readonly World _world;
+    private readonly SimulatedNode _node;
+    private readonly HostedShells _shells;
+    private readonly NodeSetup _setup;
+    private readonly EntryShell _entry;
+    private readonly ClusterNode<Action<object>> _cluster;
+    private TimeSpan _lastMailAt;
+    private bool _directsSoon;
+
+    public ClusterShell(World world, SimulatedNode node, HostedShells shells, NodeSetup setup)
+    {
+        (_world, _node, _shells, _setup) = (world, node, shells, setup);
+        Replicas = shells.Replicas;
+        Links = new NodeLinks(world, node);
+        _entry = new EntryShell(world, node, setup, Links, Enter);
+        _cluster = new ClusterNode<Action<object>>(
+            node.Record,
+            world.Cluster!.Settings,
+            spreadsLeaders: true,
+            () => new RequestId(setup.NewId()),
+            firstQuestion: (long)(setup.Random.NextUInt64() >> 2));
+    }
+
+    public NodeLinks Links { get; }
+
+    public LocalReplicas<ReplicaShell> Replicas { get; }
+
+    /// <summary>The newest state of the meta group that this process follows; null: none.</summary>
+    public MetaState? Meta => _entry.Entry.Meta;
+
+    private LocalReplica<ReplicaShell>? MetaReplica => Replicas.Find(MetaState.MetaGroup);
+
+    public void Begin()
+    {
+        foreach (var first in _setup.BootstrapNodes)
+        {
+            Links.Connect(first);
+        }
+
+        _entry.Tick();
+        if (_node.Directory is { Bootstrap: not null, SavedMeta: { } saved }
+            && MetaStateCodec.Decode(saved) is var kept && _entry.See(kept))
+        {
+            Follow(kept);
+        }
+
+        Every(TickInterval, Tick);
+        Every(NodeLinks.HelloInterval, () => Links.Tick().ToList().ForEach(_entry.Entry.PeerLost));
+    }
+
+    /// <summary>Runs a step a little later and in order, like a message between a node's actors.</summary>
+    public void Post(Action step)
+    {
+        var due = _world.Time.Now + _setup.Random.UpTo(MailDelayMax);
+        _lastMailAt = due > _lastMailAt ? due : _lastMailAt;
+        _world.Time.At(_lastMailAt, _node.OfThisBoot(step));
+    }
+
+    public void Submit(RequestId id, OperationBody operation, TimeSpan wait, Action<OperationAnswer> answered) =>
+        Post(() => Ask(() => _cluster.Ask(answer => answered((OperationAnswer)answer), id, operation, wait)));
+
+    public void ReadState(TimeSpan wait, Action<MetaConfirmation> answered) =>
+        Post(() => Ask(() => _cluster.AskState(answer => answered((MetaConfirmation)answer), wait)));
+
+    public void Confirmed(MetaRead read, MetaState state) =>
+        Ask(() => _cluster.Confirmed(read.Asker, read.Question, state));
+
+    public void Reported(ReplicaReport report)
+    {
+        if (_shells.Reported(report) && report.Group == MetaState.MetaGroup)
+        {
+            Direct();
+        }
+    }
+
+    public void Follow(MetaState meta)
+    {
+        if (!_node.IsUp || !_entry.Entry.Follow(meta))
+        {
+            return;
+        }
+
+        _world.Trace.Line($"{_node.Name}", $"follows state {meta.Version}");
+        _world.Checks.Meta.Followed(_node.Name, meta);
+        Links.Follow(meta, _entry.Entry.Drained is not null);
+        _shells.Follow(meta);
+        foreach (var shell in _shells.Shells)
+        {
+            Post(shell.Learned);
+        }
+
+        Input(() => _cluster.Follow(meta));
+        Direct();
+    }
+
+    public void Receive(NodePacket packet)
+    {
+        if (packet is NodePacket.Hello hello)
+        {
+            if (Links.Hear(hello, isOpen: _entry.Entry.IsOver is null) && !hello.IsClient)
+            {
+                _entry.See(hello.Identity);
+            }
+        }
+        else if (Links.Has(packet.From))
+        {
+            Read(packet);
+        }
+    }
+
+    /// <summary>What this node tells the controller about itself.</summary>
+    public NodeFacts Facts() => new(_node.Name)
+    {
+        Disk = _node.DiskReport,
+        FeatureLevel = _setup.FeatureLevel,
+        Heard = [.. Links.There.Select(peer => KeyValuePair.Create(peer, _world.NodeOf(peer).Record.Address))],
+        Replicas = [.. ReplicaRows.Of(Replicas).Select(ReplicaRows.FactsOf)],
+    };
+
+    private void Read(NodePacket packet)
+    {
+        switch (packet)
+        {
+            case NodePacket.Bootstrap bootstrap:
+                _entry.Receive(bootstrap);
+                break;
+            case NodePacket.Meta message:
+                Input(() => _cluster.Receive(message.From, message.Kind, message.Body));
+                break;
+            case NodePacket.AskReport:
+                Links.Send(packet.From, new NodePacket.Report(Facts()));
+                break;
+            case NodePacket.Report report:
+                _cluster.Heard(report.Facts);
+                break;
+            case NodePacket.HandOver order:
+                Tell(order.Move.Group, shell => shell.HandOver(order.Move.To));
+                break;
+            default:
+                throw new InvalidOperationException($"no case for {packet.GetType().Name}");
+        }
+    }
+
+    private void Enter(BootstrapRecord record)
+    {
+        Links.Enter(record);
+        _shells.Enter(record);
+    }
+
+    private void Tick()
+    {
+        _entry.Tick();
+        Input(_cluster.Tick);
+        Direct();
+        if (_node.IsUp && Meta is { } meta)
+        {
+            Links.Follow(meta, _entry.Entry.Drained is not null);
+        }
+    }
+
+    private void Direct() => Ask(() => _cluster.Direct(Facts));
+
+    /// <summary>An input after which somebody may be waiting.</summary>
+    private void Ask(Action input)
+    {
+        Input(input);
+        if (_cluster.IsBusy && !_directsSoon)
+        {
+            _directsSoon = true;
+            After(BusyInterval, () =>
+            {
+                _directsSoon = false;
+                Direct();
+            });
+        }
+    }
+
+    /// <summary>The process may die before any effect.</summary>
+    private void Input(Action input)
+    {
+        if (!_node.IsUp)
+        {
+            return;
+        }
+
+        _cluster.See(new ClusterView(
+            _node.Clock.Now,
+            Links.There,
+            [.. Links.All],
+            Links.Clients,
+            MetaReplica?.AsMetaReplica(),
+            _node.Directory.Bootstrap));
+        input();
+        while (_cluster.TryNextEffect(out var effect) && _node.Lives())
+        {
+            _world.Time.Step();
+            CarryOut(effect);
+        }
+    }
+
+    private void CarryOut(ClusterEffect effect)
+    {
+        switch (effect)
+        {
+            case ClusterEffect.Tell tell:
+                Links.Send(tell.To, new NodePacket.Meta(_node.Name, tell.Kind, tell.Body));
+                break;
+            case ClusterEffect.Propose propose:
+                _world.Trace.Line($"{_node.Name}", $"proposes {MetaCommandCodec.Decode(propose.Command)}");
+                var command = RollingUpgrade.AsWrittenAt(_setup.FeatureLevel, propose.Command);
+                Tell(MetaState.MetaGroup, shell => shell.Propose(command));
+                break;
+            case ClusterEffect.Confirm confirm:
+                Tell(MetaState.MetaGroup, shell => shell.Confirm(new MetaRead(confirm.Asker, confirm.Question)));
+                break;
+            case ClusterEffect.Adopt adopt:
+                if (_entry.See(adopt.State) && _entry.Keep(adopt.Bytes))
+                {
+                    Follow(adopt.State);
+                }
+
+                break;
+            case ClusterEffect.AskReports:
+                Links.There.ToList().ForEach(peer => Links.Send(peer, new NodePacket.AskReport(_node.Name)));
+                break;
+            case ClusterEffect.HandOver order when order.From == _node.Name:
+                Tell(order.Move.Group, shell => shell.HandOver(order.Move.To));
+                break;
+            case ClusterEffect.HandOver order:
+                Links.Send(order.From, new NodePacket.HandOver(_node.Name, order.Move));
+                break;
+            case ClusterEffect.AnswerOperation<Action<object>> answer:
+                answer.Asker(answer.Answer);
+                break;
+            case ClusterEffect.AnswerState<Action<object>> answer:
+                answer.Asker(answer.Answer);
+                break;
+            default:
+                throw new InvalidOperationException($"no case for {effect.GetType().Name}");
+        }
+    }
+
+    /// <summary>Does nothing if the group's replica on this node is down.</summary>
+    private void Tell(GroupId group, Action<ReplicaShell> message)
+    {
+        if (Replicas.Find(group)?.Actor is { } shell)
+        {
+            Post(() => message(shell));
+        }
+    }
+
+    private void After(TimeSpan delay, Action step) =>
+        _world.Time.After(_node.Clock.True(delay), _node.OfThisBoot(step));
+
+    private void Every(TimeSpan interval, Action step) => After(interval, () =>
+    {
+        Every(interval, step);
+        step();
+    });
+}

@@ -1,0 +1,149 @@
+using ShardedKv.Core.Bootstrap;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Nodes;
+using ShardedKv.Simulation.Network;
+using ShardedKv.Simulation.Nodes;
+
+namespace ShardedKv.Simulation.Cluster;
+
+/// <summary>
+/// The links of one process. As in the product, it only talks to the bootstrap nodes, to the nodes that the meta group
+/// names, and to newcomers that <see cref="PeerRules"/> lets in. A link is up while hellos arrive.
+/// </summary>
+internal sealed class NodeLinks(World world, SimulatedNode node)
+{
+    public static readonly TimeSpan HelloInterval = TimeSpan.FromMilliseconds(500);
+
+    private static readonly TimeSpan SilenceMax = 3 * HelloInterval;
+
+    private readonly SortedDictionary<NodeName, Link> _links = [];
+    private ClusterId? _cluster = node.Directory.Bootstrap?.Cluster;
+
+    /// <summary>The nodes whose link is up.</summary>
+    public IReadOnlyList<NodeName> There => Where(link => link is { IsUp: true, IsClient: false });
+
+    /// <summary>The client nodes whose link is up.</summary>
+    public IReadOnlyList<NodeName> Clients => Where(link => link is { IsUp: true, IsClient: true });
+
+    public IReadOnlyCollection<NodeName> All => _links.Keys;
+
+    public bool Has(NodeName peer) => _links.ContainsKey(peer);
+
+    /// <summary>Whether the replicas of this incarnation of the peer are heard.</summary>
+    public bool Trusts(NodeName peer, IncarnationId incarnation) =>
+        _links.TryGetValue(peer, out var link) && (link.Expected ?? incarnation) == incarnation;
+
+    public void Connect(NodeName peer, IncarnationId? expected = null)
+    {
+        if (peer == node.Name)
+        {
+            return;
+        }
+
+        if (_links.TryAdd(peer, new Link { HeardAt = world.Time.Now }))
+        {
+            Greet(peer);
+        }
+
+        _links[peer].Expected = expected ?? _links[peer].Expected;
+    }
+
+    public void Enter(BootstrapRecord record)
+    {
+        _cluster = record.Cluster;
+        foreach (var member in record.Members.Where(member => Has(member.Name)))
+        {
+            _links[member.Name].Expected = member.Incarnation;
+        }
+
+        GreetAll();
+    }
+
+    public void Follow(MetaState meta, bool isDrained)
+    {
+        foreach (var peer in meta.Nodes.Values)
+        {
+            Connect(peer.Name, peer.Incarnation);
+        }
+
+        foreach (var peer in PeerRules.Over(meta, All, Where(link => !link.IsUp && IsSilent(link)), isDrained))
+        {
+            _links.Remove(peer);
+        }
+    }
+
+    /// <param name="isOpen">False if this node accepts no new links.</param>
+    /// <returns>False if the hello is ignored.</returns>
+    public bool Hear(NodePacket.Hello hello, bool isOpen)
+    {
+        if (!_links.TryGetValue(hello.From, out var link))
+        {
+            if (!isOpen || !PeerRules.Concerns(_cluster, isClient: false, hello.Identity.Cluster))
+            {
+                return false;
+            }
+
+            _links.Add(hello.From, link = new Link { IsClient = hello.IsClient });
+        }
+
+        if (!link.IsUp)
+        {
+            Greet(hello.From);
+        }
+
+        (link.IsUp, link.HeardAt) = (true, world.Time.Now);
+        return true;
+    }
+
+    /// <summary>Called once in each <see cref="HelloInterval"/>.</summary>
+    /// <returns>The peers whose link has just gone down.</returns>
+    public IReadOnlyList<NodeName> Tick()
+    {
+        GreetAll();
+        var lost = Where(link => link.IsUp && IsSilent(link));
+        foreach (var peer in lost)
+        {
+            _links[peer].IsUp = false;
+        }
+
+        return lost;
+    }
+
+    /// <summary>Drops the packet if there is no link to the peer.</summary>
+    public void Send(NodeName peer, NodePacket packet)
+    {
+        if (Has(peer))
+        {
+            world.Cluster!.Send(peer, packet);
+        }
+    }
+
+    private void GreetAll()
+    {
+        foreach (var peer in All)
+        {
+            Greet(peer);
+        }
+    }
+
+    private void Greet(NodeName peer) =>
+        Send(peer, new NodePacket.Hello(new NodeHello(node.Record, _cluster), IsClient: false));
+
+    private bool IsSilent(Link link) => world.Time.Now - link.HeardAt > SilenceMax;
+
+    private NodeName[] Where(Func<Link, bool> condition) =>
+        [.. _links.Where(link => condition(link.Value)).Select(link => link.Key)];
+
+    private sealed class Link
+    {
+        public bool IsClient { get; init; }
+
+        public bool IsUp { get; set; }
+
+        public TimeSpan HeardAt { get; set; }
+
+        /// <summary>The incarnation that the cluster knows; null: it does not know the peer.</summary>
+        public IncarnationId? Expected { get; set; }
+    }
+}

@@ -1,0 +1,14 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Simulation.Cluster;
+
+/// <summary>What one process is started with.</summary>
+/// <param name="BootstrapNodes">As in the node's settings.</param>
+/// <param name="FeatureLevel">The highest level that the node's version supports.</param>
+/// <param name="Random">The process's own source of chance.</param>
+internal sealed record NodeSetup(ImmutableArray<NodeName> BootstrapNodes, int FeatureLevel, SeededRandom Random)
+{
+    public Guid NewId() => new([.. BitConverter.GetBytes(Random.NextUInt64()), .. new byte[8]]);
+}

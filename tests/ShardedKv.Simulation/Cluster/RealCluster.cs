@@ -1,0 +1,202 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Bootstrap;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
+using ShardedKv.Raft;
+using ShardedKv.Simulation.Checks;
+using ShardedKv.Simulation.Faults;
+using ShardedKv.Simulation.Network;
+using ShardedKv.Simulation.Nodes;
+using ShardedKv.Simulation.Scenarios;
+
+namespace ShardedKv.Simulation.Cluster;
+
+/// <summary>What a world has in place of the stand-in when its nodes run the meta group themselves.</summary>
+internal sealed class RealCluster
+{
+    /// <summary>How long faults may hold up the founding.</summary>
+    private static readonly TimeSpan FoundingFaultsMax = TimeSpan.FromSeconds(5);
+
+    /// <summary>How long the founding may take without faults.</summary>
+    private static readonly TimeSpan FoundingMax = TimeSpan.FromSeconds(60);
+
+    private readonly World _world;
+    private readonly ClusterProfile _profile;
+    private readonly ClusterOperator _operator;
+    private readonly ImmutableArray<NodeName> _founders;
+    private readonly Dictionary<NodeName, ImmutableArray<NodeName>> _bootstrapNodes = [];
+    private readonly Dictionary<NodeName, int> _endpoints;
+    private int _processes;
+
+    public RealCluster(World world, ClusterProfile profile)
+    {
+        (_world, _profile) = (world, profile);
+        var (scenario, members) = (world.Scenario, world.Scenario.Members!);
+        _founders = [.. world.Nodes.Take(scenario.Replicas).Select(node => node.Name)];
+        _operator = new ClusterOperator(world, profile, world.Source("cluster operator"));
+        Upgrade = new RollingUpgrade(world, world.Source("upgrade"));
+        world.Checks.Meta.OldNodes = Upgrade.Old;
+        Settings = new DirectorSettings(
+            new BootstrapRecord(default, []), "", scenario.Shards, scenario.Groups, scenario.Replicas, scenario.Limits)
+        {
+            PlanTimeLimit = profile.PlanTimeLimit,
+            ReplaceAfter = members.ReplaceAfter,
+            AwayAfter = TimeSpan.FromSeconds(1),
+            SettledAfter = TimeSpan.FromSeconds(1),
+            GroupsAuto = members.Even,
+        };
+        Clients =
+        [
+            .. world.Regions.Select((region, number) =>
+                new ClientNode(world, new NodeName($"c{number + 1}"), region, world.Source($"client node {number}"))),
+        ];
+        _endpoints = world.Nodes.Select(node => node.Name).Concat(Clients.Select(client => client.Name))
+            .Index().ToDictionary(endpoint => endpoint.Item, endpoint => endpoint.Index);
+    }
+
+    public DirectorSettings Settings { get; }
+
+    public RollingUpgrade Upgrade { get; }
+
+    /// <summary>One for each region.</summary>
+    public IReadOnlyList<ClientNode> Clients { get; }
+
+    public long PacketsSent { get; private set; }
+
+    public MetaState Committed => State ?? throw new InvalidOperationException("the cluster is not founded yet");
+
+    public IReadOnlyList<GroupId> Groups => State is null ? [MetaState.MetaGroup] : [.. State.Placements.Keys];
+
+    /// <summary>
+    /// Whether one more disk may be lost. The controller can form a group on a node that is lost without its
+    /// knowledge, and a group on two such nodes would never have a quorum.
+    /// </summary>
+    public bool BearsLoss => State is { Configurations.IsEmpty: false } state && _world.Nodes.All(node =>
+        state.Nodes.TryGetValue(node.Name, out var known)
+            ? known.Incarnation == node.Directory.Incarnation && node.Directory.Bootstrap is not null
+            : node.IsGone || Registration.IsDrained(state, node.Record));
+
+    private MetaState? State => _world.Checks.Meta.State;
+
+    private bool IsFounded => Clients.All(client => client.Meta is { Configurations.IsEmpty: false });
+
+    /// <summary>Runs the world until the cluster is founded, and starts its operator.</summary>
+    /// <exception cref="PropertyViolation">The nodes do not found a cluster.</exception>
+    public void Begin()
+    {
+        foreach (var client in Clients)
+        {
+            client.Begin();
+        }
+
+        var nemesis = new Nemesis(_world, _world.Source("founding nemesis"));
+        if (_profile.FoundsUnderFaults)
+        {
+            nemesis.Begin();
+        }
+
+        _world.Time.RunUntil(_world.Time.Now + FoundingFaultsMax, () => IsFounded);
+        nemesis.End();
+        _world.SetCalm(true);
+        if (!IsFounded && !_world.Time.RunUntil(_world.Time.Now + FoundingMax, () => IsFounded))
+        {
+            throw new PropertyViolation(Property.Liveness, "the cluster does not get its first configuration");
+        }
+
+        _world.SetCalm(false);
+        _world.Trace.Line("world", "the cluster is founded");
+        _operator.Begin();
+    }
+
+    public void Send(NodeName to, NodePacket packet)
+    {
+        PacketsSent++;
+        _world.Network.Send(_endpoints[packet.From], _endpoints[to], packet);
+    }
+
+    public NodeSetup SetupOf(SimulatedNode node)
+    {
+        if (node.Directory.Bootstrap is null)
+        {
+            _bootstrapNodes[node.Name] = BootstrapNodesFor(node);
+        }
+
+        return new NodeSetup(
+            _bootstrapNodes[node.Name], Upgrade.LevelOf(node), _world.Source($"process {++_processes}"));
+    }
+
+    /// <returns>What has yet to happen after the faults; null: nothing.</returns>
+    public string? Missing()
+    {
+        var state = Committed;
+        if (state.Operations.FirstOrDefault(operation => operation.IsPending) is { } pending)
+        {
+            return $"{pending.Body} is pending";
+        }
+
+        if (state.FeatureLevel < FeatureLevels.Known)
+        {
+            return $"the feature level is still {state.FeatureLevel}";
+        }
+
+        if (!state.Left.IsEmpty)
+        {
+            return $"{string.Join(", ", state.Left.Keys)} have left and are not dissolved";
+        }
+
+        if (Clients.FirstOrDefault(client => client.Meta!.Version < state.Version) is { } behind)
+        {
+            return $"{behind.Name} follows {behind.Meta} instead of {state}";
+        }
+
+        return _operator.Missing()
+            ?? _world.Nodes.Where(node => !node.IsGone).Select(MissingAt).FirstOrDefault(text => text is not null)
+            ?? NextStep(state);
+    }
+
+    /// <summary>An operator gives an empty node other bootstrap nodes once the founders begin to leave.</summary>
+    private ImmutableArray<NodeName> BootstrapNodesFor(SimulatedNode node)
+    {
+        ImmutableArray<NodeName> members =
+            [.. (State?.Nodes.Keys ?? _founders).Where(name => name != node.Name && !_world.NodeOf(name).IsGone)];
+        return members.Count(_founders.Contains) >= 2 ? _founders : members;
+    }
+
+    private string? MissingAt(SimulatedNode node)
+    {
+        var state = Committed;
+        var isDrained = Registration.IsDrained(state, node.Record);
+        if (!isDrained && (Registration.IsDue(state, node.Record) || node.Directory.Bootstrap is null))
+        {
+            return $"{node.Name} has not joined";
+        }
+
+        if (!isDrained && node.Meta?.Version != state.Version)
+        {
+            return $"{node.Name} follows {node.Meta} instead of {state}";
+        }
+
+        var unplaced = node.Directory.Replicas.FirstOrDefault(disk =>
+            state.Placements.GetValueOrDefault(disk.Group)?.Find(disk.Replica) is null);
+        return unplaced is null ? null : $"{node.Name} keeps {unplaced}, which is not placed";
+    }
+
+    /// <summary>What a controller would do that had fresh reports from all nodes.</summary>
+    private string? NextStep(MetaState state)
+    {
+        SimulatedNode[] running = [.. _world.Nodes.Where(node => node.IsUp)];
+        var controller = new ClusterController(running[0].Name, Settings, spreadsLeaders: true);
+        controller.Look(default, new Term(1), state, running.Select(node => node.Name));
+        foreach (var node in running)
+        {
+            controller.Heard(node.Cluster!.Facts());
+        }
+
+        var (settings, facts) = (Settings with { Holder = state.EpochHolder }, controller.Facts(state));
+        var step = (object?)ControllerDirector.Next(state, settings, facts)
+            ?? LeaderSpread.Next(state, settings, facts);
+        return step is null ? null : $"{step} is to be done";
+    }
+}

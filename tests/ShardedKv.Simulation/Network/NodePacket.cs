@@ -1,0 +1,22 @@
+using ShardedKv.Core.Bootstrap;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
+
+namespace ShardedKv.Simulation.Network;
+
+/// <summary>A packet for a node itself or for a client node, where the meta group is real. Closed.</summary>
+internal abstract record NodePacket(NodeName From) : Packet(Group: null)
+{
+    /// <summary>Keeps a link up.</summary>
+    public sealed record Hello(NodeHello Identity, bool IsClient) : NodePacket(Identity.Node.Name);
+
+    public sealed record Bootstrap(NodeName From, ReadOnlyMemory<byte> Record) : NodePacket(From);
+
+    public sealed record Meta(NodeName From, ClusterMessageKind Kind, ReadOnlyMemory<byte> Body) : NodePacket(From);
+
+    public sealed record AskReport(NodeName From) : NodePacket(From);
+
+    public sealed record Report(NodeFacts Facts) : NodePacket(Facts.Node);
+
+    public sealed record HandOver(NodeName From, LeaderMove Move) : NodePacket(From);
+}
