@@ -11,7 +11,6 @@ using ShardedKv.Core.Failures;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Nodes;
 using ShardedKv.Core.Replicas;
-using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ReplicaRecovery = ShardedKv.Core.Life.Recovery;
 
@@ -27,7 +26,6 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private readonly ReplicaSpec _spec;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly ReplicaRecovery _recovery;
-    private readonly LateHeartbeats _heartbeats;
 
     // From when the store is open on.
     private StoreOpened _opened = null!;
@@ -44,8 +42,6 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         JournalPluginId = spec.Settings.JournalPluginId;
         SnapshotPluginId = "akka.persistence.no-snapshot-store";
         _recovery = new ReplicaRecovery(spec.Replica, spec.Initial);
-        _heartbeats = new LateHeartbeats(
-            (long)spec.Settings.TickInterval.TotalMilliseconds * spec.Settings.Raft.HeartbeatTicks);
         var (self, node) = (Self, Context.Parent);
         Context.ActorOf(Props.Create(() => new StoreActor(spec, self, node)).OnDiskThreads(), "store");
     }
@@ -85,8 +81,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         }
 
         // Before any input: bounded reads are judged by it, and this process may have stood still since its last tick.
-        var now = _spec.Clock.Now;
-        _replica.TimeIs(now);
+        _replica.TimeIs(_spec.Clock.Now);
         switch (message)
         {
             case Requests requests:
@@ -96,11 +91,6 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _work.Traces.Received(messages.Traced);
                 foreach (var item in messages.Items)
                 {
-                    if (item is AppendEntries)
-                    {
-                        _heartbeats.Heard(item.Term, now);
-                    }
-
                     _replica.Receive(item);
                 }
 
@@ -116,11 +106,6 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 if (tick == Tick.Instance)
                 {
                     _backupTicks?.TimerHasTicked();
-                }
-
-                if (_heartbeats.SkipsTick(now) && _replica.Status is { Role: ReplicaRole.Follower, Leader: not null })
-                {
-                    break;
                 }
 
                 _replica.LocatedAt(_spec.ReplicaLocations.Nodes);

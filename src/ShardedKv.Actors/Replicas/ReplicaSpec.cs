@@ -43,6 +43,7 @@ internal sealed record ReplicaSpec(
     public static GroupReplicaOptions OptionsOf(ShardedKvSettings settings) => new()
     {
         TickInterval = settings.TickInterval,
+        HeartbeatInterval = settings.TickInterval * settings.Raft.HeartbeatTicks,
         LagMax = settings.Raft.AppendEntriesMax,
         HandOffs = settings.HandOff,
     };

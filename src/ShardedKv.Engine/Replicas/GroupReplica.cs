@@ -6,6 +6,7 @@ using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Replicas;
@@ -26,6 +27,7 @@ internal sealed class GroupReplica<TOrigin>
     private readonly TimeKeeping timeKeeping;
     private readonly ConfigurationFollower configurations = new();
     private readonly MemberChanges members;
+    private readonly LateHeartbeats? heartbeats;
     private readonly GroupHandOffs<TOrigin> handOffs;
     private readonly CatchUp catchUp = new();
     private readonly ExpirySweep expired = new();
@@ -50,6 +52,7 @@ internal sealed class GroupReplica<TOrigin>
         locked = new LockedWrites<TOrigin>(requests.Write, requests.Refuse);
         timeKeeping = new TimeKeeping(options.TickInterval);
         members = new MemberChanges(life, options.LagMax);
+        heartbeats = options.HeartbeatInterval is { } interval ? new((long)interval.TotalMilliseconds) : null;
         handOffs = new GroupHandOffs<TOrigin>(life, options);
     }
 
@@ -93,10 +96,15 @@ internal sealed class GroupReplica<TOrigin>
 
     /// <param name="applied">The log time that the store's newest applied entry left.</param>
     /// <param name="firstExpiry">When the first key expires, as that entry left it; null: none does.</param>
-    /// <returns>False: it comes too soon after the last one, and does not count.</returns>
+    /// <returns>False if the tick comes too soon after the last, or <see cref="LateHeartbeats"/> skips it.</returns>
     /// <remarks>A process that was busy elsewhere finds several ticks at once. Counted, they would end an election timeout while the leader's messages still wait behind them.</remarks>
     public bool Tick(LogTime applied, LogTime? firstExpiry = null)
     {
+        if (heartbeats?.SkipsTick(now) == true && life.Status is { Role: ReplicaRole.Follower, Leader: not null })
+        {
+            return false;
+        }
+
         if (tickedAt is { } last && now.Milliseconds - last.Milliseconds < options.TickInterval.TotalMilliseconds / 2)
         {
             return false;
@@ -195,7 +203,15 @@ internal sealed class GroupReplica<TOrigin>
     public void NodeSuspected(ReplicaId suspect) => life.NodeSuspected(suspect);
 
     /// <summary>From another replica of the group.</summary>
-    public void Receive(Message message) => life.Receive(message);
+    public void Receive(Message message)
+    {
+        if (message is AppendEntries)
+        {
+            heartbeats?.Heard(message.Term, now);
+        }
+
+        life.Receive(message);
+    }
 
     /// <summary>The oldest write that is out is durable.</summary>
     public void JournalWritten(PersistToken token) => life.JournalWritten(token);

@@ -8,6 +8,9 @@ internal sealed record GroupReplicaOptions
     /// <summary>Time between two ticks.</summary>
     public required TimeSpan TickInterval { get; init; }
 
+    /// <summary>Time between two heartbeats. Null: a follower does not wait longer after late ones.</summary>
+    public TimeSpan? HeartbeatInterval { get; init; }
+
     /// <summary>Entries that a replica may lack and still count as caught up.</summary>
     public required int LagMax { get; init; }
 

@@ -1,4 +1,5 @@
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Tests.Life;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Replicas;
@@ -39,6 +40,20 @@ public sealed class LateHeartbeatsTests
         Hear(2, after: 900);
 
         Assert.Equal(500, MillisecondsOf(ticks: 25));
+    }
+
+    [Theory, InlineData(100, 3), InlineData(450, 1)]
+    public void A_replica_whose_leader_is_silent_counts_fewer_ticks_after_a_late_heartbeat(int gap, int counted)
+    {
+        var follower = new ReplicaUnderTest(leads: false);
+        follower.Replica.Receive(LifeUnderTest.Append(1, LogPosition.Zero, 0));
+        follower.Pass(gap);
+        follower.Replica.Receive(LifeUnderTest.Append(1, LogPosition.Zero, 0));
+        follower.Pass(100);
+
+        bool[] ticks = [follower.Tick(), follower.Tick(), follower.Tick()];
+
+        Assert.Equal(counted, ticks.Count(counts => counts));
     }
 
     private void Hear(long term, long after) => _heartbeats.Heard(new Term(term), new MonotonicTime(_now += after));

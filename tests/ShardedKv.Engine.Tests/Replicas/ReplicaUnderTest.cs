@@ -25,6 +25,7 @@ internal sealed class ReplicaUnderTest
         Replica = new GroupReplica<string>(Group, Life, null, new GroupReplicaOptions
         {
             TickInterval = TimeSpan.FromMilliseconds(20),
+            HeartbeatInterval = TimeSpan.FromMilliseconds(100),
             LagMax = 10,
             HandOffs = new HandOffOptions(),
         });

@@ -42,6 +42,9 @@ internal sealed class ReplicaContext
         Replica = new GroupReplica<Caller>(disk.Group, Life, Shards?.HandOffs, new GroupReplicaOptions
         {
             TickInterval = world.Scenario.Tick,
+
+            // The found seeds of the other worlds depend on elections that no late heartbeat delays.
+            HeartbeatInterval = node.Cluster is null ? null : world.Scenario.Tick * world.Scenario.Raft.HeartbeatTicks,
             LagMax = world.Scenario.Raft.AppendEntriesMax,
             HandOffs = world.Scenario.HandOffs,
             CopyPatience = TimeSpan.FromSeconds(5),
