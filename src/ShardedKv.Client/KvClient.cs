@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Client.Http;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
@@ -74,7 +75,9 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
         {
             // The nodes look for the next rows while these are read here.
             var answer = await (asked ?? SendAsync(scan)).ConfigureAwait(false);
-            var next = answer is NodeAnswer.Answered { IsSuccess: true, Body: var body } ? ScanExchange.NextOf(body.Span) : null;
+            var next = answer is NodeAnswer.Answered { IsSuccess: true, Body: var body }
+                ? ListingReader.NextOf(body.Span)
+                : null;
             asked = next is null ? null : SendAsync(scan with { After = next });
             var reply = KvExchange.Read(scan, answer).Reply;
             if (reply is not Scanned part)
@@ -96,7 +99,10 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
         }
 
         Task<NodeAnswer> SendAsync(Scan request) => _cluster.SendAsync(
-            KvExchange.Of(request).With("Session-Token", with?.SessionToken ?? KvExchange.TokenOf(request)) with { IsRepeatable = true }, options.Timeout, cancellation);
+            (KvExchange.Of(request) with { IsRepeatable = true })
+                .With(StoreHeaders.SessionToken, with?.SessionToken ?? KvExchange.TokenOf(request)),
+            options.Timeout,
+            cancellation);
     }
 
     /// <summary>
@@ -133,7 +139,9 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
 
     private async Task<KvAnswer> WithinAsync(TimeSpan timeout, KvRequest request, AskOptions? with, CancellationToken cancellation)
     {
-        var sent = KvExchange.Of(request).With("Session-Token", with?.SessionToken ?? KvExchange.TokenOf(request)).With("Lock-Token", request.Holding?.ToString());
+        var sent = KvExchange.Of(request)
+            .With(StoreHeaders.SessionToken, with?.SessionToken ?? KvExchange.TokenOf(request))
+            .With(StoreHeaders.LockToken, request.Holding?.ToString());
         if (request is not KvWrite write)
         {
             return KvExchange.Read(request, await _cluster.SendAsync(sent with { IsRepeatable = true }, timeout, cancellation).ConfigureAwait(false));
@@ -143,14 +151,15 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
         var key = given ?? Guid.NewGuid().ToString("n");
         try
         {
-            var named = sent.With("Idempotency-Key", key) with { IsRepeatable = true };
+            var named = sent.With(StoreHeaders.IdempotencyKey, key) with { IsRepeatable = true };
             if (given is not null)
             {
                 return KvExchange.Read(request, await _cluster.SendAsync(named, timeout, cancellation).ConfigureAwait(false)) with { IdempotencyKey = given };
             }
 
             using var number = _numbers.Take();
-            var answer = await _cluster.SendAsync(named.With("Write-Number", number.ToString()), timeout, cancellation).ConfigureAwait(false);
+            var numbered = named.With(StoreHeaders.WriteNumber, number.ToString());
+            var answer = await _cluster.SendAsync(numbered, timeout, cancellation).ConfigureAwait(false);
             if (answer is NodeAnswer.Answered { Status: 501 })
             {
                 // A cluster whose nodes do not all know of such keys yet is asked once without.

@@ -1,6 +1,5 @@
-using System.Buffers.Text;
 using System.Text;
-using System.Text.Json;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
@@ -16,11 +15,6 @@ namespace ShardedKv.Client;
 /// <param name="Detail">What was wrong with this request, and what to do.</param>
 public sealed record ProblemDocument(int Status, string Name, string Title, string Detail)
 {
-    private const string TypePrefix = "urn:sharded-kv:problem:";
-
-    /// <summary>Leaves a detail as it is that a node has shortened already.</summary>
-    private const int DetailCharactersMax = 2 * QuotedText.MessageCharactersMax;
-
     /// <summary>After a failed condition, the key's current revision, or null if the key does not exist.</summary>
     public long? Revision { get; init; }
 
@@ -41,36 +35,18 @@ public sealed record ProblemDocument(int Status, string Name, string Title, stri
     /// <summary>Returns the title and the detail on one line.</summary>
     public override string ToString() => Detail.Length == 0 ? Title : $"{Title}: {Detail}";
 
-    internal static ProblemDocument Read(int status, ReadOnlyMemory<byte> body)
-    {
-        try
-        {
-            using var document = JsonDocument.Parse(body);
-            var root = document.RootElement;
-            var type = root.GetProperty("type").GetString() ?? "";
-            if (!type.StartsWith(TypePrefix, StringComparison.Ordinal))
-            {
-                return OfForeign(status, body.Span);
-            }
+    /// <summary>True if it is one of the store's problems, but this version of the client does not know it.</summary>
+    internal bool IsUnknown => Name.Length > 0 && ProblemTypes.Find(Status, Name) is null;
 
-            return new ProblemDocument(
-                status,
-                type[TypePrefix.Length..],
-                QuotedText.Excerpt(root.GetProperty("title").GetString() ?? ""),
-                QuotedText.Excerpt(root.GetProperty("detail").GetString() ?? "", DetailCharactersMax))
-            {
-                Revision = root.TryGetProperty("revision", out var revision) ? revision.GetInt64() : null,
-                Key = TransactionExchange.ReadKey(root, "key"),
-                Value = root.TryGetProperty("value64", out var value) ? (ReadOnlyMemory<byte>?)Base64Url.DecodeFromChars(value.GetString()) : null,
-            };
-        }
-        catch (Exception failure) when (failure is JsonException or KeyNotFoundException or InvalidOperationException or FormatException)
+    internal static ProblemDocument Of(ReceivedProblem problem) =>
+        new(problem.Status, problem.Name, problem.Title, problem.Detail)
         {
-            return OfForeign(status, body.Span);
-        }
-    }
+            Revision = problem.Current?.Revision.Value,
+            Value = problem.Current?.Value,
+            Key = problem.Key,
+        };
 
-    private static ProblemDocument OfForeign(int status, ReadOnlySpan<byte> body)
+    internal static ProblemDocument OfForeign(int status, ReadOnlySpan<byte> body)
     {
         var meaning = status switch
         {

@@ -89,6 +89,35 @@ public class ForeignAnswerTests
         Assert.StartsWith("status 401: The server requires credentials", refused.Detail, StringComparison.Ordinal);
     }
 
+    /// <summary>Such as a problem that a later version has added, or a known name with another status.</summary>
+    [Theory, InlineData(409, "frozen"), InlineData(412, "frozen"), InlineData(410, "not-found")]
+    public async Task An_unknown_problem_of_the_store_is_reported_as_unknown(int status, string name)
+    {
+        await using var server = await StartAsync(status, ProblemOf(name));
+        using var client = new KvClient(new KvClientOptions([server.Address]));
+
+        var (read, write) = (await client.AskAsync(new Get(K)), await client.AskAsync(Write));
+
+        var reason = $"the node responded with {status} '{name}', which this client does not know; "
+            + "upgrade the client. The node says: Ask later.";
+        Assert.Equal(new Unavailable(reason), read.Reply);
+        Assert.Equal(new OutcomeUnknown(reason), write.Reply);
+        Assert.Equal(name, write.Problem?.Name);
+    }
+
+    [Fact]
+    public async Task A_write_whose_body_stalled_is_sent_to_the_next_node()
+    {
+        await using var stalled = await StartAsync(408, ProblemOf("body-stalled"));
+        await using var next = await AnyServer.StartAsync(AnyServer.ValueAsync);
+        using var client = new KvClient(new KvClientOptions([stalled.Address, next.Address]));
+
+        Assert.Equal(new Done(new Revision(7)), (await client.AskAsync(Write)).Reply);
+    }
+
+    private static string ProblemOf(string name) =>
+        $$"""{"type":"urn:sharded-kv:problem:{{name}}","title":"Refused","detail":"Ask later."}""";
+
     private static Task<AnyServer> StartAsync(int status, string body) => AnyServer.StartAsync(context =>
     {
         context.Response.StatusCode = status;

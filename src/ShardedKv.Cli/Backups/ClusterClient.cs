@@ -4,6 +4,7 @@ using System.Text.Json;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
@@ -29,7 +30,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     /// <exception cref="TransferException">No node can be reached, which is said at once; or none knows it for longer than the patience lasts.</exception>
     public async Task<ConfigurationDocument> ConfigurationAsync(CancellationToken cancellation)
     {
-        var request = new NodeRequest(HttpMethod.Get, "/v1/configuration");
+        var request = NodeRequest.To(ClusterRoutes.Configuration);
         if (await _cluster.SendAsync(request, patience, cancellation).ConfigureAwait(false) is not NodeAnswer.Answered and var failure)
         {
             throw new TransferException(ExitCode.Unavailable, "no node can be reached: " + failure.Words);
@@ -51,7 +52,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     /// <exception cref="TransferException">No node gives it, for longer than the patience lasts.</exception>
     public Task<T> ExportAsync<T>(int shard, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
-        var target = string.Create(CultureInfo.InvariantCulture, $"/v1/shards/{shard}/export");
+        var target = ClusterRoutes.Export.PathWith(shard.ToString(CultureInfo.InvariantCulture));
         return AskAsync(
             $"shard {shard}",
             shard,
@@ -68,7 +69,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     /// <exception cref="TransferException">It is refused, or no node takes it for longer than the patience lasts.</exception>
     public Task<long> RestoreAsync(Restore part, CancellationToken cancellation)
     {
-        var target = string.Create(CultureInfo.InvariantCulture, $"/v1/shards/{part.Shard.Value}/restore");
+        var target = ClusterRoutes.Restore.PathWith(part.Shard.Value.ToString(CultureInfo.InvariantCulture));
         var request = new NodeRequest(HttpMethod.Post, target, RestoreCodec.Encode(part));
         return AskAsync<long>(
             $"shard {part.Shard.Value}",
@@ -81,8 +82,8 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
                     return Refused<long>(answer, target);
                 }
 
-                using var document = JsonDocument.Parse(taken.Body);
-                return new Verdict<long>.Settled(document.RootElement.GetProperty("rows").GetInt64());
+                var progress = JsonSerializer.Deserialize(taken.Body.Span, ContractJson.Types.RestoredDocument);
+                return new Verdict<long>.Settled(progress!.Rows);
             },
             cancellation);
     }

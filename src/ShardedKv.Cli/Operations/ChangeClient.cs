@@ -1,5 +1,6 @@
 using System.Globalization;
 using ShardedKv.Client.Http;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Meta;
 using ShardedKv.Node.Http;
 
@@ -25,8 +26,9 @@ internal sealed class ChangeClient(ClusterHttp cluster)
     public async Task<OperationDocument> RunAsync(OperationBody body, string key, TimeSpan patience, CancellationToken cancellation)
     {
         var known = Known.NotSent;
-        var request = new NodeRequest(HttpMethod.Post, $"/v1/controller/{OperationBodyJson.KindOf(body)}", OperationBodyJson.Write(body)) { TakesTimeout = true }
-            .With("Idempotency-Key", key);
+        var route = ClusterRoutes.All.Single(route => route.Id == OperationBodyJson.KindOf(body));
+        var request = (NodeRequest.To(route, OperationBodyJson.Write(body)) with { TakesTimeout = true })
+            .With(StoreHeaders.IdempotencyKey, key);
 
         // Whoever is asked first may be gone when the others' addresses are needed.
         await cluster.Nodes.LearnAsync(patience, cancellation).ConfigureAwait(false);

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using ShardedKv.Actors.Status;
 using ShardedKv.Client.Http;
+using ShardedKv.Core.Http;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Operations;
@@ -11,7 +12,7 @@ internal sealed class StatusReader(ClusterHttp cluster)
     /// <summary>Beyond the time that a node waits for the others' reports.</summary>
     private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(4);
 
-    private static readonly NodeRequest Request = new(HttpMethod.Get, "/v1/status");
+    private static readonly NodeRequest Request = NodeRequest.To(ClusterRoutes.Status);
 
     /// <summary>Why the last read that failed gave no status.</summary>
     public string Failure { get; private set; } = "";

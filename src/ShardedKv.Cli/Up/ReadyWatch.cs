@@ -1,5 +1,6 @@
 using ShardedKv.Actors.Status;
 using ShardedKv.Client.Http;
+using ShardedKv.Core.Http;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Up;
@@ -31,14 +32,14 @@ internal sealed class ReadyWatch(IReadOnlyList<NodePlan> plans, TextWriter conso
     {
         foreach (var plan in plans)
         {
-            var ready = await AskAsync(http, plan, "/healthz/ready", cancellation).ConfigureAwait(false);
+            var ready = await AskAsync(http, plan, NodeRoutes.Ready, cancellation).ConfigureAwait(false);
             if (ready is not { IsSuccess: true })
             {
                 return $"{plan.Name} {(ready is { } answer ? answer.Words : "does not answer yet")}";
             }
         }
 
-        var status = await AskAsync(http, plans[0], "/v1/status", cancellation).ConfigureAwait(false);
+        var status = await AskAsync(http, plans[0], ClusterRoutes.Status, cancellation).ConfigureAwait(false);
         return status is { IsSuccess: true } report ? Missing(StatusJson.Read(report.Body.Span)) : $"{plans[0].Name} gives no status yet";
     }
 
@@ -53,6 +54,8 @@ internal sealed class ReadyWatch(IReadOnlyList<NodePlan> plans, TextWriter conso
         return led == status.Groups.Length ? null : $"{led} of {status.Groups.Length} groups have a leader";
     }
 
-    private static async Task<NodeAnswer.Answered?> AskAsync(NodeHttp http, NodePlan plan, string target, CancellationToken cancellation) =>
-        await http.SendAsync(plan.HttpAddress, new NodeRequest(HttpMethod.Get, target), NodeHttp.AnswerTimeMax, cancellation).ConfigureAwait(false) as NodeAnswer.Answered;
+    private static async Task<NodeAnswer.Answered?> AskAsync(
+        NodeHttp http, NodePlan plan, HttpRoute route, CancellationToken cancellation) =>
+        await http.SendAsync(plan.HttpAddress, NodeRequest.To(route), NodeHttp.AnswerTimeMax, cancellation)
+            .ConfigureAwait(false) as NodeAnswer.Answered;
 }

@@ -2,6 +2,7 @@ using System.Text.Json;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Http;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Verbs;
@@ -12,7 +13,7 @@ internal static class ExportCheck
     /// <summary>The check is only advice, so a cluster that does not answer must not hold up the export.</summary>
     private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(2);
 
-    private static readonly NodeRequest Request = new(HttpMethod.Get, "/v1/configuration");
+    private static readonly NodeRequest Request = NodeRequest.To(ClusterRoutes.Configuration);
 
     public static async Task WarnAsync(KvClientOptions connection, CancellationToken cancellation)
     {

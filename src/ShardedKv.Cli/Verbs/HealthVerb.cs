@@ -2,13 +2,14 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Operations;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
+using ShardedKv.Core.Http;
 
 namespace ShardedKv.Cli.Verbs;
 
 /// <summary><c>skv health</c>: a verdict and an exit code for monitoring, and a line for each reason.</summary>
 internal static class HealthVerb
 {
-    private static readonly NodeRequest Ready = new(HttpMethod.Get, "/healthz/ready");
+    private static NodeRequest Ready => NodeRequest.To(NodeRoutes.Ready);
 
     public static Command Create()
     {

@@ -1,6 +1,6 @@
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -50,6 +50,7 @@ internal static class ManyKeys
         ReadOnly readOnly => readOnly.Reason,
         Rejected rejected => rejected.Detail,
         Busy => "The cluster is busy; nothing was done. Try again later.",
-        _ => "Nothing was done.",
+        TooStale => "No reachable replica is recent enough for this read. Try again later.",
+        _ => reply.ToString(),
     };
 }

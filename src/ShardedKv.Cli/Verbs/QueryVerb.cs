@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text;
+using ShardedKv.Core.Http;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Verbs;
@@ -38,16 +39,9 @@ internal static class QueryVerb
         return command;
     }
 
-    private static string Target(long? number, string? read)
-    {
-        string?[] pairs =
-        [
-            number is null ? null : string.Create(CultureInfo.InvariantCulture, $"number={number}"),
-            read is null ? null : $"read={Uri.EscapeDataString(read)}",
-        ];
-        var query = string.Join('&', pairs.OfType<string>());
-        return "/v1/controller/query" + (query.Length == 0 ? "" : "?" + query);
-    }
+    private static string Target(long? number, string? read) => ClusterRoutes.Query.TargetWith(
+        (QueryNames.Number, number?.ToString(CultureInfo.InvariantCulture)),
+        (QueryNames.Read, read is null ? null : Uri.EscapeDataString(read)));
 
     private static string Table(QueryDocument document)
     {

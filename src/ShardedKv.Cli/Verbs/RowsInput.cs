@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using System.Text;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Verbs;
 

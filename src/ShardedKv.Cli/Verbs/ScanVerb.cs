@@ -3,9 +3,9 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text;
 using ShardedKv.Client;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Verbs;
 

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Http;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Verbs;
@@ -49,7 +50,8 @@ internal static class StatusVerb
         var (verb, command) = (new ReportVerb(), new Command(name, description));
         verb.AddTo(command);
         command.SetAction((arguments, cancellation) =>
-            verb.RunAsync(arguments, "/v1/status", body => table(StatusJson.Read(body.Span)), cancellation, json));
+            verb.RunAsync(
+                arguments, ClusterRoutes.Status.Path, body => table(StatusJson.Read(body.Span)), cancellation, json));
         return command;
     }
 }

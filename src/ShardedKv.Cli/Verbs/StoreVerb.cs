@@ -46,7 +46,8 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
     }
 
     /// <summary>It was done as it was asked for.</summary>
-    public static bool IsDone(KvReply reply) => reply is Done or Found or Replaced or Counted or BatchDone or ManyAnswered or TransactionDone;
+    public static bool IsDone(KvReply reply) =>
+        reply.Outcome == ReplyOutcome.Ok || reply is ManyAnswered or TransactionDone;
 
     /// <param name="request">Called once all options are read.</param>
     /// <param name="succeed">Called with a reply that is a success.</param>
@@ -116,6 +117,9 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
 
     public static string Words(KvAnswer answer, TimeSpan patience) => answer.Reply switch
     {
+        OutcomeUnknown unknown when answer is { IdempotencyKey: { } key, Problem.IsUnknown: true } =>
+            $"The write may or may not have been applied: {unknown.Reason} {AskAgain(key)}",
+        Unavailable unavailable when answer.Problem is { IsUnknown: true } => unavailable.Reason,
         OutcomeUnknown when answer is { IdempotencyKey: { } key, Problem: { Name: "" } foreign } =>
             $"The write may or may not have been applied: {foreign} {AskAgain(key)}",
         OutcomeUnknown when answer.IdempotencyKey is { } key =>
@@ -136,12 +140,14 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
         _ => throw new InvalidOperationException("The request was refused without a reason."),
     };
 
-    public static ExitCode Code(KvReply reply) => reply switch
+    public static ExitCode Code(KvReply reply) => reply.Outcome switch
     {
-        NotFound => ExitCode.Failed,
-        ConditionFailed => ExitCode.ConditionFailed,
-        OutcomeUnknown => ExitCode.OutcomeUnknown,
-        Rejected or TransactionRefused => ExitCode.Refused,
-        _ => ExitCode.Unavailable,
+        ReplyOutcome.Ok => ExitCode.Ok,
+        ReplyOutcome.Absent => ExitCode.Failed,
+        ReplyOutcome.ConditionFailed => ExitCode.ConditionFailed,
+        ReplyOutcome.Rejected => ExitCode.Refused,
+        ReplyOutcome.Busy or ReplyOutcome.NoRoom or ReplyOutcome.Unavailable => ExitCode.Unavailable,
+        ReplyOutcome.Unknown => ExitCode.OutcomeUnknown,
+        _ => throw new ArgumentException($"The outcome {reply.Outcome} has no exit code.", nameof(reply)),
     };
 }

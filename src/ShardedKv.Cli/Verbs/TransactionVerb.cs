@@ -1,5 +1,5 @@
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -79,5 +79,5 @@ internal static class TransactionVerb
 
     /// <summary>A conditional delete of an absent key is answered "not found", whatever its condition.</summary>
     private static bool HasFailedCondition(KvRequest operation, KvReply reply) =>
-        reply is ConditionFailed || (operation, reply) is (CompareAndDelete { Condition: not IfAbsent }, NotFound);
+        reply is ConditionFailed || (reply is NotFound && operation.Operands.Condition is not (null or IfAbsent));
 }

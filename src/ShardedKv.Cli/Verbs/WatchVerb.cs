@@ -2,9 +2,9 @@ using System.Buffers;
 using System.CommandLine;
 using System.Text.Json;
 using ShardedKv.Client;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -146,7 +146,8 @@ internal sealed class WatchVerb
             + "Start a new watch without --since, and then read the keys with 'skv scan'.",
         Rejected rejected => rejected.Detail,
         Unavailable unavailable => unavailable.Reason,
-        _ => "The node cannot accept another watch now. Try another node, or try again later.",
+        Busy => "The node cannot accept another watch now. Try another node, or try again later.",
+        _ => $"The watch cannot continue: {reply}",
     };
 
     private static ReadOnlyMemory<byte> Lines(Watched news, bool hasValues)
@@ -171,7 +172,7 @@ internal sealed class WatchVerb
     private static ReadOnlyMemory<byte> JsonLines(Watched news, SessionToken at, bool hasValues)
     {
         var text = new ArrayBufferWriter<byte>(256);
-        using var json = new Utf8JsonWriter(text, WatchJson.LineOptions);
+        using var json = new Utf8JsonWriter(text, ReadableJson.WriterOptions);
         foreach (var change in news.Changes)
         {
             at = at.With(change.At);

@@ -1,10 +1,13 @@
 using System.Text.Json;
+using ShardedKv.Core.Http;
 
 namespace ShardedKv.Client.Http;
 
 /// <summary>Tells the store's answers from those of a proxy, a login page or an application's other routes.</summary>
 internal static class ForeignAnswers
 {
+    private static readonly string KeyTarget = KeyRoutes.List.TargetWith((QueryNames.Key64, ""));
+
     /// <summary>A refusal of the request as it is, such as for its credentials or its size, whoever says so.</summary>
     public static bool IsRefusal(int status) => status is 400 or 401 or 403 or 407 or 413 or 414 or 431;
 
@@ -17,7 +20,7 @@ internal static class ForeignAnswers
         }
 
         var problem = answer.Problem;
-        if (problem.Name == "no-such-resource" && node.AbsolutePath != "/")
+        if (answer.Is(ProblemTypes.NoSuchResource) && node.AbsolutePath != "/")
         {
             return new NodeAnswer.Unreachable(
                 $"{node}: the node does not know this path. Check the address's path prefix and the node's version.")
@@ -46,21 +49,26 @@ internal static class ForeignAnswers
     }
 
     /// <summary>Answers to listings, batches and the like are checked in full where they are read.</summary>
-    private static bool Fits(string target, NodeAnswer.Answered answer) => target.Split('?')[0] switch
+    private static bool Fits(string target, NodeAnswer.Answered answer)
     {
-        "/v1/kv" when target.StartsWith("/v1/kv?key64=", StringComparison.Ordinal) =>
-            answer.ETag is ['"', _, .., '"'] tag && !tag.AsSpan().Trim('"').ContainsAnyExceptInRange('0', '9')
-            && answer.MediaType is null or "application/octet-stream",
-        "/healthz/live" => answer.Body.Span.SequenceEqual("live\n"u8),
-        "/healthz/ready" => answer.Body.Span.SequenceEqual("ready\n"u8),
-        "/v1/status" => Has(answer, "configurationNumber", "nodes", "groups", "shards"),
-        "/v1/configuration" => Has(answer, "featureLevel", "limits", "shards"),
-        "/v1/controller/query" => Has(answer, "number", "shards", "groups"),
-        "/v1/controller/join" or "/v1/controller/leave" or "/v1/controller/move" or "/v1/controller/drain" =>
-            Has(answer, "operation"),
-        var path when path.EndsWith("/restore", StringComparison.Ordinal) => Has(answer, "rows"),
-        _ => answer.MediaType is null or "application/json",
-    };
+        if (target.StartsWith(KeyTarget, StringComparison.Ordinal))
+        {
+            return answer.ETag is ['"', _, .., '"'] tag && !tag.AsSpan().Trim('"').ContainsAnyExceptInRange('0', '9')
+                && answer.MediaType is null or "application/octet-stream";
+        }
+
+        return Routes.Find(target.Split('?')[0], out _)?.Resource switch
+        {
+            Resource.Live => answer.Body.Span.SequenceEqual("live\n"u8),
+            Resource.Ready => answer.Body.Span.SequenceEqual("ready\n"u8),
+            Resource.Status => Has(answer, "configurationNumber", "nodes", "groups", "shards"),
+            Resource.Configuration => Has(answer, "featureLevel", "limits", "shards"),
+            Resource.Query => Has(answer, "number", "shards", "groups"),
+            Resource.Change => Has(answer, "operation"),
+            Resource.Restore => Has(answer, "rows"),
+            _ => answer.MediaType is null or "application/json",
+        };
+    }
 
     private static bool Has(NodeAnswer.Answered answer, params string[] members)
     {

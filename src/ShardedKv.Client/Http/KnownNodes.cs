@@ -1,4 +1,5 @@
 using System.Text.Json;
+using ShardedKv.Core.Http;
 
 namespace ShardedKv.Client.Http;
 
@@ -8,7 +9,7 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given)
     /// <summary>Beyond the time that a node waits for the others' reports.</summary>
     private static readonly TimeSpan StatusTimeMax = TimeSpan.FromSeconds(4);
 
-    private static readonly NodeRequest Status = new(HttpMethod.Get, "/v1/status");
+    private static NodeRequest Status => NodeRequest.To(ClusterRoutes.Status);
 
     /// <summary>Many requests that fail at once must not each ask a struggling cluster for its status.</summary>
     private static readonly TimeSpan RefreshIntervalMin = TimeSpan.FromMilliseconds(500);

@@ -1,3 +1,5 @@
+using ShardedKv.Core.Http;
+
 namespace ShardedKv.Client.Http;
 
 /// <summary>What came of sending a request to one node. Closed.</summary>
@@ -31,13 +33,22 @@ internal abstract record NodeAnswer
         /// <summary>Of the body; null when none is named.</summary>
         public string? MediaType { get; init; }
 
-        public ProblemDocument Problem => ProblemDocument.Read(Status, Body) with { RetryAfter = RetryAfter };
+        /// <summary>Null after a success, and if the body is not one of the store's problem documents.</summary>
+        public ReceivedProblem? Received { get; } = Status < 300 ? null : ReceivedProblem.Read(Status, Body);
+
+        public ProblemDocument Problem =>
+            (Received is null ? ProblemDocument.OfForeign(Status, Body.Span) : ProblemDocument.Of(Received)) with
+            {
+                RetryAfter = RetryAfter,
+            };
+
+        public bool Is(ProblemType type) => ReferenceEquals(Received?.Type, type);
 
         /// <returns>
         /// The node that the store sends a request for this target on to; null if this is no such answer.
         /// </returns>
         public Uri? NodeOfRedirect(string target) =>
-            Status == 307 && Problem.Name == "elsewhere" && Location is { IsAbsoluteUri: true, AbsoluteUri: var url }
+            Is(ProblemTypes.Elsewhere) && Location is { IsAbsoluteUri: true, AbsoluteUri: var url }
             && url.EndsWith(target, StringComparison.Ordinal)
             && NodeAddress.TryParse(url[..^target.Length], out var node)
                 ? NodeAddress.RootOf(node)

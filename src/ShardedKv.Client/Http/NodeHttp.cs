@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using ShardedKv.Core.Http;
 using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Client.Http;
@@ -132,7 +133,8 @@ internal sealed class NodeHttp : IDisposable
         time.CancelAfter(AliveTimeMax);
         try
         {
-            using var answer = await _http.GetAsync(NodeAddress.Resolve(node, "/healthz/live"), time.Token).ConfigureAwait(false);
+            var live = NodeAddress.Resolve(node, NodeRoutes.Live.Path);
+            using var answer = await _http.GetAsync(live, time.Token).ConfigureAwait(false);
             return true;
         }
         catch (Exception failure) when (failure is OperationCanceledException or HttpRequestException)
@@ -145,12 +147,12 @@ internal sealed class NodeHttp : IDisposable
         (int)response.StatusCode,
         await response.Content.ReadAsByteArrayAsync(cancellation).ConfigureAwait(false),
         response.Headers.ETag?.Tag,
-        response.Headers.TryGetValues("Session-Token", out var tokens) ? tokens.First() : null,
+        response.Headers.TryGetValues(StoreHeaders.SessionToken, out var tokens) ? tokens.First() : null,
         response.Headers.Location)
     {
         MediaType = response.Content.Headers.ContentType?.MediaType,
         RetryAfter = response.Headers.RetryAfter?.Delta,
-        ExpiresIn = response.Headers.TryGetValues("Expires-In", out var expires)
+        ExpiresIn = response.Headers.TryGetValues(StoreHeaders.ExpiresIn, out var expires)
             && long.TryParse(expires.First().AsSpan().TrimEnd("ms"), NumberStyles.None, CultureInfo.InvariantCulture, out var milliseconds)
                 ? TimeSpan.FromMilliseconds(milliseconds)
                 : null,

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using ShardedKv.Core.Http;
 
 namespace ShardedKv.Client.Http;
 
@@ -26,6 +27,13 @@ internal sealed record NodeRequest(HttpMethod Method, string Target, ReadOnlyMem
 
     /// <summary>The caller sends it again by itself, and has to hear of an outage without delay.</summary>
     public bool IsPolled { get; init; }
+
+    /// <param name="query">As <see cref="HttpRoute.TargetWith"/> takes it.</param>
+    public static NodeRequest To(
+        HttpRoute route,
+        ReadOnlyMemory<byte> body = default,
+        params ReadOnlySpan<(string Name, string? Value)> query) =>
+        new(HttpMethod.Parse(route.Method), route.TargetWith(query), body);
 
     public NodeRequest With(string header, string? value) => value is null ? this : this with { Headers = Headers.Add((header, value)) };
 

@@ -1,3 +1,5 @@
+using ShardedKv.Core.Http;
+
 namespace ShardedKv.Client.Http;
 
 /// <summary>
@@ -56,7 +58,7 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
                 (_isOpen, _partial) = (true, null);
                 _mayLearnOutcome |= !answer.IsLasting;
                 break;
-            case NodeAnswer.Answered { Status: 503 }:
+            case NodeAnswer.Answered { Status: 503 or 408 }:
                 _refusal = answer;
                 break;
 
@@ -93,7 +95,7 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
         return only is null || request.IsPolled || answer switch
         {
             NodeAnswer.Answered { IsSuccess: true } some => !HasStatus(some.Body, "503"u8),
-            NodeAnswer.Answered { Problem: { Name: "busy", RetryAfter: { } wait } } => wait > attempt.Left,
+            NodeAnswer.Answered { RetryAfter: { } wait } busy when busy.Is(ProblemTypes.Busy) => wait > attempt.Left,
             { IsLasting: true } => attempt.Node == only,
             NodeAnswer.Unreachable => !waitsForConnection && _refusal is null && _partial is null,
             _ => false,

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Globalization;
+using System.Text;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
@@ -16,8 +17,7 @@ internal static class KeyOperations
     public static readonly ImmutableArray<RequestType> Posted = [.. Named.Where(type => MethodOf(type) == "POST")];
 
     /// <summary>All names, as a sentence lists them.</summary>
-    public static string Names { get; } =
-        $"{string.Join(", ", Named[..^1].Select(type => type.Name))} and {Named[^1].Name}";
+    public static string Names { get; } = QuotedText.Listed(Named.Select(type => type.Name));
 
     /// <returns>Null if no operation has this name.</returns>
     public static RequestType? Find(string? name) => Named.FirstOrDefault(type => type.Name == name);
@@ -40,6 +40,27 @@ internal static class KeyOperations
     public static KvRequest Create(RequestType named, Key key, Operands operands) =>
         (operands.Condition is null ? named : ConditionalOf(named))?.Create!(key, operands)
         ?? throw new ArgumentException($"The operation '{named.Name}' takes no condition.", nameof(operands));
+
+    /// <summary>Drops the condition from "delete if present". An absent key gets "not found" either way, and the plain
+    /// delete needs a lower feature level.</summary>
+    /// <inheritdoc cref="Create"/>
+    public static KvRequest CreateSimplest(RequestType named, Key key, Operands operands)
+    {
+        var isRedundant = named == RequestTypes.Delete && operands.Condition is IfPresent;
+        return Create(named, key, isRedundant ? operands with { Condition = null } : operands);
+    }
+
+    /// <summary>The opposite of <see cref="ReplyOf"/>.</summary>
+    /// <returns>The revision, and the value if the reply has one.</returns>
+    public static (Revision Revision, ReadOnlyMemory<byte>? Value) ResultOf(KvReply reply) => reply switch
+    {
+        Done done => (done.Revision, default(ReadOnlyMemory<byte>?)),
+        Found found => (found.Revision, found.Value),
+        Replaced replaced => (replaced.Revision, replaced.Previous),
+        Counted counted =>
+            (counted.Revision, Encoding.ASCII.GetBytes(counted.Value.ToString(CultureInfo.InvariantCulture))),
+        _ => throw new ArgumentException($"{reply} is not the result of an operation on one key.", nameof(reply)),
+    };
 
     /// <summary>The reply to an operation that succeeded.</summary>
     /// <returns>Null if the value is not what the operation returns.</returns>

@@ -31,6 +31,11 @@ internal static class QuotedText
         return $"{Escape(text[..half])}...{Escape(text[^half..])}";
     }
 
+    /// <summary>Words as a sentence lists them: "a, b and c".</summary>
+    public static string Listed(IEnumerable<string> words) => words.ToArray() is [_, _, ..] several
+        ? $"{string.Join(", ", several[..^1])} and {several[^1]}"
+        : string.Concat(words);
+
     private static string Escape(string text)
     {
         if (!text.AsSpan().ContainsAnyExceptInRange(' ', '~'))

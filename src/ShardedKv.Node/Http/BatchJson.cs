@@ -1,3 +1,4 @@
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Node.Http;
@@ -16,7 +17,8 @@ public static class BatchJson
 
     /// <param name="text">UTF-8.</param>
     /// <exception cref="FormatException">The text is no batch; says what is wrong with which operation.</exception>
-    public static Batch Read(ReadOnlyMemory<byte> text) => new(JsonFields.ReadList(text, Form, "Operation", BatchOperationJson.Read));
+    public static Batch Read(ReadOnlyMemory<byte> text) =>
+        new(JsonFields.ReadList(text, Form, "Operation", KeyOperationJson.Read));
 
     /// <summary>The replies as a list, each on a line of its own.</summary>
     public static byte[] Write(BatchDone done) => RepliesJson.Write(done.Replies, isIdentified: false).ToArray();

@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using System.Net;
 using Microsoft.AspNetCore.Http;
+using ShardedKv.Core.Http;
 using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http;

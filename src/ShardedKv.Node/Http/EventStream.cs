@@ -2,8 +2,8 @@ using System.Buffers;
 using System.IO.Pipelines;
 using System.Text;
 using System.Text.Json;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http;
 

@@ -3,6 +3,7 @@ using System.IO.Pipelines;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http.Problems;
@@ -14,9 +15,6 @@ namespace ShardedKv.Node.Http;
 /// <param name="mount">Null in a stand-alone node, whose targets are the whole of what the request line has.</param>
 internal sealed class Exchange(IFeatureCollection features, ClientLimits limits, Mount? mount = null)
 {
-    private const string SessionTokenHeader = "Session-Token";
-    private const string ExpiresInHeader = "Expires-In";
-
     /// <summary>A cache may keep the answer and has to ask each time whether it still holds: a value's tag answers that with few bytes.</summary>
     private static readonly StringValues AskEachTime = "no-cache";
 
@@ -52,30 +50,30 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
 
     public StringValues IfNoneMatch => _request.Headers.IfNoneMatch;
 
-    public StringValues IdempotencyKey => _request.Headers["Idempotency-Key"];
+    public StringValues IdempotencyKey => _request.Headers[StoreHeaders.IdempotencyKey];
 
-    public StringValues WriteNumber => _request.Headers["Write-Number"];
+    public StringValues WriteNumber => _request.Headers[StoreHeaders.WriteNumber];
 
     /// <summary>Of a request that is done only for a lock's holder.</summary>
-    public StringValues LockToken => _request.Headers["Lock-Token"];
+    public StringValues LockToken => _request.Headers[StoreHeaders.LockToken];
 
     public StringValues Range => _request.Headers.Range;
 
     public StringValues IfRange => _request.Headers.IfRange;
 
     /// <summary>As <see cref="Targets.DigestHeader"/>.</summary>
-    public StringValues ReprDigest => _request.Headers["Repr-Digest"];
+    public StringValues ReprDigest => _request.Headers[StoreHeaders.ReprDigest];
 
     /// <summary>As <see cref="Targets.DigestHeader"/>.</summary>
-    public StringValues ContentDigest => _request.Headers["Content-Digest"];
+    public StringValues ContentDigest => _request.Headers[StoreHeaders.ContentDigest];
 
     /// <summary>The client reads the parts of large values itself.</summary>
-    public bool WantsObjectHead => _request.Headers["Object"] == "head";
+    public bool WantsObjectHead => _request.Headers[StoreHeaders.Object] == "head";
 
     public StringValues Accept => _request.Headers.Accept;
 
     /// <summary>Of a client that has lost its event stream and goes on with another one.</summary>
-    public StringValues LastEventId => _request.Headers["Last-Event-ID"];
+    public StringValues LastEventId => _request.Headers[StoreHeaders.LastEventId];
 
     /// <summary>Cancelled when the client is gone.</summary>
     public CancellationToken Gone => features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
@@ -83,8 +81,8 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
     /// <summary>The request's; set for the response. Clients that read in sessions send back what the last answer had.</summary>
     public StringValues SessionToken
     {
-        get => _request.Headers[SessionTokenHeader];
-        set => _response.Headers[SessionTokenHeader] = value;
+        get => _request.Headers[StoreHeaders.SessionToken];
+        set => _response.Headers[StoreHeaders.SessionToken] = value;
     }
 
     /// <summary>As it will be sent, or was.</summary>
@@ -137,7 +135,7 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
     {
         var headers = _response.Headers;
         headers.AcceptRanges = "bytes";
-        headers["Repr-Digest"] = Targets.DigestHeader.Of(head.Sha256);
+        headers[StoreHeaders.ReprDigest] = Targets.DigestHeader.Of(head.Sha256);
         _response.StatusCode = StatusCodes.Status200OK;
         headers.ContentLength = head.Length;
         if (range is var (from, length))
@@ -207,7 +205,7 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
             headers.ContentRange = string.Create(CultureInfo.InvariantCulture, $"bytes */{length}");
         }
 
-        if (problem.Name == "busy")
+        if (ReferenceEquals(problem.Type, ProblemTypes.Busy))
         {
             Memory.NoteBusy();
         }
@@ -236,7 +234,7 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
         features.Get<ClientConnection>()?.ExpectAcknowledgements();
 
         // nginx and its like would collect events until they fill a page.
-        _response.Headers["X-Accel-Buffering"] = "no";
+        _response.Headers[StoreHeaders.XAccelBuffering] = "no";
         return Begin("text/event-stream");
     }
 
@@ -280,10 +278,11 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
     private void Describe(Revision revision, TimeSpan? expiresIn)
     {
         _response.Headers.ETag = EntityTag.Of(revision);
-        _response.Headers.Vary = StringValues.Concat(_response.Headers.Vary, "Object");
+        _response.Headers.Vary = StringValues.Concat(_response.Headers.Vary, StoreHeaders.Object);
         if (expiresIn is { } time)
         {
-            _response.Headers[ExpiresInHeader] = string.Create(CultureInfo.InvariantCulture, $"{(long)time.TotalMilliseconds}ms");
+            _response.Headers[StoreHeaders.ExpiresIn] =
+                string.Create(CultureInfo.InvariantCulture, $"{(long)time.TotalMilliseconds}ms");
         }
     }
 

@@ -1,7 +1,8 @@
-using System.Buffers;
 using System.Collections.Immutable;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
@@ -17,6 +18,8 @@ public static class OperationBodyJson
     // Nothing that is taken is deeper than 3.
     private static readonly JsonDocumentOptions Strict = new() { MaxDepth = 8, AllowDuplicateProperties = false };
 
+    private static ContractJsonContext Types => ContractJson.Types;
+
     /// <summary>"join", "leave", "move" or "drain".</summary>
     public static string KindOf(OperationBody body) => body switch
     {
@@ -27,18 +30,17 @@ public static class OperationBodyJson
         _ => throw new ArgumentOutOfRangeException(nameof(body), body, "Unknown kind of operation."),
     };
 
-    public static byte[] Write(OperationBody body)
+    public static byte[] Write(OperationBody body) => body switch
     {
-        var text = new ArrayBufferWriter<byte>();
-        using (var json = new Utf8JsonWriter(text))
-        {
-            json.WriteStartObject();
-            Write(json, body);
-            json.WriteEndObject();
-        }
-
-        return text.WrittenSpan.ToArray();
-    }
+        Join join => ContractJson.Write(new() { Groups = [.. join.Groups.Select(NamesOf)] }, Types.JoinDocument),
+        JoinAuto join =>
+            ContractJson.Write(new() { Count = join.Groups, Replicas = join.Replicas }, Types.JoinDocument),
+        Leave leave =>
+            ContractJson.Write(new() { Groups = [.. leave.Groups.Select(group => group.Value)] }, Types.LeaveDocument),
+        Move move => ContractJson.Write(new() { Shard = move.Shard.Value, Group = move.To.Value }, Types.MoveDocument),
+        Drain drain => ContractJson.Write(new() { Nodes = NamesOf(drain.Nodes) }, Types.DrainDocument),
+        _ => throw new ArgumentOutOfRangeException(nameof(body), body, "Unknown kind of operation."),
+    };
 
     /// <param name="kind">As <see cref="KindOf"/> names it.</param>
     /// <exception cref="FormatException">The text is no such body; says what is wrong with it.</exception>
@@ -78,60 +80,12 @@ public static class OperationBodyJson
         }
     }
 
-    private static void Write(Utf8JsonWriter json, OperationBody body)
-    {
-        switch (body)
-        {
-            case Join join:
-                json.WriteStartArray("groups");
-                foreach (var nodes in join.Groups)
-                {
-                    Write(json, nodes);
-                }
-
-                json.WriteEndArray();
-                break;
-            case JoinAuto join:
-                json.WriteNumber("count", join.Groups);
-                json.WriteNumber("replicas", join.Replicas);
-                break;
-            case Leave leave:
-                json.WriteStartArray("groups");
-                foreach (var group in leave.Groups)
-                {
-                    json.WriteNumberValue(group.Value);
-                }
-
-                json.WriteEndArray();
-                break;
-            case Move move:
-                json.WriteNumber("shard", move.Shard.Value);
-                json.WriteNumber("group", move.To.Value);
-                break;
-            case Drain drain:
-                json.WritePropertyName("nodes");
-                Write(json, drain.Nodes);
-                break;
-            default:
-                throw new ArgumentOutOfRangeException(nameof(body), body, "Unknown kind of operation.");
-        }
-    }
-
-    private static void Write(Utf8JsonWriter json, ImmutableArray<NodeName> nodes)
-    {
-        json.WriteStartArray();
-        foreach (var node in nodes)
-        {
-            json.WriteStringValue(node.Value);
-        }
-
-        json.WriteEndArray();
-    }
+    private static string[] NamesOf(ImmutableArray<NodeName> nodes) => [.. nodes.Select(node => node.Value)];
 
     private static OperationBody ReadJoin(JsonElement root)
     {
         const string Forms = "join takes either groups, such as {\"groups\":[[\"n1\",\"n2\",\"n3\"]]}, or count and replicas, such as {\"count\":2,\"replicas\":3}";
-        RefuseOthers(root, Forms, "groups", "count", "replicas");
+        RefuseOthers(root, Forms, Types.JoinDocument);
         var named = root.TryGetProperty("groups", out var groups);
         var counted = root.TryGetProperty("count", out var count) | root.TryGetProperty("replicas", out var replicas);
         if (named && !counted)
@@ -156,7 +110,7 @@ public static class OperationBodyJson
     private static Leave ReadLeave(JsonElement root)
     {
         const string Form = "leave takes groups, such as {\"groups\":[1,2]}";
-        RefuseOthers(root, Form, "groups");
+        RefuseOthers(root, Form, Types.LeaveDocument);
         return root.TryGetProperty("groups", out var groups)
             ? new Leave([.. Items(groups, "groups", Form).Select(group => new GroupId(Number(group, "a group", 0, Form)))])
             : throw new FormatException($"groups is missing: {Form}.");
@@ -165,7 +119,7 @@ public static class OperationBodyJson
     private static Move ReadMove(JsonElement root)
     {
         const string Form = "move takes shard and group, such as {\"shard\":7,\"group\":2}";
-        RefuseOthers(root, Form, "shard", "group");
+        RefuseOthers(root, Form, Types.MoveDocument);
         root.TryGetProperty("shard", out var shard);
         root.TryGetProperty("group", out var group);
         return new Move(new ShardId(Number(shard, "shard", 0, Form)), new GroupId(Number(group, "group", 0, Form)));
@@ -174,15 +128,15 @@ public static class OperationBodyJson
     private static Drain ReadDrain(JsonElement root)
     {
         const string Form = "drain takes nodes, such as {\"nodes\":[\"n4\"]}";
-        RefuseOthers(root, Form, "nodes");
+        RefuseOthers(root, Form, Types.DrainDocument);
         return root.TryGetProperty("nodes", out var nodes) ? new Drain(Nodes(nodes, "nodes", Form)) : throw new FormatException($"nodes is missing: {Form}.");
     }
 
-    private static void RefuseOthers(JsonElement root, string forms, params ReadOnlySpan<string> known)
+    private static void RefuseOthers(JsonElement root, string forms, JsonTypeInfo type)
     {
         foreach (var field in root.EnumerateObject())
         {
-            if (!known.Contains(field.Name))
+            if (!type.Properties.Any(member => member.Name == field.Name))
             {
                 throw new FormatException($"The field '{Excerpt(field.Name)}' is unknown: {forms}.");
             }

@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
+using ShardedKv.Core.Http;
 using ShardedKv.Node.Http.Targets;
 
 namespace ShardedKv.Node.Http;
@@ -14,7 +15,7 @@ internal static class RequestTrace
 
     public static async Task FollowAsync(Exchange exchange, RequestTarget target, Func<Exchange, RequestTarget, Task> handle)
     {
-        var route = RouteOf(exchange, target);
+        var route = RouteOf(target);
         ActivityContext.TryParse(exchange.RequestHeaders.TraceParent, exchange.RequestHeaders.TraceState, isRemote: true, out var client);
         using var span = _source.StartActivity($"{exchange.Method} {route}", ActivityKind.Server, client);
         span?.SetTag("http.request.method", exchange.Method).SetTag("http.route", route);
@@ -30,13 +31,12 @@ internal static class RequestTrace
     }
 
     /// <summary>No key and no number: spans are counted by name.</summary>
-    private static string RouteOf(Exchange exchange, RequestTarget target) => target.Resource switch
+    private static string RouteOf(RequestTarget target) => target.Resource switch
     {
-        Resource.Kv => "/v1/kv/{key}",
         Resource.Export => "/v1/shards/{n}/export",
         Resource.Restore => "/v1/shards/{n}/restore",
         Resource.Operations => "/v1/controller/operations",
         Resource.Console => "/console/",
-        _ => exchange.RawTarget.Split('?')[0],
+        _ => target.Route.Path,
     };
 }

@@ -3,6 +3,7 @@ using Microsoft.AspNetCore.Hosting.Server;
 using Microsoft.AspNetCore.Hosting.Server.Abstractions;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
+using ShardedKv.Core.Http;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http.Endpoints;
@@ -101,12 +102,14 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             return context.ProblemAsync(fault).AsTask();
         }
 
-        if (MethodOf(target.Resource) is { } method && context.Method != method)
+        // The paths of keys have several methods, and their endpoints check them.
+        if (target.Resource is not (Resource.Kv or Resource.Scan) && context.Method != target.Route.Method)
         {
-            return context.ProblemAsync(RequestProblems.MethodNotAllowed(context.Method, method == "GET" ? "GET, HEAD" : method)).AsTask();
+            var allowed = target.Route.Method == HttpMethods.Get ? "GET, HEAD" : target.Route.Method;
+            return context.ProblemAsync(RequestProblems.MethodNotAllowed(context.Method, allowed)).AsTask();
         }
 
-        if (door is ClientDoor && IsAboutCluster(target.Resource))
+        if (door is ClientDoor && target.Route.NeedsNode)
         {
             return context.ProblemAsync(RequestProblems.NotANode).AsTask();
         }
@@ -116,7 +119,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             return context.ProblemAsync(content).AsTask();
         }
 
-        if (context.LockToken.Count > 0 && target.Resource is not (Resource.Kv or Resource.Batch or Resource.GetMany or Resource.PutMany or Resource.Transaction or Resource.Lock))
+        if (context.LockToken.Count > 0 && target.Resource != Resource.Kv && JsonForms.Of(target.Resource) is null)
         {
             return context.ProblemAsync(RequestProblems.MisplacedLockToken).AsTask();
         }
@@ -131,17 +134,16 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             Resource.Kv => _kv.HandleAsync(context, target),
             Resource.Scan => _scan.HandleAsync(context, target.Query!),
             Resource.Watch => _watch.HandleAsync(context, target.Query!),
-            Resource.Batch => new BatchEndpoint(_kv).HandleAsync(context, target),
-            Resource.GetMany or Resource.PutMany => new ManyEndpoint(_kv).HandleAsync(context, target),
-            Resource.Transaction => new TransactionEndpoint(_kv).HandleAsync(context, target),
-            Resource.Lock => new LockEndpoint(_kv).HandleAsync(context, target),
             Resource.Configuration => _configuration.HandleAsync(context),
             Resource.Export or Resource.Restore => _shards.HandleAsync(context, target),
             Resource.Change => _changes.HandleAsync(context, target.Controller!),
             Resource.Operations => _operations.HandleAsync(context, target.Controller!),
             Resource.Query => _query.HandleAsync(context, target.Controller!),
             Resource.Console => ConsoleEndpoint.HandleAsync(context, target.File),
-            _ => _status.HandleAsync(context, target),
+            Resource.Status or Resource.Live or Resource.Ready or Resource.Metrics or Resource.OpenApi =>
+                _status.HandleAsync(context, target),
+            var other => JsonForms.Of(other)?.HandleAsync(context, target, _kv)
+                ?? throw new InvalidOperationException($"No endpoint handles the resource {other}."),
         };
     }
 
@@ -162,16 +164,5 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
         Resource.Live or Resource.Ready or Resource.Metrics or Resource.Status => AdmissionKind.Probe,
         Resource.Kv => AdmissionKind.Plain,
         _ => AdmissionKind.Json,
-    };
-
-    private static bool IsAboutCluster(Resource resource) => resource is Resource.Status or Resource.Configuration
-        or Resource.Export or Resource.Restore or Resource.Change or Resource.Operations or Resource.Query;
-
-    /// <returns>The one that the resource takes; null: it takes several, and says so itself.</returns>
-    private static string? MethodOf(Resource resource) => resource switch
-    {
-        Resource.Kv or Resource.Scan => null,
-        Resource.Batch or Resource.GetMany or Resource.PutMany or Resource.Transaction or Resource.Lock or Resource.Restore or Resource.Change => "POST",
-        _ => "GET",
     };
 }

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Http;
 using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;

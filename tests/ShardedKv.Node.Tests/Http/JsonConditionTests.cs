@@ -1,4 +1,5 @@
 using System.Text;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using ShardedKv.Node.Http.Problems;
+using ShardedKv.Core.Http;
 using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;
@@ -22,7 +22,7 @@ public class ReadableJsonTests
     public void What_could_end_a_script_is_escaped_and_reads_back_the_same()
     {
         const string detail = "</script><b a='1'>\"\\\n\u2028 & more, auf Deutsch: \u00fc";
-        var body = new Problem(400, "x", "X", detail).Body;
+        var body = new Problem(ProblemTypes.Malformed, detail).Body;
 
         var text = Encoding.UTF8.GetString(body.Span);
         Assert.DoesNotContain(text, letter => letter is '<' or '>' or '&' or '\n' or '\u2028');

@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Controller;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Node.Http.Problems;

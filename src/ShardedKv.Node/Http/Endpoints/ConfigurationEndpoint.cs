@@ -1,5 +1,5 @@
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Operations;
-using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http.Endpoints;
 

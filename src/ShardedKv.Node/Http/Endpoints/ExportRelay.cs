@@ -1,7 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
-using System.Text.Json;
-using ShardedKv.Node.Http.Problems;
+using ShardedKv.Core.Http;
 
 namespace ShardedKv.Node.Http.Endpoints;
 
@@ -12,7 +11,7 @@ namespace ShardedKv.Node.Http.Endpoints;
 internal static class ExportRelay
 {
     /// <summary>Marks a request of another node. It is answered with a redirect, so relays form no chain.</summary>
-    public const string RelayedHeader = "Export-Relayed";
+    public const string RelayedHeader = StoreHeaders.ExportRelayed;
 
     /// <summary>A node without a replica names any node with one, and that node names the leader.</summary>
     private const int NodesAskedMax = 2;
@@ -99,11 +98,10 @@ internal static class ExportRelay
         try
         {
             await content.LoadIntoBufferAsync(ProblemBytesMax, stop).ConfigureAwait(false);
-            using var problem = JsonDocument.Parse(await content.ReadAsByteArrayAsync(stop).ConfigureAwait(false));
-            return problem.RootElement.TryGetProperty("detail", out var detail) ? detail.GetString() : null;
+            var body = await content.ReadAsByteArrayAsync(stop).ConfigureAwait(false);
+            return ContractJson.TryRead(body, ContractJson.Types.ErrorDocument, problem => problem.Detail);
         }
-        catch (Exception failure) when (failure is JsonException or InvalidOperationException
-            || IsOfConnection(failure))
+        catch (Exception failure) when (IsOfConnection(failure))
         {
             return null;
         }

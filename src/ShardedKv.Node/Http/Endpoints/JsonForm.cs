@@ -1,18 +1,23 @@
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
 
 namespace ShardedKv.Node.Http.Endpoints;
 
 /// <summary>A request that comes as JSON in a body, on many keys at once: how its text is read, and its answer written.</summary>
 /// <param name="Name">What problems call it.</param>
-/// <param name="Malformed">The name of the problem that its text is not understood.</param>
+/// <param name="Malformed">The problem for a body that is not valid.</param>
 /// <param name="TextBytesMax">Of the body.</param>
 /// <param name="Read">Throws a <see cref="FormatException"/> that says what is wrong.</param>
-/// <param name="Write">The body for status 200; null: the reply is a failure.</param>
+/// <param name="Write">Gets the reply, and whether the request had an Idempotency-Key. Returns the body for status 200,
+/// or null if the reply is a failure.</param>
 internal sealed record JsonForm(
-    string Name, string Malformed, int TextBytesMax, Func<ReadOnlyMemory<byte>, WriteHeaders, KvRequest> Read, Func<KvReply, WriteHeaders, ReadOnlyMemory<byte>?> Write)
+    string Name,
+    ProblemType Malformed,
+    int TextBytesMax,
+    Func<ReadOnlyMemory<byte>, ReadTier, KvRequest> Read,
+    Func<KvReply, bool, ReadOnlyMemory<byte>?> Write)
 {
     public async Task HandleAsync(Exchange exchange, RequestTarget target, KvEndpoint keys)
     {
@@ -28,9 +33,9 @@ internal sealed record JsonForm(
         if (await RequestBody.ReadAsync(exchange, TextBytesMax).ConfigureAwait(false) is not { } text)
         {
             await exchange.ProblemAsync(new Problem(
-                413, "batch-too-large", $"The {Name} is too large",
+                ProblemTypes.BatchTooLarge,
                 $"The body can have at most {TextBytesMax} bytes. Split it into smaller requests.")
-            { Close = true }).ConfigureAwait(false);
+            { Title = $"The {Name} is too large", Close = true }).ConfigureAwait(false);
             return;
         }
 
@@ -40,21 +45,21 @@ internal sealed record JsonForm(
             return;
         }
 
-        var headers = new WriteHeaders(tier, id, number);
         KvRequest request;
         try
         {
-            request = Read(text, headers);
+            request = Read(text, tier);
         }
         catch (FormatException failure)
         {
-            await exchange.ProblemAsync(new Problem(400, Malformed, $"The {Name} is invalid", failure.Message))
+            await exchange.ProblemAsync(new Problem(Malformed, failure.Message) { Title = $"The {Name} is invalid" })
                 .ConfigureAwait(false);
             return;
         }
 
+        request = request is KvWrite write ? write with { Id = id, Number = number } : request;
         var reply = await keys.AskAsync(exchange, request, seen, target).ConfigureAwait(false);
-        if (Write(reply, headers) is { } body)
+        if (Write(reply, id is not null) is { } body)
         {
             await exchange.ContentAsync(body, "application/json").ConfigureAwait(false);
         }
@@ -64,6 +69,3 @@ internal sealed record JsonForm(
         }
     }
 }
-
-/// <summary>What the request's headers and query say beside its body.</summary>
-internal readonly record struct WriteHeaders(ReadTier Tier, RequestId? Id, WriteNumber? Number);

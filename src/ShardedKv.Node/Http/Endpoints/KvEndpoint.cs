@@ -1,5 +1,4 @@
-using System.Globalization;
-using System.Text;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
@@ -54,7 +53,7 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
     {
         ("GET", null) => target.IfValue is null ? null : RequestProblems.ConditionNotTaken,
         ("PUT" or "DELETE", null) => null,
-        ("POST", "offset") => null,
+        ("POST", Parameters.OffsetOp) => null,
         ("POST", var op) when KvWrites.TypeOf(method, op) is not null => null,
         ("POST", null) => RequestProblems.MissingOp,
         ("GET" or "PUT" or "DELETE" or "POST", { } op) => RequestProblems.UnknownOp(method, op),
@@ -109,13 +108,13 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
             return;
         }
 
-        if ((target.Offset is not null || target.Op == "offset") && id is null)
+        if ((target.Offset is not null || target.Op == Parameters.OffsetOp) && id is null)
         {
             await exchange.ProblemAsync(RequestProblems.MisplacedOffset).ConfigureAwait(false);
             return;
         }
 
-        if (target.Op == "offset")
+        if (target.Op == Parameters.OffsetOp)
         {
             await _objects.TellOffsetAsync(exchange, key, id!.Value.ToString(), target.Timeout).ConfigureAwait(false);
             return;
@@ -151,20 +150,22 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
             return;
         }
 
-        switch (await AskAsync(exchange, write with { Id = id, Number = number }, seen, target).ConfigureAwait(false))
+        var reply = await AskAsync(exchange, write with { Id = id, Number = number }, seen, target)
+            .ConfigureAwait(false);
+        if (reply.Outcome != ReplyOutcome.Ok)
         {
-            case Done done:
-                exchange.NoContent(done.Revision);
-                break;
-            case Replaced replaced:
-                await exchange.ContentAsync(replaced.Previous, ValueMediaType, replaced.Revision).ConfigureAwait(false);
-                break;
-            case Counted counted:
-                await exchange.ContentAsync(Encoding.ASCII.GetBytes(counted.Value.ToString(CultureInfo.InvariantCulture)), ValueMediaType, counted.Revision).ConfigureAwait(false);
-                break;
-            case var refusal:
-                await exchange.ProblemAsync(ReplyProblems.Of(refusal, id is not null)).ConfigureAwait(false);
-                break;
+            await exchange.ProblemAsync(ReplyProblems.Of(reply, id is not null)).ConfigureAwait(false);
+            return;
+        }
+
+        var (revision, returned) = KeyOperations.ResultOf(reply);
+        if (returned is { } body)
+        {
+            await exchange.ContentAsync(body, ValueMediaType, revision).ConfigureAwait(false);
+        }
+        else
+        {
+            exchange.NoContent(revision);
         }
     }
 

@@ -33,9 +33,7 @@ internal static class KvWrites
             return null;
         }
 
-        // A delete of an absent key is answered "not found" anyway, and the plain one needs a lower feature level.
-        var needed = type == RequestTypes.Delete && condition is IfPresent ? null : condition;
-        var operands = new Operands(value, needed, target.ExpiresAfter?.After, number);
-        return (KvWrite)KeyOperations.Create(type, key, operands);
+        var operands = new Operands(value, condition, target.ExpiresAfter?.After, number);
+        return (KvWrite)KeyOperations.CreateSimplest(type, key, operands);
     }
 }

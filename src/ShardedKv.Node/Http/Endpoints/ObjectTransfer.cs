@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.IO.Pipelines;
 using System.Text;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
@@ -124,7 +125,7 @@ internal sealed class ObjectTransfer(IKvStore store)
     {
         Rejected { Reason: RejectReason.FeatureLevel } or ReadOnly => ReplyProblems.Of(failure.Reply),
         OutcomeUnknown or { MaySendAgain: true } => new Problem(
-            503, "upload-broken", "The upload was interrupted", failure.Message)
+            ProblemTypes.UploadBroken, failure.Message)
         { RetryAfter = TimeSpan.FromSeconds(1) },
         _ => RequestProblems.UploadRefused(failure.Message),
     };

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;

@@ -1,4 +1,5 @@
 using System.Buffers;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http.Problems;
@@ -27,7 +28,11 @@ internal sealed class ScanEndpoint(IKvStore store, HttpSettings settings)
         var tier = ReadTier.Linearizable;
         var seen = SessionToken.Empty;
         if ((ScanQuery.Parse(text, out var query)
-            ?? ReadChoice.Read(exchange, new RequestTarget(Resource.Scan, [], null, null, null, query.Read, query.StalenessMax), out tier, out seen)) is { } fault)
+            ?? ReadChoice.Read(
+                exchange,
+                new RequestTarget(KeyRoutes.List, [], Read: query.Read, StalenessMax: query.StalenessMax),
+                out tier,
+                out seen)) is { } fault)
         {
             await exchange.ProblemAsync(fault).ConfigureAwait(false);
             return;

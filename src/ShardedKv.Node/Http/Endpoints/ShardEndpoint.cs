@@ -1,8 +1,8 @@
 using System.Globalization;
-using System.Text;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Door;
@@ -27,22 +27,22 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
     public const int ReadBytes = 64 * 1024;
 
     private static readonly Problem TooManyExports = new(
-        503, "busy", "Busy",
+        ProblemTypes.Busy,
         $"This node is already running its limit of {ExportsMax} exports; nothing was done. Retry later.")
     { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static readonly Problem ShardGone = new(
-        503, "wrong-shard", "The shard is moving", "This node does not serve the shard at the moment. Retry later.")
+        ProblemTypes.WrongShard, "This node does not serve the shard at the moment. Retry later.")
     { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static readonly Problem NobodyKnown = new(
-        503, "no-leader", "No leader",
+        ProblemTypes.NoLeader,
         "The shard's group is on other nodes, and none of them has a known HTTP address. "
         + "Send the request to another node, or set sharded-kv.node.http-address on every node.")
     { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static readonly Problem OtherShard = new(
-        400, "malformed", "Invalid request", "The shard in the body does not match the shard in the path.");
+        ProblemTypes.Malformed, "The shard in the body does not match the shard in the path.");
 
     private static readonly Problem BodyTooLong = RequestProblems.BodyTooLong(RestoreCodec.BytesCeiling);
 
@@ -52,12 +52,12 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         target.Resource == Resource.Export ? ExportAsync(exchange, target.Shard) : RestoreAsync(exchange, target.Shard);
 
     private static Problem NoSuchShard(ShardId shard) => new(
-        404, "no-such-shard", "No such shard", $"The newest configuration has no shard {shard.Value}; see /v1/configuration.");
+        ProblemTypes.NoSuchShard, $"The newest configuration has no shard {shard.Value}; see /v1/configuration.");
 
     private static Problem Elsewhere(ShardId shard, string address) => new(
-        307, "elsewhere", "Another node leads the shard's group", $"Send the request to {address}.")
+        ProblemTypes.Elsewhere, $"Send the request to {address}.")
     {
-        Location = string.Create(CultureInfo.InvariantCulture, $"{UrlOf(address)}/v1/shards/{shard.Value}/export"),
+        Location = UrlOf(address) + ClusterRoutes.Export.PathWith(shard.Value.ToString(CultureInfo.InvariantCulture)),
     };
 
     private static string UrlOf(string address) =>
@@ -183,7 +183,7 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         catch (CoreFormatException failure)
         {
             await exchange.ProblemAsync(new Problem(
-                400, "malformed", "Invalid request", $"The body is not a valid restore message: {failure.Message}."))
+                ProblemTypes.Malformed, $"The body is not a valid restore message: {failure.Message}."))
                 .ConfigureAwait(false);
             return;
         }
@@ -197,7 +197,9 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         var reply = await door.AskAsync(restore, settings.Deadline).ConfigureAwait(false);
         if (reply is Restored restored)
         {
-            await exchange.ContentAsync(Encoding.ASCII.GetBytes($"{{\"rows\":{restored.Rows}}}"), "application/json").ConfigureAwait(false);
+            var progress = new RestoredDocument { Rows = restored.Rows };
+            var json = ContractJson.Write(progress, ContractJson.Types.RestoredDocument);
+            await exchange.ContentAsync(json, "application/json").ConfigureAwait(false);
         }
         else
         {

@@ -1,7 +1,8 @@
 using System.Text;
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Http;
 using ShardedKv.Node.Door;
-using ShardedKv.Node.Http.Problems;
+using ShardedKv.Node.Http.OpenApi;
 using ShardedKv.Node.Http.Targets;
 using ShardedKv.Node.Metrics;
 
@@ -42,9 +43,11 @@ internal sealed class StatusEndpoint(IStoreDoor door)
             case Resource.Live:
                 await exchange.ContentAsync(LiveText, TextMediaType).ConfigureAwait(false);
                 break;
-            default:
+            case Resource.Ready:
                 await ReadinessAsync(exchange).ConfigureAwait(false);
                 break;
+            default:
+                throw new ArgumentException($"{target.Resource} is not a status resource.", nameof(target));
         }
     }
 

@@ -1,4 +1,5 @@
 using Microsoft.Net.Http.Headers;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http.Problems;
@@ -89,7 +90,7 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
 
     private async Task AnswerAsync(Exchange exchange, Watch watch, WatchQuery query)
     {
-        if (ReadChoice.Read(exchange, new RequestTarget(Resource.Watch, [], null, null, null), out _, out var seen) is { } fault)
+        if (ReadChoice.Read(exchange, new RequestTarget(KeyRoutes.Watch, []), out _, out var seen) is { } fault)
         {
             await exchange.ProblemAsync(fault).ConfigureAwait(false);
             return;

@@ -1,3 +1,5 @@
+using ShardedKv.Core.Http;
+
 namespace ShardedKv.Node.Http.Problems;
 
 /// <summary>Refusals of requests that the node has no room for, or that their clients do not finish.</summary>
@@ -15,17 +17,17 @@ internal static class BusyProblems
         Busy("The node has reached its limit of watches") with { Close = true };
 
     public static readonly Problem BodyStalled = new(
-        408, "body-stalled", "The body has stalled",
+        ProblemTypes.BodyStalled,
         "The request's body arrived too slowly, so nothing was done. Send the request again.")
     { Close = true };
 
     public static readonly Problem BodyBroken = new(
-        400, "malformed", "Invalid request",
+        ProblemTypes.Malformed,
         "The request's body ended too early or is not framed as HTTP requires, so nothing was done.")
     { Close = true };
 
     private static Problem Busy(string reason) =>
-        new(503, "busy", "Busy", $"{reason}, so nothing was done. Try again later, or on another node.")
+        new(ProblemTypes.Busy, $"{reason}, so nothing was done. Try again later, or on another node.")
         {
             RetryAfter = TimeSpan.FromSeconds(1),
         };

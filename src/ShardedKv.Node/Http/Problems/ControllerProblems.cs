@@ -1,3 +1,4 @@
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
@@ -8,52 +9,52 @@ namespace ShardedKv.Node.Http.Problems;
 /// <summary>What can be wrong with a request to the controller, and what it answers when it does not do what is asked.</summary>
 internal static class ControllerProblems
 {
-    private static readonly TimeSpan ElectionTime = TimeSpan.FromSeconds(1);
-
     public static Problem MalformedNumber { get; } = new(
-        400, "malformed-number", "Invalid configuration number",
-        "number must be a configuration number, 0 or higher. Omit it to get the latest configuration.");
+        ProblemTypes.MalformedNumber,
+        "number must be a configuration number, 0 or higher. Omit it to get the latest configuration.")
+    { Title = "Invalid configuration number" };
 
     public static Problem UnknownRead { get; } = new(
-        400, "unknown-read", "Unknown read tier", "On this path, read must be linearizable or eventual.");
+        ProblemTypes.UnknownRead, "On this path, read must be linearizable or eventual.");
 
     public static Problem OtherBody { get; } = new(
-        422, "idempotency-key-reused", "The Idempotency-Key was used for a different request",
+        ProblemTypes.IdempotencyKeyReused,
         "This Idempotency-Key was already used for a different operation. Use a new key for each operation.");
 
     public static Problem NoSuchOperation { get; } = new(
-        404, "no-such-operation", "No such operation",
+        ProblemTypes.NoSuchOperation,
         "The operation was never submitted, or its record has been removed. "
         + $"The cluster keeps the last {ClusterRecord.FinishedMax} finished operations.");
 
     public static Problem BodyTooLong(int bytesMax) => new(
-        413, "body-too-large", "The body is too large", $"The body of an operation must not exceed {bytesMax} bytes.")
+        ProblemTypes.BodyTooLarge, $"The body of an operation must not exceed {bytesMax} bytes.")
     { Close = true };
 
-    public static Problem Malformed(string detail) => new(400, "malformed", "Invalid request", detail);
+    public static Problem Malformed(string detail) => new(ProblemTypes.Malformed, detail);
 
     public static Problem UnknownParameter(string path, string name, string taken) => new(
-        400, "unknown-parameter", "Unknown query parameter",
+        ProblemTypes.UnknownParameter,
         $"'{Excerpt(name)}' is not a valid parameter; /v1/controller/{path} takes {taken}.");
 
     public static Problem NotPublished(ConfigNumber number, ConfigNumber last) => new(
-        404, "no-such-configuration", "No such configuration",
+        ProblemTypes.NoSuchConfiguration,
         $"Configuration {number.Value} does not exist; the latest is {last.Value}.");
 
     /// <summary>The weaker read is the way out for a caller that cannot wait.</summary>
     public static Problem NotConfirmed(string reason) => new(
-        503, "not-confirmed", "Not confirmed",
+        ProblemTypes.NotConfirmed,
         $"{Sentence(reason)} Retry, or use read=eventual to get this node's local copy, which may be stale.")
-    { RetryAfter = ElectionTime };
+    { RetryAfter = ProblemTypes.ElectionTime };
 
-    public static Problem Refused(string reason) => new(409, "refused", "Refused", Sentence(Excerpt(reason, MessageCharactersMax)));
+    public static Problem Refused(string reason) =>
+        new(ProblemTypes.Refused, Sentence(Excerpt(reason, MessageCharactersMax)));
 
     public static Problem NotKnownTaken(RequestId id, string reason) => new(
-        503, "not-known-taken", "The operation may or may not have been accepted",
+        ProblemTypes.NotKnownTaken,
         $"{Sentence(reason)} It is safe to retry with the same Idempotency-Key, on any node. "
         + $"If the request had none, check /v1/controller/operations/{id} before you retry.")
     {
-        RetryAfter = ElectionTime,
+        RetryAfter = ProblemTypes.ElectionTime,
     };
 
     /// <summary>A reason may begin with a node's or a group's name, which is another one with a capital.</summary>

@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Text;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
@@ -9,40 +10,31 @@ namespace ShardedKv.Node.Http.Targets;
 
 /// <summary>What follows <c>/v1/controller/</c>: <c>join</c>, <c>leave</c>, <c>move</c> and <c>drain</c>, <c>query</c> with <c>number</c> in the query,
 /// <c>operations</c> and <c>operations/{id}</c>. All take <c>timeout</c>, the last three <c>read</c>.</summary>
-/// <param name="Name">The first segment.</param>
 /// <param name="Operation">Absent when the path names none.</param>
 /// <param name="Timeout">How long the caller waits; absent when it says nothing.</param>
 /// <param name="Number">Absent when the query names none: the latest.</param>
 /// <param name="Tier">Linearizable or Eventual; absent when the query names none.</param>
 internal sealed record ControllerTarget(
-    string Name, RequestId? Operation = null, TimeSpan? Timeout = null, ConfigNumber? Number = null, ReadTier? Tier = null)
+    HttpRoute Route,
+    RequestId? Operation = null,
+    TimeSpan? Timeout = null,
+    ConfigNumber? Number = null,
+    ReadTier? Tier = null)
 {
-    private const string Prefix = "/v1/controller/";
-    private const string OperationPrefix = "operations/";
+    /// <summary>The segment after <c>/v1/controller/</c>.</summary>
+    public string Name => Route.Path.Split('/')[3];
 
-    /// <returns>Null when the path is another.</returns>
-    public static ControllerTarget? Read(ReadOnlySpan<char> path)
+    /// <param name="argument">What the path has in place of the route's parameter.</param>
+    /// <returns>Null if the argument is not the id of an operation.</returns>
+    public static ControllerTarget? Of(HttpRoute route, ReadOnlySpan<char> argument)
     {
-        if (!path.StartsWith(Prefix, StringComparison.Ordinal))
+        if (!ReferenceEquals(route, ClusterRoutes.Operation))
         {
-            return null;
+            return new ControllerTarget(route);
         }
 
-        var rest = path[Prefix.Length..];
-        if (rest.StartsWith(OperationPrefix, StringComparison.Ordinal))
-        {
-            return Guid.TryParseExact(rest[OperationPrefix.Length..], "n", out var id) ? new ControllerTarget("operations", new RequestId(id)) : null;
-        }
-
-        return rest is "join" or "leave" or "move" or "drain" or "query" or "operations" ? new ControllerTarget(rest.ToString()) : null;
+        return Guid.TryParseExact(argument, "n", out var id) ? new ControllerTarget(route, new RequestId(id)) : null;
     }
-
-    private string Taken => Name switch
-    {
-        "query" => "number, read and timeout",
-        "operations" => "read and timeout",
-        _ => "timeout",
-    };
 
     /// <returns>Null when the query is good.</returns>
     public Problem? ReadQuery(ReadOnlySpan<char> text, out ControllerTarget target)
@@ -56,12 +48,17 @@ internal sealed record ControllerTarget(
                 return RequestProblems.MalformedPercentEncoding;
             }
 
+            if (!Route.TakesInQuery(name))
+            {
+                return ControllerProblems.UnknownParameter(Name, name.ToString(), QuotedText.Listed(Route.QueryNames));
+            }
+
             var fault = name switch
             {
-                "number" when Name == "query" => target.Number is null ? AddNumber(ref target, value) : RequestProblems.RepeatedParameter("number"),
-                "read" when Name is "query" or "operations" => target.Tier is null ? AddRead(ref target, value) : RequestProblems.RepeatedParameter("read"),
-                "timeout" => target.Timeout is null ? AddTimeout(ref target, value) : RequestProblems.RepeatedParameter("timeout"),
-                _ => ControllerProblems.UnknownParameter(Name, name.ToString(), Taken),
+                QueryNames.Number when target.Number is null => AddNumber(ref target, value),
+                QueryNames.Read when target.Tier is null => AddRead(ref target, value),
+                QueryNames.Timeout when target.Timeout is null => AddTimeout(ref target, value),
+                _ => RequestProblems.RepeatedParameter(name.ToString()),
             };
             if (fault is not null)
             {

@@ -1,4 +1,5 @@
 using Microsoft.Extensions.Primitives;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Meta;
 using ShardedKv.Node.Http.Problems;
 

@@ -1,4 +1,5 @@
 using System.Buffers.Text;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Node.Http.Problems;
 
@@ -10,7 +11,9 @@ internal static class KeyParameter
     /// <param name="word">The name without its 64.</param>
     public static bool Names(string given, out string word)
     {
-        var isKey = given is "key" or "prefix" or "from" or "to" or "after" or "key64" or "prefix64" or "from64" or "to64" or "after64";
+        var isKey = given is QueryNames.Key or QueryNames.Key64 or QueryNames.Prefix or QueryNames.Prefix64
+            or QueryNames.From or QueryNames.From64 or QueryNames.To or QueryNames.To64
+            or QueryNames.After or QueryNames.After64;
         word = isKey ? given.TrimEnd('6', '4') : given;
         return isKey;
     }
@@ -44,10 +47,10 @@ internal static class KeyParameter
 
     public static KeyRange Narrow(KeyRange range, string word, Key key) => range.Intersect(word switch
     {
-        "key" => KeyRange.Only(key),
-        "prefix" => KeyRange.Prefix(key),
-        "from" => new KeyRange(key, null),
-        "to" => new KeyRange(null, key),
+        QueryNames.Key => KeyRange.Only(key),
+        QueryNames.Prefix => KeyRange.Prefix(key),
+        QueryNames.From => new KeyRange(key, null),
+        QueryNames.To => new KeyRange(null, key),
         _ => throw new ArgumentException($"'{word}' is not a key parameter.", nameof(word)),
     });
 }

@@ -1,6 +1,7 @@
 using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;
 
@@ -22,7 +23,7 @@ internal readonly record struct KvQuery(byte[]? Key, string? Op, byte[]? IfValue
         var pairs = new QueryPairs(text);
         while (pairs.TryNext(out var name, out _))
         {
-            if (name.SequenceEqual("key64"))
+            if (name.SequenceEqual(QueryNames.Key64))
             {
                 return true;
             }
@@ -44,16 +45,14 @@ internal readonly record struct KvQuery(byte[]? Key, string? Op, byte[]? IfValue
 
             var fault = name switch
             {
-                "key64" => query.Key is null ? AddKey(ref query, value) : RequestProblems.RepeatedParameter("key64"),
-                "op" => query.Op is null ? AddOp(ref query, value) : RequestProblems.RepeatedParameter("op"),
-                "if-value" => query.IfValue is null ? AddIfValue(ref query, value) : RequestProblems.RepeatedParameter("if-value"),
-                "timeout" => query.Timeout is null ? AddTimeout(ref query, value) : RequestProblems.RepeatedParameter("timeout"),
-                "read" => query.Read is null ? AddRead(ref query, value) : RequestProblems.RepeatedParameter("read"),
-                "max-staleness" => query.StalenessMax is null
-                    ? AddStaleness(ref query, value)
-                    : RequestProblems.RepeatedParameter("max-staleness"),
-                "expires-after" => query.ExpiresAfter is null ? AddExpiry(ref query, value) : RequestProblems.RepeatedParameter("expires-after"),
-                "offset" => query.Offset is null ? AddOffset(ref query, value) : RequestProblems.RepeatedParameter("offset"),
+                QueryNames.Key64 => query.Key is null ? AddKey(ref query, value) : Repeated(name),
+                QueryNames.Op => query.Op is null ? AddOp(ref query, value) : Repeated(name),
+                QueryNames.IfValue => query.IfValue is null ? AddIfValue(ref query, value) : Repeated(name),
+                QueryNames.Timeout => query.Timeout is null ? AddTimeout(ref query, value) : Repeated(name),
+                QueryNames.Read => query.Read is null ? AddRead(ref query, value) : Repeated(name),
+                QueryNames.MaxStaleness => query.StalenessMax is null ? AddStaleness(ref query, value) : Repeated(name),
+                QueryNames.ExpiresAfter => query.ExpiresAfter is null ? AddExpiry(ref query, value) : Repeated(name),
+                QueryNames.Offset => query.Offset is null ? AddOffset(ref query, value) : Repeated(name),
                 _ => RequestProblems.UnknownParameter(name.ToString()),
             };
             if (fault is not null)
@@ -64,6 +63,8 @@ internal readonly record struct KvQuery(byte[]? Key, string? Op, byte[]? IfValue
 
         return null;
     }
+
+    private static Problem Repeated(ReadOnlySpan<char> name) => RequestProblems.RepeatedParameter(name.ToString());
 
     private static Problem? AddKey(ref KvQuery query, byte[] value)
     {
@@ -127,7 +128,7 @@ internal readonly record struct KvQuery(byte[]? Key, string? Op, byte[]? IfValue
         var after = DurationText.Read(value);
         if (after is { } time ? !ExpiryBounds.Hold(time) : !value.AsSpan().SequenceEqual("never"u8))
         {
-            return RequestProblems.MalformedExpiry;
+            return ReplyProblems.MalformedExpiry;
         }
 
         query = query with { ExpiresAfter = new ExpiryChoice(after) };

@@ -1,5 +1,6 @@
 using Microsoft.Extensions.Primitives;
 using Microsoft.Net.Http.Headers;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;
 

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Http;
 using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http.Targets;

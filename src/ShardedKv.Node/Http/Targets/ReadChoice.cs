@@ -1,3 +1,4 @@
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;
 
@@ -24,7 +25,7 @@ internal static class ReadChoice
             return null;
         }
 
-        if (exchange.Method != "GET" && target.Resource != Resource.GetMany)
+        if (exchange.Method != target.Route.Method || !target.Route.TakesInQuery(QueryNames.Read))
         {
             return RequestProblems.ReadNotTaken;
         }

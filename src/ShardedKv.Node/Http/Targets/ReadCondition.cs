@@ -1,4 +1,5 @@
 using Microsoft.Net.Http.Headers;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;
 

@@ -1,3 +1,5 @@
+using System.Globalization;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Node.Http.Problems;
 
@@ -7,6 +9,7 @@ namespace ShardedKv.Node.Http.Targets;
 /// A request's target, read from the raw text of the request line: Kestrel's decoded path has lost which slash, dot
 /// segment and percent sequence the client sent, and all of these are bytes of a key.
 /// </summary>
+/// <param name="Route">For a key it stands for all methods, which its endpoint tells apart.</param>
 /// <param name="Key">The key's bytes; empty for the resources that have none.</param>
 /// <param name="Op">Absent when the query names none.</param>
 /// <param name="IfValue">The value that the key is to have; absent when the query names none.</param>
@@ -14,10 +17,17 @@ namespace ShardedKv.Node.Http.Targets;
 /// <param name="Read">The tier's name, unchecked; absent when the query names none.</param>
 /// <param name="StalenessMax">Absent when the query names none.</param>
 internal readonly record struct RequestTarget(
-    Resource Resource, byte[] Key, string? Op, byte[]? IfValue, TimeSpan? Timeout, string? Read = null, TimeSpan? StalenessMax = null)
+    HttpRoute Route,
+    byte[] Key,
+    string? Op = null,
+    byte[]? IfValue = null,
+    TimeSpan? Timeout = null,
+    string? Read = null,
+    TimeSpan? StalenessMax = null)
 {
-    private const string KvPath = "/v1/kv";
-    private const string ConsolePath = "/console/";
+    private static readonly string KvPath = KeyRoutes.List.Path;
+
+    public Resource Resource => Route.Resource;
 
     /// <summary>As in <see cref="KvQuery"/>.</summary>
     public ExpiryChoice? ExpiresAfter { get; init; }
@@ -46,92 +56,68 @@ internal readonly record struct RequestTarget(
         var path = question < 0 ? text : text[..question];
         var query = question < 0 ? default : text[(question + 1)..];
 
-        if (path.SequenceEqual(KvPath) && !KvQuery.NamesKey(query))
-        {
-            target = new RequestTarget(Resource.Scan, [], null, null, null) { Query = query.ToString() };
-            return null;
-        }
-
-        if (path.StartsWith(KvPath, StringComparison.Ordinal) && (path.Length == KvPath.Length || path[KvPath.Length] == '/'))
+        // Requests for one key are the most frequent by far, so they skip the search of the table.
+        if (path.StartsWith(KvPath, StringComparison.Ordinal)
+            && (path.Length == KvPath.Length ? KvQuery.NamesKey(query) : path[KvPath.Length] == '/'))
         {
             return ParseKv(path[Math.Min(path.Length, KvPath.Length + 1)..], query, out target);
         }
 
-        if (path is "/v1/watch")
-        {
-            target = new RequestTarget(Resource.Watch, [], null, null, null) { Query = query.ToString() };
-            return null;
-        }
-
-        if (path is "/v1/batch" or "/v1/get-many" or "/v1/put-many" or "/v1/transaction" or "/v1/lock" or "/v1/status")
-        {
-            return ParsePlain(path, query, out target);
-        }
-
-        if (ControllerTarget.Read(path) is { } controller)
-        {
-            return ParseController(controller, query, out target);
-        }
-
-        if (path is "/" or "/console" || path.StartsWith(ConsolePath, StringComparison.Ordinal))
-        {
-            target = new RequestTarget(Resource.Console, [], null, null, null) { File = path.StartsWith(ConsolePath, StringComparison.Ordinal) ? path[ConsolePath.Length..].ToString() : null };
-            return null;
-        }
-
-        var shard = default(ShardId);
-        Resource? plain = path switch
-        {
-            "/healthz/live" => Resource.Live,
-            "/healthz/ready" => Resource.Ready,
-            "/metrics" => Resource.Metrics,
-            "/openapi.json" => Resource.OpenApi,
-            "/v1/configuration" => Resource.Configuration,
-            _ => ShardPath.Read(path, out shard),
-        };
-        if (plain is not { } resource)
+        if (Routes.Find(path, out var argument) is not { } route || Of(route, argument) is not { } found)
         {
             return RequestProblems.NoSuchResource;
         }
 
-        target = new RequestTarget(resource, [], null, null, null) { Shard = shard };
-
-        // Scrapers and probes add parameters of their own, and nothing here depends on one.
-        return query.IsEmpty || resource is Resource.Metrics or Resource.Live or Resource.Ready ? null : new Problem(
-            400, "unknown-parameter", "Unknown query parameter", $"{path} takes no query parameters.");
-    }
-
-    private static Problem? ParseController(ControllerTarget controller, ReadOnlySpan<char> query, out RequestTarget target)
-    {
-        var fault = controller.ReadQuery(query, out controller);
-        var resource = controller.Name switch
+        target = found;
+        if (route.Resource is Resource.Scan or Resource.Watch)
         {
-            "query" => Resource.Query,
-            "operations" => Resource.Operations,
-            _ => Resource.Change,
-        };
-        target = new RequestTarget(resource, [], null, null, null) { Controller = controller };
-        return fault;
+            target = found with { Query = query.ToString() };
+            return null;
+        }
+
+        if (found.Controller is { } controller)
+        {
+            var fault = controller.ReadQuery(query, out controller);
+            target = found with { Controller = controller };
+            return fault;
+        }
+
+        return route.IgnoresQuery ? null : ParseQuery(path, query, ref target);
     }
 
-    private static Problem? ParsePlain(ReadOnlySpan<char> path, ReadOnlySpan<char> text, out RequestTarget target)
+    /// <param name="argument">What the path has in place of the route's parameter.</param>
+    /// <returns>Null if the argument is not of the parameter's form.</returns>
+    private static RequestTarget? Of(HttpRoute route, ReadOnlySpan<char> argument)
     {
+        var target = new RequestTarget(route, []);
+        return route.Resource switch
+        {
+            Resource.Export or Resource.Restore =>
+                int.TryParse(argument, NumberStyles.None, CultureInfo.InvariantCulture, out var shard)
+                    ? target with { Shard = new ShardId(shard) }
+                    : null,
+            Resource.Change or Resource.Operations or Resource.Query =>
+                ControllerTarget.Of(route, argument) is { } controller ? target with { Controller = controller } : null,
+            Resource.Console when ReferenceEquals(route, NodeRoutes.ConsoleFile) =>
+                target with { File = argument.ToString() },
+            _ => target,
+        };
+    }
+
+    private static Problem? ParseQuery(ReadOnlySpan<char> path, ReadOnlySpan<char> text, ref RequestTarget target)
+    {
+        var pairs = new QueryPairs(text);
+        while (pairs.TryNext(out var name, out _))
+        {
+            if (!target.Route.TakesInQuery(name))
+            {
+                return RequestProblems.NotInQuery(target.Route, path);
+            }
+        }
+
         var fault = KvQuery.Parse(text, out var query);
-        var resource = path switch
-        {
-            "/v1/batch" => Resource.Batch,
-            "/v1/get-many" => Resource.GetMany,
-            "/v1/transaction" => Resource.Transaction,
-            "/v1/lock" => Resource.Lock,
-            "/v1/status" => Resource.Status,
-            _ => Resource.PutMany,
-        };
-        target = new RequestTarget(resource, [], null, null, query.Timeout, query.Read, query.StalenessMax);
-        var isRead = resource == Resource.GetMany;
-        var known = new KvQuery { Timeout = query.Timeout, Read = isRead ? query.Read : null, StalenessMax = isRead ? query.StalenessMax : null };
-        return fault ?? (query == known ? null : new Problem(
-            400, "unknown-parameter", "Unknown query parameter",
-            $"{path} takes {(isRead ? "timeout, read and max-staleness" : "only timeout")}."));
+        target = target with { Timeout = query.Timeout, Read = query.Read, StalenessMax = query.StalenessMax };
+        return fault;
     }
 
     private static Problem? ParseKv(ReadOnlySpan<char> keyText, ReadOnlySpan<char> queryText, out RequestTarget target)
@@ -154,7 +140,11 @@ internal readonly record struct RequestTarget(
             return RequestProblems.MalformedPercentEncoding;
         }
 
-        target = new RequestTarget(Resource.Kv, key, query.Op, query.IfValue, query.Timeout, query.Read, query.StalenessMax) { ExpiresAfter = query.ExpiresAfter, Offset = query.Offset };
+        target = new(KeyRoutes.Get, key, query.Op, query.IfValue, query.Timeout, query.Read, query.StalenessMax)
+        {
+            ExpiresAfter = query.ExpiresAfter,
+            Offset = query.Offset,
+        };
         return key.Length == 0 ? RequestProblems.EmptyKey : null;
     }
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;
@@ -39,14 +40,14 @@ internal readonly record struct ScanQuery(Scan Scan, TimeSpan? Timeout, string? 
         var (scan, text) = (query.Scan, Encoding.UTF8.GetString(value));
         switch (word)
         {
-            case "limit":
+            case QueryNames.Limit:
                 var isLimit = int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var limit) && limit is >= 1 and <= Scan.LimitMax;
                 query = isLimit ? query with { Scan = scan with { Limit = limit } } : query;
                 return isLimit ? null : RequestProblems.MalformedLimit;
-            case "order":
+            case QueryNames.Order:
                 query = query with { Scan = scan with { Descending = text == "descending" } };
                 return text is "ascending" or "descending" ? null : RequestProblems.UnknownOrder;
-            case "content":
+            case QueryNames.Content:
                 ScanContent? content = text switch
                 {
                     "values" => ScanContent.Values,
@@ -56,13 +57,13 @@ internal readonly record struct ScanQuery(Scan Scan, TimeSpan? Timeout, string? 
                 };
                 query = query with { Scan = scan with { Content = content ?? default } };
                 return content is null ? RequestProblems.UnknownContent : null;
-            case "timeout":
+            case QueryNames.Timeout:
                 query = query with { Timeout = DurationText.Read(value) };
                 return DurationText.IsTimeout(query.Timeout) ? null : RequestProblems.MalformedTimeout;
-            case "read":
+            case QueryNames.Read:
                 query = query with { Read = text };
                 return null;
-            case "max-staleness":
+            case QueryNames.MaxStaleness:
                 query = query with { StalenessMax = DurationText.Read(value) };
                 return query.StalenessMax is { } max && ReadTier.BoundedTier.IsBound(max) ? null : RequestProblems.MalformedStaleness;
             default:

@@ -1,4 +1,5 @@
 using System.Text;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;
@@ -45,15 +46,15 @@ internal readonly record struct WatchQuery(KeyRange Range, SessionToken? Since, 
         var text = Encoding.UTF8.GetString(value);
         switch (word)
         {
-            case "since":
+            case QueryNames.Since:
                 // Without a text it is a fault, too: from now on, changes would be missed.
                 var isToken = SessionToken.TryParse(text, out var since);
                 query = query with { Since = since };
                 return isToken ? null : RequestProblems.MalformedSince;
-            case "content":
+            case QueryNames.Content:
                 query = query with { HasValues = text == "values" };
                 return text is "values" or "keys" ? null : RequestProblems.UnknownWatchContent;
-            case "timeout":
+            case QueryNames.Timeout:
                 query = query with { Timeout = DurationText.Read(value) };
                 return DurationText.IsTimeout(query.Timeout) ? null : RequestProblems.MalformedTimeout;
             default:

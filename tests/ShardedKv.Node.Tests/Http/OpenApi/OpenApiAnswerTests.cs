@@ -6,6 +6,7 @@ using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
@@ -223,6 +224,12 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         if (type?.EndsWith("json", StringComparison.Ordinal) == true && method != "HEAD")
         {
             Assert.True(OpenApiDocument.Faults(said["content"]![type]!["schema"]!, JsonNode.Parse(text)).ToArray() is [], $"{string.Join("; ", OpenApiDocument.Faults(said["content"]![type]!["schema"]!, JsonNode.Parse(text)))}: {asked}");
+        }
+
+        if (type == Problem.MediaType && method != "HEAD")
+        {
+            var name = JsonNode.Parse(text)!["type"]!.ToString()[ProblemType.UriPrefix.Length..];
+            Assert.Contains(name, said["x-problem-types"]!.AsArray().GetValues<string>());
         }
 
         if (status < 400)

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Json.Schema;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Http.OpenApi;
 
 namespace ShardedKv.Node.Tests.Http.OpenApi;
 

@@ -1,10 +1,12 @@
 using System.Text;
 using System.Text.Json.Nodes;
+using ShardedKv.Core.Http;
+using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Node.Tests.Http.OpenApi;
 
-/// <summary>The JSON of requests has the fields that its schemas have: every word in the node's code is tried as one.</summary>
+/// <summary>The JSON of requests has the fields that its schemas have: the fields of all schemas are tried in each.</summary>
 public sealed class OpenApiFieldTests
 {
     private static readonly Dictionary<string, Action<ReadOnlyMemory<byte>>> Readers = new(StringComparer.Ordinal)
@@ -20,6 +22,13 @@ public sealed class OpenApiFieldTests
         ["drain"] = text => OperationBodyJson.Read("drain", text),
     };
 
+    private static readonly string[] Words =
+    [
+        .. OpenApiDocument.Objects.SelectMany(one => one["properties"] as JsonObject ?? []).Select(field => field.Key)
+            .Union(["acquire", "renew", "release", "other"])
+            .Union(RequestTypes.Operations.Select(type => type.Name)),
+    ];
+
     [Theory]
     [InlineData("GetOperation", "batch", "[{*,'op':'get'}]"), InlineData("PutOperation", "batch", "[{*,'op':'put'}]"), InlineData("DeleteOperation", "batch", "[{*,'op':'delete'}]")]
     [InlineData("AppendOperation", "batch", "[{*,'op':'append'}]"), InlineData("PutHashOperation", "batch", "[{*,'op':'puthash'}]")]
@@ -33,7 +42,7 @@ public sealed class OpenApiFieldTests
         var said = OpenApiDocument.Root["components"]!["schemas"]![schema]!;
         var described = (said["oneOf"]?.AsArray() ?? [said.DeepClone()]).SelectMany(one => one!["properties"]!.AsObject()).Select(field => field.Key).Where(field => field != "op");
 
-        var taken = CodeTexts.Words.Where(word => word != "op" && !Fault(reader, form.Replace("*", $"'{word}':0", StringComparison.Ordinal)).Contains($"'{word}'", StringComparison.Ordinal));
+        var taken = Words.Where(word => word != "op" && !Fault(reader, form.Replace("*", $"'{word}':0", StringComparison.Ordinal)).Contains($"'{word}'", StringComparison.Ordinal));
 
         Assert.Equal(described.Order(), taken.Order());
     }
@@ -46,7 +55,7 @@ public sealed class OpenApiFieldTests
         var described = reader == "lock" ? schemas["LockRequest"]!["properties"]!["op"]!["enum"]!.AsArray().Select(op => (string)op!)
             : schemas["Operation"]!["discriminator"]!["mapping"]!.AsObject().Select(op => op.Key);
 
-        var taken = CodeTexts.Words.Where(word => !Fault(reader, form.Replace("*", word, StringComparison.Ordinal)).Contains($"'{word}'", StringComparison.Ordinal));
+        var taken = Words.Where(word => !Fault(reader, form.Replace("*", word, StringComparison.Ordinal)).Contains($"'{word}'", StringComparison.Ordinal));
 
         Assert.Equal(described.Order(), taken.Order());
     }

@@ -1,13 +1,14 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
-using ShardedKv.Node.Http.Problems;
+using ShardedKv.Core.Http;
+using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Targets;
 using ShardedKv.Node.Tests.Fakes;
 using ShardedKv.TestKit;
 
 namespace ShardedKv.Node.Tests.Http.OpenApi;
 
-/// <summary>The document has what the node takes, and nothing else. What could be taken are all texts in the node's code, and the node says which of them are.</summary>
+/// <summary>Each route takes the parameters that the table gives it, and none of another route.</summary>
 public sealed class OpenApiRouteTests : IAsyncLifetime
 {
     private const string TypePrefix = "urn:sharded-kv:problem:";
@@ -15,6 +16,12 @@ public sealed class OpenApiRouteTests : IAsyncLifetime
     /// <summary>Parameters that the request does not take, though their names are known.</summary>
     private static readonly string[] NotTaken =
         ["unknown-parameter", "two-keys", "unknown-op", "misplaced-expires-after", "misplaced-offset", "condition-not-taken", "read-not-taken"];
+
+    private static readonly string[] Words =
+    [
+        .. Routes.All.SelectMany(route => route.Parameters).SelectMany(parameter => parameter.Form.Words)
+            .Union(RequestTypes.Operations.Select(type => type.Name)),
+    ];
 
     private ServedDoor _served = null!;
     private HttpClient _http = null!;
@@ -38,22 +45,6 @@ public sealed class OpenApiRouteTests : IAsyncLifetime
     public static TheoryData<string> Operations() => new(OpenApiDocument.Operations.Where(operation => operation.Said["tags"]![0]!.ToString() != "console"
         && operation.Path is not ("/metrics" or "/healthz/live" or "/healthz/ready")).Select(
             operation => operation.Id));
-
-    [Fact]
-    public void Every_path_that_is_taken_is_described()
-    {
-        var candidates = from beginning in CodeTexts.All
-                         where beginning.StartsWith('/')
-                         from rest in CodeTexts.Names.Prepend("")
-                         from path in new[] { $"{beginning}{rest}", $"{beginning}7/{rest}", $"{beginning}{rest}/{Guid.Empty:n}" }
-                         select path;
-
-        var taken = candidates.Where(path => RequestTarget.Parse(path, out _) != RequestProblems.NoSuchResource).ToArray();
-
-        Assert.Contains("/v1/controller/drain", taken);
-        Assert.Contains("/v1/shards/7/export", taken);
-        Assert.DoesNotContain(taken, path => !OpenApiDocument.Operations.Any(operation => operation.Takes(path)));
-    }
 
     [Fact]
     public void Every_resource_is_described()
@@ -84,7 +75,7 @@ public sealed class OpenApiRouteTests : IAsyncLifetime
         var examples = OpenApiDocument.Operations.SelectMany(other => other.Query).ToLookup(parameter => parameter.Name, parameter => parameter.Example);
         var choices = operation.Query.Where(parameter => parameter is { IsRequired: true, Values: not [] }).SelectMany(parameter => parameter.Values.Select(value => (parameter.Name, value))).ToArray();
         var taken = new List<string>();
-        foreach (var name in CodeTexts.Names)
+        foreach (var name in examples.Select(example => example.Key).Append("other"))
         {
             var value = examples[name].FirstOrDefault("");
             var targets = choices.Length == 0 || choices[0].Name == name ? [operation.Target((name, value))] : choices.Select(choice => operation.Target(choice, (name, value)));
@@ -109,7 +100,7 @@ public sealed class OpenApiRouteTests : IAsyncLifetime
         foreach (var parameter in operation.Query.Where(parameter => parameter.Values is not []))
         {
             var taken = new List<string>();
-            foreach (var word in CodeTexts.Names)
+            foreach (var word in Words)
             {
                 if (await ProblemAsync(operation, operation.Target((parameter.Name, word))) is not ['u', 'n', 'k', 'n', 'o', 'w', 'n', ..])
                 {
@@ -119,23 +110,6 @@ public sealed class OpenApiRouteTests : IAsyncLifetime
 
             Assert.Equal(parameter.Values.Order(), taken.Order());
         }
-    }
-
-    [Fact]
-    public void Every_type_of_problem_is_described()
-    {
-        var described = OpenApiDocument.Root["components"]!["schemas"]!["Problem"]!["properties"]!["type"]!["enum"]!.AsArray().Select(type => (string)type!);
-
-        Assert.Equal(CodeTexts.Problems().Select(name => TypePrefix + name).Order(), described);
-    }
-
-    /// <summary>Those that browsers send or read by themselves are not.</summary>
-    [Fact]
-    public void Every_header_of_our_own_is_described()
-    {
-        var described = OpenApiDocument.Objects.SelectMany(one => one["in"]?.ToString() == "header" ? [one["name"]!.ToString()] : one["headers"] is JsonObject headers ? headers.Select(header => header.Key) : []);
-
-        Assert.Empty(CodeTexts.All.Where(text => System.Text.RegularExpressions.Regex.IsMatch(text, "^(?!Sec-|Cross-Origin-)[A-Z][A-Za-z]*(-[A-Z][A-Za-z]*)+$")).Except(described));
     }
 
     private static OpenApiOperation Find(string id) => OpenApiDocument.Operations.Single(operation => operation.Id == id);

@@ -1,0 +1,52 @@
+using System.Text.Json.Serialization;
+
+namespace ShardedKv.Core.Http;
+
+[Document("Join", "Either `groups`, or `count` and `replicas`.", IsClosed = true)]
+internal sealed class JoinDocument
+{
+    [Field("The nodes of each new group, with the preferred leader first.", LengthMin = 1)]
+    public string[][]? Groups { get; set; }
+
+    [Field("How many groups to make on nodes that the cluster chooses.", Minimum = 1)]
+    public int? Count { get; set; }
+
+    [Field("The number of replicas in each new group.", Minimum = 1)]
+    public int? Replicas { get; set; }
+}
+
+[Document("Leave", "The groups to remove.", IsClosed = true)]
+internal sealed class LeaveDocument
+{
+    [Field("Their numbers.", Minimum = 0)]
+    [JsonRequired]
+    public int[] Groups { get; set; } = [];
+}
+
+[Document("Move", "A shard and its destination group.", IsClosed = true)]
+internal sealed class MoveDocument
+{
+    [Field("The shard's number.", Minimum = 0)]
+    [JsonRequired]
+    public int Shard { get; set; }
+
+    [Field("The group's number.", Minimum = 0)]
+    [JsonRequired]
+    public int Group { get; set; }
+}
+
+[Document("Drain", "The nodes to drain.", IsClosed = true)]
+internal sealed class DrainDocument
+{
+    [Field("Their names.", LengthMin = 1)]
+    [JsonRequired]
+    public string[] Nodes { get; set; } = [];
+}
+
+[Document("Restored", "The progress of a restore.")]
+internal sealed class RestoredDocument
+{
+    [Field("Rows of the message that are in the shard.", Minimum = 0)]
+    [JsonRequired]
+    public long Rows { get; set; }
+}

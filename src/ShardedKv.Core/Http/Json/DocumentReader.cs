@@ -1,0 +1,57 @@
+using System.Text.Json.Serialization.Metadata;
+
+namespace ShardedKv.Core.Http;
+
+/// <summary>Reads an object of a request into its document type, and says exactly what is wrong with it.</summary>
+/// <remarks>The serializer's own errors name .NET types and byte positions, which do not help an HTTP client.</remarks>
+internal sealed class DocumentReader<T>
+    where T : class
+{
+    /// <summary>The member that selects the reader. Messages do not list it.</summary>
+    private const string Selector = "op";
+
+    private readonly JsonTypeInfo<T> _type;
+    private readonly string _owner;
+    private readonly string[] _listed;
+    private readonly string[] _unlisted;
+    private readonly JsonPropertyInfo[] _read;
+
+    /// <param name="owner">What messages call the object, such as "a put".</param>
+    /// <param name="members">The members that the object may have; null for all that its type has.</param>
+    public DocumentReader(JsonTypeInfo<T> type, string owner, IEnumerable<JsonPropertyInfo>? members = null)
+    {
+        var all = (members ?? type.Properties).ToArray();
+        (_type, _owner) = (type, owner);
+        _read = [.. all.Where(member => member.Name != Selector && !FieldAttribute.Of(member)!.IsIgnored)];
+        _listed = [.. _read.Select(member => member.Name)];
+        _unlisted = [.. all.Except(_read).Select(member => member.Name)];
+    }
+
+    /// <exception cref="FormatException">The object has an unknown member, or one of the wrong type.</exception>
+    public T Read(JsonFields fields)
+    {
+        fields.MustBeObject();
+        fields.MustHaveOnly(_owner, _listed, _unlisted);
+        var document = _type.CreateObject!();
+        foreach (var member in _read)
+        {
+            if (ValueOf(fields, member) is { } value)
+            {
+                member.Set!(document, value);
+            }
+        }
+
+        return document;
+    }
+
+    /// <returns>Null if the object does not have the member.</returns>
+    private static object? ValueOf(JsonFields fields, JsonPropertyInfo member) => member.PropertyType switch
+    {
+        var type when type == typeof(Utf8Text) => fields.Utf8(member.Name),
+        var type when type == typeof(Base64Bytes) => fields.Base64(member.Name),
+        var type when type == typeof(long?) => fields.Number(member.Name),
+        var type when type == typeof(bool?) => fields.Flag(member.Name),
+        var type when type == typeof(string) => fields.Text(member.Name),
+        var type => throw new NotSupportedException($"The member {member.Name} has the unsupported type {type}."),
+    };
+}

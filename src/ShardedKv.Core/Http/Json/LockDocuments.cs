@@ -1,0 +1,60 @@
+using System.Text.Json.Serialization;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Core.Http;
+
+[Document("LockRequest", "A lock request. The lock's name is in `lock` or `lock64`.", IsClosed = true)]
+internal sealed class LockRequestDocument
+{
+    [Field(
+        "`acquire` takes the lock or joins its queue. `renew` extends its TTL. `release` releases it or leaves the "
+        + "queue. `get` returns the current holder.",
+        Words = ["acquire", "renew", "release", "get"])]
+    [JsonRequired]
+    public string Op { get; set; } = "";
+
+    [Field("The lock's name, if it is UTF-8.")]
+    public Utf8Text? Lock { get; set; }
+
+    [Field("The lock's name in base64url.")]
+    public Base64Bytes? Lock64 { get; set; }
+
+    [Field(
+        "A string that identifies the client. No other client of the lock may use it. Required except for `get`.",
+        LengthMin = 1, Operand = OperandKinds.Holder)]
+    public string? Holder { get; set; }
+
+    [Field(
+        "With `acquire` and `renew`: the lock's TTL in milliseconds. Unless the lock is renewed in this time, the "
+        + "next waiting client gets it.",
+        Minimum = 1, Default = 15_000, Operand = OperandKinds.Expiry)]
+    public long? ExpiresAfterMs { get; set; }
+
+    [Field("With `acquire`: wait for the lock until the request's `timeout`.", Default = true)]
+    public bool? Wait { get; set; }
+}
+
+[Document("LockAnswer", "The state of a lock.")]
+internal sealed class LockAnswerDocument
+{
+    [Field("True if the request's `holder` has the lock.")]
+    [JsonRequired]
+    public bool Held { get; set; }
+
+    [Field(
+        "The fencing token. Send it as `Lock-Token` with the requests that the lock protects.",
+        Form = nameof(ValueForms.LockToken))]
+    public string? Token { get; set; }
+
+    [Field("The number of clients ahead in the queue, including the current holder.")]
+    public int? Ahead { get; set; }
+
+    [Field("The current holder's token.", Form = nameof(ValueForms.LockToken))]
+    public string? By { get; set; }
+
+    [Field("The milliseconds until the lock expires unless it is renewed.")]
+    public long? ExpiresInMs { get; set; }
+
+    [Field("True if the lock was released, or the client left the queue.")]
+    public bool? Released { get; set; }
+}

@@ -1,0 +1,215 @@
+using System.Collections.Immutable;
+using ShardedKv.Actors.Status;
+using ShardedKv.Node.Http;
+
+namespace ShardedKv.Core.Http;
+
+/// <summary>The routes that show and change the cluster. Only a node serves them.</summary>
+internal static class ClusterRoutes
+{
+    public static readonly HttpRoute Status = new("GET", "/v1/status", Resource.Status, "getStatus")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Show nodes, groups and shards",
+        Description = "Returns this node's view of the cluster. Statistics are null for nodes that do not respond.",
+        Parameters = [Parameters.StatusTimeout],
+        Responses =
+        [
+            new(200, "The cluster as this node sees it.") { Contents = [new(typeof(ClusterStatus))] },
+            Responses.Malformed, Responses.NothingDone,
+        ],
+    };
+
+    public static readonly HttpRoute Configuration = new(
+        "GET", "/v1/configuration", Resource.Configuration, "getConfiguration")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Show the configuration",
+        Description = "Returns the feature level, the limits, and each shard's range and group.",
+        Responses =
+        [
+            new(200, "The newest configuration that this node knows.")
+            {
+                Contents = [new(typeof(ConfigurationDocument))],
+            },
+            Responses.Malformed, Responses.NothingDone,
+        ],
+    };
+
+    public static readonly HttpRoute Export = new("GET", "/v1/shards/{shard}/export", Resource.Export, "exportShard")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Export a shard",
+        Description = "Returns a whole shard, including every write acknowledged before the request. A node that does "
+            + "not lead the shard's group relays the export from the leader.",
+        Parameters = [Parameters.ShardInPath, Parameters.ExportRelayed],
+        Responses =
+        [
+            new(200, "The shard in the backup format. An export without its trailer is incomplete.")
+            {
+                Contents = [Content.Bytes],
+            },
+            new([ProblemTypes.Elsewhere]) { Headers = [ResponseHeaders.ExportLocation] },
+            Responses.Malformed, new([ProblemTypes.NoSuchShard]), Responses.NothingDone,
+        ],
+    };
+
+    public static readonly HttpRoute Restore = new(
+        "POST", "/v1/shards/{shard}/restore", Resource.Restore, "restoreShard")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Restore a part of a shard",
+        Description = "Stores rows of a backup with their revisions.",
+        Parameters = [Parameters.ShardInPath],
+        Body = Content.Bytes with { Description = "A `RestoreMessage` in Protocol Buffers." },
+        Responses =
+        [
+            new(200, "How many of the message's rows are in the shard.")
+            {
+                Contents = [new(typeof(RestoredDocument)) { Example = """{"rows":300}""" }],
+            },
+            Responses.Malformed, Responses.BodyStalled, new([ProblemTypes.ShardWritten, ProblemTypes.UploadRefused]),
+            Responses.TooLarge, Responses.BodyNotTaken, Responses.NotKnownYet, Responses.NothingDone,
+            Responses.OutcomeUnknown, Responses.ReadOnly,
+        ],
+    };
+
+    public static readonly HttpRoute Join = new("POST", "/v1/controller/join", Resource.Change, "join")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Add groups",
+        Description = "Adds replica groups, either on the given lists of nodes or on nodes that the cluster chooses. "
+            + "The first node of each list is the preferred leader.",
+        Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
+        Body = new(typeof(JoinDocument))
+        {
+            Examples =
+            [
+                new("named", "A group on each list of nodes", """{"groups":[["n1","n2","n3"]]}"""),
+                new("counted", "Groups on nodes that the cluster chooses", """{"count":2,"replicas":3}"""),
+            ],
+        },
+        Responses =
+        [
+            Responses.ChangeDone, Responses.ChangePending, Responses.Malformed, Responses.BodyStalled,
+            Responses.ChangeRefused, Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused,
+            Responses.NotKnownYet, Responses.ChangeUnknown,
+        ],
+    };
+
+    public static readonly HttpRoute Leave = new("POST", "/v1/controller/leave", Resource.Change, "leave")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Remove groups",
+        Description = "Removes these groups and moves their shards to the remaining groups.",
+        Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
+        Body = new(typeof(LeaveDocument)) { Example = """{"groups":[1,2]}""" },
+        Responses =
+        [
+            Responses.ChangeDone, Responses.ChangePending, Responses.Malformed, Responses.BodyStalled,
+            Responses.ChangeRefused, Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused,
+            Responses.NotKnownYet, Responses.ChangeUnknown,
+        ],
+    };
+
+    public static readonly HttpRoute Move = new("POST", "/v1/controller/move", Resource.Change, "move")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Move a shard",
+        Description = "Moves a shard to a group, where it stays until the next join or leave.",
+        Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
+        Body = new(typeof(MoveDocument)) { Example = """{"shard":7,"group":2}""" },
+        Responses =
+        [
+            Responses.ChangeDone, Responses.ChangePending, Responses.Malformed, Responses.BodyStalled,
+            Responses.ChangeRefused, Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused,
+            Responses.NotKnownYet, Responses.ChangeUnknown,
+        ],
+    };
+
+    public static readonly HttpRoute Drain = new("POST", "/v1/controller/drain", Resource.Change, "drain")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Drain nodes",
+        Description = "Moves the replicas of these nodes to other nodes, so that these nodes can be stopped.",
+        Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
+        Body = new(typeof(DrainDocument)) { Example = """{"nodes":["n4"]}""" },
+        Responses =
+        [
+            Responses.ChangeDone, Responses.ChangePending, Responses.Malformed, Responses.BodyStalled,
+            Responses.ChangeRefused, Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused,
+            Responses.NotKnownYet, Responses.ChangeUnknown,
+        ],
+    };
+
+    public static readonly HttpRoute Operations = new(
+        "GET", "/v1/controller/operations", Resource.Operations, "listOperations")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "List cluster changes",
+        Description = "Returns all pending changes and the last 64 finished ones.",
+        Parameters = [Parameters.ControllerRead, Parameters.Timeout],
+        Responses =
+        [
+            new(200, "The requested changes and their states.") { Contents = [new(typeof(OperationsDocument))] },
+            Responses.Malformed, Responses.NotConfirmed,
+        ],
+    };
+
+    public static readonly HttpRoute Operation = new(
+        "GET", "/v1/controller/operations/{id}", Resource.Operations, "getOperation")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Show a cluster change",
+        Description = "Returns the state of one change.",
+        Parameters = [Parameters.IdInPath, Parameters.ControllerRead, Parameters.Timeout],
+        Responses =
+        [
+            new(200, "The requested change and its state.")
+            {
+                Contents =
+                [
+                    new(typeof(OperationDocument))
+                    {
+                        Example = """
+                            {"operation":"000000000000000000000000000000a2","kind":"move","state":"done",
+                            "number":2,"asked":{"shard":1,"group":2}}
+                            """,
+                    },
+                ],
+            },
+            Responses.Malformed, new([ProblemTypes.NoSuchOperation]), Responses.NotConfirmed,
+        ],
+    };
+
+    public static readonly HttpRoute Query = new("GET", "/v1/controller/query", Resource.Query, "queryShardMap")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Show a shard map",
+        Description =
+            "Returns the assignment of shards to groups in one configuration, with each group's current nodes.",
+        Parameters = [Parameters.ConfigurationNumber, Parameters.ControllerRead, Parameters.Timeout],
+        Responses =
+        [
+            new(200, "The shard map.")
+            {
+                Contents =
+                [
+                    new(typeof(QueryDocument))
+                    {
+                        Example = """
+                            {"number":1,"epoch":1,"shards":[{"shard":0,"first":0,"end":4294967296,"group":1}],
+                            "groups":[{"group":1,"nodes":["n1","n2","n3"]}]}
+                            """,
+                    },
+                ],
+            },
+            Responses.Malformed, new([ProblemTypes.NoSuchConfiguration]), Responses.NotConfirmed,
+        ],
+    };
+
+    public static readonly ImmutableArray<HttpRoute> All =
+    [
+        Status, Configuration, Export, Restore, Join, Leave, Move, Drain, Operations, Operation, Query,
+    ];
+}

@@ -1,0 +1,142 @@
+using System.Collections.Immutable;
+
+namespace ShardedKv.Core.Http;
+
+/// <summary>The routes whose request to the store is a JSON body.</summary>
+internal static class JsonRoutes
+{
+    public static readonly HttpRoute GetMany = new("POST", "/v1/get-many", Resource.GetMany, "getMany")
+    {
+        Tag = RouteTags.SeveralKeys,
+        Summary = "Read many keys",
+        Description = "Reads up to 10,000 keys from any shards. Each key gets its own reply.",
+        Parameters = [Parameters.Timeout, Parameters.Read, Parameters.MaxStaleness, Parameters.SessionToken],
+        Body = new(typeof(KeyDocument[]))
+        {
+            ItemsMax = Requests.GetMany.KeysMax,
+            Example = """["owner","login","nobody",{"key64":"_w"}]""",
+        },
+        Responses =
+        [
+            Responses.Replies, Responses.Malformed, Responses.BodyStalled,
+            new([ProblemTypes.OtherCluster, ProblemTypes.UploadRefused]) { Headers = [ResponseHeaders.SessionToken] },
+            Responses.TooLarge, Responses.BodyNotTaken, Responses.NotKnownYet, Responses.NothingDone,
+        ],
+    };
+
+    public static readonly HttpRoute PutMany = new("POST", "/v1/put-many", Resource.PutMany, "putMany")
+    {
+        Tag = RouteTags.SeveralKeys,
+        Summary = "Store many values",
+        Description = "Stores up to 10,000 values in any shards. Each put succeeds or fails independently. The rows "
+            + "of a listing are valid input.",
+        Parameters = [Parameters.Timeout, Parameters.IdempotencyKey, Parameters.WriteNumber, Parameters.SessionToken],
+        Body = new(typeof(PutDocument[]))
+        {
+            ItemsMax = Requests.PutMany.PutsMax,
+            Example = """[{"key":"owner","value":"dave"},{"key":"login","value":"4711","expiresAfterMs":600000}]""",
+        },
+        Responses =
+        [
+            Responses.Replies, Responses.Malformed, Responses.BodyStalled, Responses.AnswerForgotten,
+            Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused, Responses.NotKnownYet,
+            Responses.NothingDone, Responses.OutcomeUnknown, Responses.ReadOnly,
+        ],
+    };
+
+    public static readonly HttpRoute Batch = new("POST", "/v1/batch", Resource.Batch, "batch")
+    {
+        Tag = RouteTags.SeveralKeys,
+        Summary = "Run several operations on one shard in one step",
+        Description =
+            "Runs up to 1,000 operations on keys of one shard. An operation that is refused does not stop the others.",
+        Parameters =
+        [
+            Parameters.Timeout, Parameters.IdempotencyKey, Parameters.WriteNumber, Parameters.LockToken,
+            Parameters.SessionToken,
+        ],
+        Body = new(typeof(KeyOperationDocument[]))
+        {
+            ItemsMax = Requests.Batch.OperationsMax,
+            Example = """
+                [{"op":"append","key":"{cart17}/items","value":"book "},{"op":"increment","key":"{cart17}/count"},
+                {"op":"get","key":"{cart17}/owner"}]
+                """,
+        },
+        Responses =
+        [
+            Responses.Replies, Responses.Malformed, Responses.BodyStalled, Responses.WriteRefused,
+            Responses.AnswerForgotten, Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused,
+            Responses.NotKnownYet, Responses.NothingDone, Responses.OutcomeUnknown, Responses.ReadOnly,
+        ],
+    };
+
+    public static readonly HttpRoute Transaction = new("POST", "/v1/transaction", Resource.Transaction, "transaction")
+    {
+        Tag = RouteTags.SeveralKeys,
+        Summary = "Compare keys, then run one of two lists of operations",
+        Description = "Atomically runs the `then` operations if all conditions under `if` hold, and otherwise the "
+            + "`else` operations. The keys can be in any shards.",
+        Parameters =
+        [
+            Parameters.Timeout, Parameters.IdempotencyKey, Parameters.WriteNumber, Parameters.LockToken,
+            Parameters.SessionToken,
+        ],
+        Body = new(typeof(TransactionDocument))
+        {
+            Example = """
+                {"if":[{"key":"pens","ifValue":"5"}],"then":[{"op":"increment","key":"pens","by":-1},
+                {"op":"append","key":"orders","value":"pen "}],"else":[{"op":"get","key":"pens"}]}
+                """,
+        },
+        Responses =
+        [
+            new(200, "Which list was run, and a reply to each of its operations.")
+            {
+                Headers = [ResponseHeaders.SessionToken],
+                Contents =
+                [
+                    new(typeof(TransactionAnswerDocument))
+                    {
+                        Example = """{"held":true,"replies":[{"revision":8,"value":"4"},{"revision":3}]}""",
+                    },
+                ],
+            },
+            Responses.Malformed, Responses.BodyStalled, Responses.WriteRefused, Responses.AnswerForgotten,
+            Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused, Responses.NotKnownYet,
+            Responses.NothingDone, Responses.OutcomeUnknown, Responses.ReadOnly,
+        ],
+    };
+
+    public static readonly HttpRoute Lock = new("POST", "/v1/lock", Resource.Lock, "lock")
+    {
+        Tag = RouteTags.Locks,
+        Summary = "Acquire, renew, release or inspect a lock",
+        Description = "Returns 200 whether or not the caller holds the lock. `acquire` waits for the lock, and "
+            + "waiting clients get it in order of arrival.",
+        Parameters = [Parameters.Timeout, Parameters.SessionToken],
+        Body = new(typeof(LockRequestDocument))
+        {
+            Example = """{"op":"acquire","lock":"nightly","holder":"job 4711"}""",
+        },
+        Responses =
+        [
+            new(200, "Whether the caller holds the lock, and if not, which client does.")
+            {
+                Headers = [ResponseHeaders.SessionToken],
+                Contents =
+                [
+                    new(typeof(LockAnswerDocument))
+                    {
+                        Example = """{"held":true,"token":"12@nightly","expiresInMs":15000}""",
+                    },
+                ],
+            },
+            Responses.Malformed, Responses.BodyStalled, new([ProblemTypes.LockLine, ProblemTypes.UploadRefused]),
+            Responses.TooLarge, Responses.BodyNotTaken, Responses.NotKnownYet, Responses.NothingDone,
+            Responses.OutcomeUnknown, Responses.ReadOnly,
+        ],
+    };
+
+    public static readonly ImmutableArray<HttpRoute> All = [GetMany, PutMany, Batch, Transaction, Lock];
+}

@@ -1,0 +1,26 @@
+namespace ShardedKv.Core.Http;
+
+/// <summary>The handler to which a node dispatches a route.</summary>
+internal enum Resource
+{
+    Kv,
+    Scan,
+    Watch,
+    Batch,
+    GetMany,
+    PutMany,
+    Transaction,
+    Lock,
+    Status,
+    Live,
+    Ready,
+    Metrics,
+    OpenApi,
+    Configuration,
+    Export,
+    Restore,
+    Change,
+    Operations,
+    Query,
+    Console,
+}

@@ -1,0 +1,41 @@
+using System.Collections.Frozen;
+using ShardedKv.Core.Http;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Node.Http.Endpoints;
+
+/// <summary>The endpoints of <see cref="JsonRoutes"/>.</summary>
+internal static class JsonForms
+{
+    private static readonly FrozenDictionary<Resource, JsonForm> All = new Dictionary<Resource, JsonForm>
+    {
+        [Resource.Batch] = new(
+            "batch", ProblemTypes.MalformedBatch, BatchJson.TextBytesMax,
+            (text, _) => BatchJson.Read(text),
+            (reply, _) => reply is BatchDone done ? RepliesJson.Write(done.Replies, isIdentified: false) : Failure),
+        [Resource.Transaction] = new(
+            "transaction", ProblemTypes.MalformedTransaction, TransactionJson.TextBytesMax,
+            (text, _) => TransactionJson.Read(text),
+            (reply, _) => reply is TransactionDone done ? TransactionJson.Write(done) : Failure),
+        [Resource.GetMany] = new(
+            "request", ProblemTypes.MalformedBatch, ManyJson.KeysTextBytesMax,
+            (text, tier) => ManyJson.ReadKeys(text) with { Tier = tier },
+            WriteMany),
+        [Resource.PutMany] = new(
+            "request", ProblemTypes.MalformedBatch, ManyJson.PutsTextBytesMax,
+            (text, _) => ManyJson.ReadPuts(text),
+            WriteMany),
+        [Resource.Lock] = new(
+            "lock request", ProblemTypes.MalformedLock, LockJson.TextBytesMax,
+            (text, _) => LockJson.Read(text),
+            (reply, _) => LockJson.Write(reply)),
+    }.ToFrozenDictionary();
+
+    private static ReadOnlyMemory<byte>? Failure => null;
+
+    /// <returns>Null if the resource has another kind of endpoint.</returns>
+    public static JsonForm? Of(Resource resource) => All.GetValueOrDefault(resource);
+
+    private static ReadOnlyMemory<byte>? WriteMany(KvReply reply, bool isIdentified) =>
+        reply is ManyAnswered many ? RepliesJson.Write(many.Replies, isIdentified) : Failure;
+}
