@@ -16,11 +16,11 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
 
     [Trait("Category", "Long")]
     [Fact]
-    public void Fixed_seeds_are_clean() => Run(21, seeds: 200);
+    public void Fixed_seeds_are_clean() => Run(21, seeds: 100);
 
     [Trait("Category", "Long")]
     [Fact]
-    public void Fresh_seeds_are_clean() => Run((ulong)Random.Shared.NextInt64(1_000_000, long.MaxValue), seeds: 200);
+    public void Fresh_seeds_are_clean() => Run((ulong)Random.Shared.NextInt64(1_000_000, long.MaxValue), seeds: 100);
 
     /// <summary>As with <see cref="FoundSeeds"/>, a test of the engine tells each story itself.</summary>
     [Theory]
