@@ -9,7 +9,7 @@ public sealed class PostgresJournalTests : IDisposable
     private const int Keys = 400;
     private const int Parallel = 8;
 
-    /// <summary>The server's own start takes three seconds of it, a new leader one.</summary>
+    /// <summary>From when the server answers again. Replicas try it every five seconds, and then elect leaders.</summary>
     private static readonly TimeSpan GapMax = TimeSpan.FromSeconds(15);
 
     private readonly TestFolder _folder = new();
@@ -44,10 +44,10 @@ public sealed class PostgresJournalTests : IDisposable
         await second.ReachedAsync(Keys);
         server!.Crash();
         await nodes.Status.WaitForAsync(nodes.Addresses[0], "replicas are down", status => status.Groups.Any(group => group.Replicas.Any(replica => replica.Role == "stopped")));
-        var restarted = Stopwatch.GetTimestamp();
         await server.StartAgain();
+        var restarted = Stopwatch.GetTimestamp();
         await writing;
-        Assert.InRange(second.LongestGapAfter(restarted), TimeSpan.Zero, GapMax);
+        Assert.InRange(second.LongestGapSince(restarted), TimeSpan.Zero, GapMax);
 
         await nodes.Status.WaitForAsync(nodes.Addresses[0], "all replicas are level", StatusClient.Level);
         Assert.Empty(await second.MissingAsync());

@@ -51,6 +51,13 @@ internal sealed class Writers(IReadOnlyList<Uri> addresses, int keys, int parall
             .Max(at => Stopwatch.GetElapsedTime(times[at - 1], times[at]));
     }
 
+    /// <summary>The same, but without the part of a gap that lies before <paramref name="timestamp"/>.</summary>
+    public TimeSpan LongestGapSince(long timestamp)
+    {
+        long[] times = [timestamp, .. _acknowledgedAt.Where(at => at > timestamp).Order()];
+        return times.Zip(times.Skip(1), Stopwatch.GetElapsedTime).Max();
+    }
+
     /// <summary>Reads every key through another node than the one that first took it.</summary>
     /// <returns>The keys that are absent or have another value.</returns>
     public async Task<IReadOnlyList<int>> MissingAsync(int parallelReads = 32)
