@@ -15,7 +15,7 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors;
@@ -62,6 +62,7 @@ public sealed class ShardedKvClientNode : IExtension
         var unnamed = options.Nodes.Where(node => !node.Contains('@', StringComparison.Ordinal)).Select(node => AddressOf(system, node)).ToList();
         var clock = new NodeClock(WakingTime.Best);
         var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
+        var gate = new NodeGate(fence);
         var links = _links = LinkSetup.TransportOf(system, settings.Links, Logging.GetLogger(system, typeof(TcpLinks)));
         var placement = _placement;
         Meter = NodeMeter.Create(settings.Node.Value);
@@ -69,7 +70,7 @@ public sealed class ShardedKvClientNode : IExtension
         CertificateInstruments.Create(Meter, links.Certificates);
         var requests = Requests = new RequestInstruments(Meter);
         var region = Region = system.SystemActorOf(
-            Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, requests, fence)).OnRequestThreads(), RegionActor.ActorName);
+            Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, requests, gate)).OnRequestThreads(), RegionActor.ActorName);
         _client = system.SystemActorOf(Props.Create(() => new ClientActor(settings, unnamed, links, region, clock, fence, placement)), NodeActor.ActorName);
         if (options.Search is { } search)
         {

@@ -20,7 +20,7 @@ using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 
@@ -40,6 +40,7 @@ public sealed class ShardedKvExtension : IExtension
     private static readonly TimeSpan AskSlack = TimeSpan.FromSeconds(5);
 
     private readonly IActorRef _node;
+    private readonly NodeGate _gate;
     private readonly CertificateFiles? _certificates;
     private readonly SharedPlacement _placement = new();
     private readonly NodeCondition _condition = new();
@@ -76,8 +77,9 @@ public sealed class ShardedKvExtension : IExtension
             var end = new NodeEnd(CoordinatedShutdown.Get(system));
             var (placement, condition) = (_placement, _condition);
             var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
+            var gate = _gate = new NodeGate(fence);
             var region = system.SystemActorOf(
-                Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, meter.Requests, fence)).OnRequestThreads(), RegionActor.ActorName);
+                Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, meter.Requests, gate)).OnRequestThreads(), RegionActor.ActorName);
             Region = region;
             Store = new RegionStore(region, system, settings.Region.Deadline);
             Operator = new NodeOperator(this);
@@ -178,22 +180,9 @@ public sealed class ShardedKvExtension : IExtension
 
     /// <summary>As <see cref="Region"/>, without an actor's costs.</summary>
     /// <returns>What goes on with it must not wait (<see cref="RegionAsk"/>).</returns>
-    /// <exception cref="TimeoutException">The region has not answered within <paramref name="timeout"/>.</exception>
     internal Task<Core.Requests.KvReply> AskAsync(
-        Core.Requests.KvRequest request,
-        TimeSpan deadline,
-        RequestDoor door,
-        TimeSpan timeout,
-        CancellationToken cancellation)
-    {
-        var ask = new RegionAsk(request, deadline, door);
-        using (RequestThreads.Begin())
-        {
-            Region.Tell(ask, ActorRefs.NoSender);
-        }
-
-        return ask.WaitAsync(Region, timeout, cancellation);
-    }
+        Core.Requests.KvRequest request, TimeSpan deadline, RequestDoor door, CancellationToken cancellation) =>
+        new RegionAsk(request, deadline, door).SendAsync(Region, cancellation);
 
     /// <summary>Has the group led from where entities of the application are. Where that cannot be, or an operator keeps leaders in their places, nothing happens; <see cref="Placement"/>
     /// tells what came of it.</summary>
@@ -210,7 +199,8 @@ public sealed class ShardedKvExtension : IExtension
     /// How long to wait for other nodes. Those that do not answer are reported as unreachable.
     /// </param>
     /// <exception cref="AskTimeoutException">This node did not answer, for example because it has stopped.</exception>
-    public Task<ClusterStatus> StatusAsync(TimeSpan wait) => _node.Ask<ClusterStatus>(new StatusQuery(wait), wait + AskSlack);
+    public Task<ClusterStatus> StatusAsync(TimeSpan wait) =>
+        _gate.AskAsync<ClusterStatus>(CallKind.Operator, _node, new StatusQuery(wait), wait + AskSlack);
 
     /// <summary>Reports whether this node can serve requests now.</summary>
     public async Task<NodeHealth> HealthAsync()
@@ -224,17 +214,21 @@ public sealed class ShardedKvExtension : IExtension
     /// <summary>What the cluster keeps of itself, as this node knows it now; null while it knows nothing. It may lag behind, for long on a node that is cut off:
     /// <see cref="ConfirmedMetaAsync"/> does not.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public async Task<MetaState?> MetaAsync() => (await _node.Ask<MetaAnswer>(MetaQuery.Instance, AskSlack).ConfigureAwait(false)).State;
+    public async Task<MetaState?> MetaAsync() =>
+        (await _gate.AskAsync<MetaAnswer>(CallKind.Operator, _node, MetaQuery.Instance, AskSlack)
+            .ConfigureAwait(false)).State;
 
     /// <summary>What the cluster keeps of itself, with all that was acknowledged anywhere before this call. It takes a quorum of the meta group; without one the
     /// answer after <paramref name="wait"/> is that nobody has confirmed it.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<MetaConfirmation> ConfirmedMetaAsync(TimeSpan wait) => _node.Ask<MetaConfirmation>(new ConfirmedMetaQuery(wait), wait + AskSlack);
+    public Task<MetaConfirmation> ConfirmedMetaAsync(TimeSpan wait) =>
+        _gate.AskAsync<MetaConfirmation>(CallKind.Operator, _node, new ConfirmedMetaQuery(wait), wait + AskSlack);
 
     /// <summary>A shard as a whole, from the replica here that leads its group.</summary>
     /// <exception cref="AskTimeoutException">No answer within <paramref name="wait"/>.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan wait) => _node.Ask<ExportAnswer>(new ExportQuery(shard), wait);
+    public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan wait) =>
+        _gate.AskAsync<ExportAnswer>(CallKind.Export, _node, new ExportQuery(shard), wait);
 
     /// <summary>
     /// Submits an administrative operation and waits until it has taken effect. Prefer the same method of
@@ -257,7 +251,8 @@ public sealed class ShardedKvExtension : IExtension
         return operation.IsIncomplete
             ? throw new ArgumentException(
                 $"{operation.GetType().Name} has an uninitialized list or a node without a name", nameof(operation))
-            : _node.Ask<OperationAnswer>(new OperationQuery(id, operation, wait), wait + AskSlack);
+            : _gate.AskAsync<OperationAnswer>(
+                CallKind.Operator, _node, new OperationQuery(id, operation, wait), wait + AskSlack);
     }
 
     /// <summary>

@@ -20,6 +20,13 @@ public sealed class FolderLayerTests
 
     public static TheoryData<string> Projects() => new(Layers.Keys);
 
+    [Fact]
+    public void Every_file_of_a_feature_has_the_features_namespace() => Assert.All(NamedType.Features, feature =>
+        Assert.All(
+            Directory.GetFiles(
+                Path.Combine(NamedType.RootOf("ShardedKv.Engine"), feature), "*.cs", SearchOption.AllDirectories),
+            file => Assert.Contains($"namespace ShardedKv.Engine.{feature};", File.ReadLines(file))));
+
     [Theory, MemberData(nameof(Projects))]
     public void A_folder_names_only_types_of_the_layers_below_it(string project)
     {

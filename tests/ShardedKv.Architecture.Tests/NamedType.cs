@@ -8,7 +8,25 @@ namespace ShardedKv.Architecture.Tests;
 /// <param name="Folder">Directly below the project's; "" for a file beside them.</param>
 internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol Type)
 {
-    public static IEnumerable<NamedType> Of(string project)
+    /// <summary>The folders of the engine that each hold one feature, through all layers.</summary>
+    public static readonly string[] Features =
+        ["Batches", "Expiry", "Locks", "RangeDeletes", "Scans", "Transactions", "Watches"];
+
+    public static IEnumerable<NamedType> Of(string project) =>
+        from model in ModelsOf(project)
+        let file = model.SyntaxTree.FilePath
+        from type in CodeOf(model).OfType<SimpleNameSyntax>()
+            .Select(name => model.GetSymbolInfo(name).Symbol)
+            .OfType<INamedTypeSymbol>()
+            .Distinct<INamedTypeSymbol>(SymbolEqualityComparer.Default)
+        select new NamedType(FolderOf(RootOf(project), file), Path.GetFileName(file), type);
+
+    /// <summary>The syntax of a file, without its obsolete members.</summary>
+    public static IEnumerable<SyntaxNode> CodeOf(SemanticModel model) =>
+        model.SyntaxTree.GetRoot().DescendantNodes(node => !IsObsolete(node));
+
+    /// <summary>One for each hand-written source file of the project.</summary>
+    public static IEnumerable<SemanticModel> ModelsOf(string project)
     {
         var root = RootOf(project);
         var sources = SourcesBelow(root).Where(file => FolderOf(root, file) is not ("bin" or "obj")).Select(Parse).ToArray();
@@ -18,19 +36,21 @@ internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol 
 
         // Under the project's own name it sees the internals that others show it.
         var compilation = CSharpCompilation.Create(
-            project, [.. sources, .. generated], References(project), new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true));
+            project == "ShardedKv.Cli" ? "skv" : project, [.. sources, .. generated], References(project), new CSharpCompilationOptions(OutputKind.DynamicallyLinkedLibrary, allowUnsafe: true));
 
-        return
-            from source in sources
-            let model = compilation.GetSemanticModel(source)
-            from type in source.GetRoot().DescendantNodes(node => !IsObsolete(node)).OfType<SimpleNameSyntax>().Select(name => model.GetSymbolInfo(name).Symbol).OfType<INamedTypeSymbol>().Distinct<INamedTypeSymbol>(SymbolEqualityComparer.Default)
-            select new NamedType(FolderOf(root, source.FilePath), Path.GetFileName(source.FilePath), type);
+        return sources.Select(source => compilation.GetSemanticModel(source));
     }
 
     public static string RootOf(string project) => Path.Combine(Repository.Root, "src", project);
 
+    /// <summary>A feature's files count as part of the folder that their subfolder is named after.</summary>
     public static string FolderOf(string root, string file) =>
-        Path.GetRelativePath(root, file).Split(Path.DirectorySeparatorChar) is { Length: > 1 } parts ? parts[0] : "";
+        Path.GetRelativePath(root, file).Split(Path.DirectorySeparatorChar) switch
+        {
+            [var feature, var layer, _] when root == RootOf("ShardedKv.Engine") && Features.Contains(feature) => layer,
+            [var folder, _, ..] => folder,
+            _ => "",
+        };
 
     /// <summary>Of the build that this test is from: Debug or Release.</summary>
     private static string Configuration => new DirectoryInfo(AppContext.BaseDirectory).Parent!.Name;
@@ -45,6 +65,6 @@ internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol 
 
     private static IEnumerable<MetadataReference> References(string project) =>
         ((string)AppContext.GetData("TRUSTED_PLATFORM_ASSEMBLIES")!).Split(Path.PathSeparator)
-        .Where(file => Path.GetFileNameWithoutExtension(file) != project)
+        .Where(file => Path.GetFileNameWithoutExtension(file) != (project == "ShardedKv.Cli" ? "skv" : project))
         .Select(file => MetadataReference.CreateFromFile(file));
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
@@ -59,6 +60,10 @@ internal sealed class NodeOperator(ShardedKvExtension node) : IClusterOperator
             return await Task.WhenAny(answer, node.Ended).ConfigureAwait(false) == answer
                 ? await answer.ConfigureAwait(false)
                 : silence($"the node has stopped: {await node.Ended.ConfigureAwait(false)}");
+        }
+        catch (CallRefusedException refused)
+        {
+            return silence(refused.Message);
         }
         catch (AskTimeoutException)
         {

@@ -2,7 +2,7 @@ using Google.Protobuf;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Peers;
 

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using Akka.Event;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Peers;
 

@@ -3,7 +3,7 @@ using Akka.Actor;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Placements;
 

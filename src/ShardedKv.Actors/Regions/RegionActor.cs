@@ -15,6 +15,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Regions;
@@ -34,21 +35,20 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private readonly NodeName _self;
     private readonly NodeClock _clock;
     private readonly RequestInstruments _instruments;
-    private readonly SharedFence _fence;
+    private readonly NodeGate _gate;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Router<RegionClient> _router;
     private readonly RegionAdmission _admission;
     private IReadOnlyDictionary<NodeName, IActorRef> _links = new Dictionary<NodeName, IActorRef>();
     private HostedReplicas _hosted = new(System.Collections.Immutable.ImmutableSortedDictionary<GroupId, HostedReplicaRef>.Empty);
-    private string? _closed;
 
-    public RegionActor(RegionSettings settings, NodeName self, NodeClock clock, RequestInstruments instruments, SharedFence fence)
+    public RegionActor(RegionSettings settings, NodeName self, NodeClock clock, RequestInstruments instruments, NodeGate gate)
     {
         _settings = settings;
         _self = self;
         _clock = clock;
         _instruments = instruments;
-        _fence = fence;
+        _gate = gate;
         _router = new Router<RegionClient>(settings.Router, static () => new SessionId(Guid.NewGuid()), self, Random.Shared.NextInt64(FirstNumberMax));
         _admission = new RegionAdmission(
             _router, settings.Router, settings.Memory, (request, in client, reply) => Answer(request, client, reply));
@@ -117,18 +117,18 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 _router.NodeLost(lost.Node, _clock.Now);
                 break;
             case StopAccepting close:
-                _closed = close.Reason;
-                if (_closed is not null)
+                _gate.Closed = close.Reason;
+                if (close.Reason is { } reason)
                 {
-                    Close(_closed);
+                    Close(reason);
                 }
 
                 break;
             case ThisActorSystemQuarantinedEvent { RemoteAddress: var by }:
-                Fence(_fence.Now.QuarantinedAt(by.System, $"{by.Host}:{by.Port}"));
+                Fence(_gate.Fence.Now.QuarantinedAt(by.System, $"{by.Host}:{by.Port}"));
                 break;
             case NodeDowned:
-                Fence(_fence.Now.Downed());
+                Fence(_gate.Fence.Now.Downed());
                 break;
             default:
                 Unhandled(message);
@@ -141,7 +141,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private void Accept(KvRequest request, TimeSpan deadline, in RegionClient client)
     {
         var traced = client.Traced(request, client.Ask?.Parent);
-        if ((_fence.Now.Refusal ?? _closed) is { } refusal)
+        if (_gate.RefusalOf(CallKind.Request) is { } refusal)
         {
             Answer(request, traced, new Unavailable(refusal));
             return;
@@ -158,12 +158,12 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     private void Fence(ApplicationFence fence)
     {
-        if (fence == _fence.Now)
+        if (fence == _gate.Fence.Now)
         {
             return;
         }
 
-        _fence.Now = fence;
+        _gate.Fence.Now = fence;
         if (fence.Refusal is { } refusal)
         {
             _log.Error("Requests from this process are refused: {0}", refusal);

@@ -1,7 +1,7 @@
 using ShardedKv.Actors.Memory;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Regions;

@@ -14,11 +14,14 @@ internal sealed class RegionAsk(KvRequest request, TimeSpan deadline, RequestDoo
     /// <summary>How long a cancelled watch waits for its last token. A region that runs gives it at once.</summary>
     private static readonly TimeSpan LastAnswerTimeMax = TimeSpan.FromSeconds(1);
 
+    /// <summary>The region answers by the deadline. Silence for this much longer means that it is gone.</summary>
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(5);
+
     private readonly TaskCompletionSource<KvReply> _answered = new(continuations);
     private KvReply? _reply;
 
     /// <summary>A watch is copied: the region finds it by its identity, and callers may share one object.</summary>
-    public KvRequest Request { get; } = request is Watch watch ? watch with { } : request;
+    public KvRequest Request { get; } = request.ResumesFrom is null ? request : request with { };
 
     /// <summary>The caller's span; null: nobody follows it.</summary>
     public string? Parent { get; } = Spans.Current;
@@ -29,14 +32,29 @@ internal sealed class RegionAsk(KvRequest request, TimeSpan deadline, RequestDoo
 
     public Task<KvReply> Reply => _answered.Task;
 
-    /// <summary>Waits for the reply. The region forgets a watch at once whose caller has cancelled.</summary>
-    /// <param name="region">It has been told this request.</param>
-    /// <exception cref="TimeoutException">The region has not answered within <paramref name="timeout"/>.</exception>
+    /// <summary>Sends the request and waits for its reply. The region drops a cancelled watch at once.</summary>
     /// <exception cref="OperationCanceledException">The caller has cancelled.</exception>
-    public Task<KvReply> WaitAsync(IActorRef region, TimeSpan timeout, CancellationToken cancellation) =>
-        Request is Watch { From: not null } waiting
-            ? WaitForChangesAsync(waiting, region, timeout, cancellation)
-            : Reply.WaitAsync(timeout, cancellation);
+    public async Task<KvReply> SendAsync(IActorRef region, CancellationToken cancellation)
+    {
+        using (RequestThreads.Begin())
+        {
+            region.Tell(this, ActorRefs.NoSender);
+        }
+
+        try
+        {
+            return await (Request.ResumesFrom is null
+                ? Reply.WaitAsync(deadline + SilenceMax, cancellation)
+                : WaitForChangesAsync(Request, region, deadline + SilenceMax, cancellation)).ConfigureAwait(false);
+        }
+        catch (TimeoutException)
+        {
+            return Request.IsWrite
+                ? new OutcomeUnknown("the region did not answer; the write may or may not have been applied")
+                    .FinalFor(Request)
+                : new Unavailable("the region did not answer");
+        }
+    }
 
     /// <summary>To be called once.</summary>
     public void Answer(KvReply reply)
@@ -51,7 +69,7 @@ internal sealed class RegionAsk(KvRequest request, TimeSpan deadline, RequestDoo
     public void Execute() => Run();
 
     private async Task<KvReply> WaitForChangesAsync(
-        Watch waiting, IActorRef region, TimeSpan timeout, CancellationToken cancellation)
+        KvRequest waiting, IActorRef region, TimeSpan timeout, CancellationToken cancellation)
     {
         try
         {
@@ -73,4 +91,4 @@ internal sealed class RegionAsk(KvRequest request, TimeSpan deadline, RequestDoo
 }
 
 /// <summary>To the region: the caller of this very watch waits no longer.</summary>
-internal sealed record CancelWatch(Watch Watch) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+internal sealed record CancelWatch(KvRequest Watch) : IDeadLetterSuppression, INoSerializationVerificationNeeded;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using Akka.Actor;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Regions;
 

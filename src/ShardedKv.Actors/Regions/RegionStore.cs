@@ -10,9 +10,6 @@ internal sealed class RegionStore(IActorRef region, ActorSystem system, TimeSpan
 {
     private static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);
 
-    /// <summary>The region answers by the deadline; silence beyond this means that its actor system has ended meanwhile.</summary>
-    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(5);
-
     public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(request);
@@ -25,25 +22,8 @@ internal sealed class RegionStore(IActorRef region, ActorSystem system, TimeSpan
             : AnsweredAsync(request, within, cancellation);
     }
 
-    private async Task<KvReply> AnsweredAsync(KvRequest request, TimeSpan within, CancellationToken cancellation)
-    {
-        // What callers do next may take long, or wait for another request: never on a thread that carries requests.
-        var ask = new RegionAsk(request, within, RequestDoor.Actor, TaskCreationOptions.RunContinuationsAsynchronously);
-        using (RequestThreads.Begin())
-        {
-            region.Tell(ask, ActorRefs.NoSender);
-        }
-
-        try
-        {
-            return await ask.WaitAsync(region, within + SilenceMax, cancellation).ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            return request.IsWrite
-                ? new OutcomeUnknown(
-                    "the region did not answer; the write may or may not have been applied").FinalFor(request)
-                : new Unavailable("the region did not answer");
-        }
-    }
+    // What callers do next may take long or wait for another request, so it must not run on a request thread.
+    private Task<KvReply> AnsweredAsync(KvRequest request, TimeSpan within, CancellationToken cancellation) =>
+        new RegionAsk(request, within, RequestDoor.Actor, TaskCreationOptions.RunContinuationsAsynchronously)
+            .SendAsync(region, cancellation);
 }

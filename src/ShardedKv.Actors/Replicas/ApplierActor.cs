@@ -13,6 +13,7 @@ using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Replicas;
@@ -75,7 +76,7 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         ImmutableArray<ApplyResult> results;
         try
         {
-            results = store.Machine.Apply(work.Entry);
+            results = store.Machine.ApplyEntry(work.Entry);
         }
         catch (Exception refused) when (refused is StoreException or CoreFormatException)
         {
@@ -146,7 +147,7 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
             else if (result.Reply is KvReply reply && work.Origins[result.Position] is { Actor: not null } waiting)
             {
                 callers.Add(waiting, reply);
-                if (ReferenceEquals(reply, TransactionWrites.Locked))
+                if (reply is KeyLocked)
                 {
                     replica.Tell(new FoundLocked(waiting));
                 }

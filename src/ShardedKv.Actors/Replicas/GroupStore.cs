@@ -10,6 +10,8 @@ using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 using ShardedKv.Storage.Snapshots;
@@ -90,7 +92,7 @@ internal sealed class GroupStore : IDisposable
         var replies = new List<KvReply>(reads.Length);
         for (var bytes = 0L; replies.Count < reads.Length && bytes < bytesMax; bytes += PayloadSize.Of(replies[^1]))
         {
-            replies.Add(held.Generation.Shards?.Read(reads[replies.Count].Request, held.Snapshot, asked.Now)
+            replies.Add(held.Generation.Shards?.Serve(reads[replies.Count].Request, held.Snapshot, asked.Now)
                 ?? new Rejected(RejectReason.Malformed, "the request is not a valid read for a data group"));
         }
 

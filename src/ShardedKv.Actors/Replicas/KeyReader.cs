@@ -3,6 +3,7 @@ using Akka.Event;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Expiry;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -35,7 +36,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         }
     }
 
-    private static bool IsLong(KeyRead<Caller> read) => read.Request is Scan or GetMany { IsLong: true };
+    private static bool IsLong(KeyRead<Caller> read) => read.Request.IsLongRead;
 
     private void Answer(ReadKeys<Caller> reads)
     {

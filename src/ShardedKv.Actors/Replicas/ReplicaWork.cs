@@ -8,6 +8,7 @@ using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Expiry;
 
 namespace ShardedKv.Actors.Replicas;
 

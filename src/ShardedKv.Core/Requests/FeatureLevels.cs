@@ -113,7 +113,10 @@ public static class FeatureLevels
     /// <summary>The request that deletes a key and returns its value.</summary>
     internal const int GetAndDelete = 33;
 
+    /// <summary>The request that deletes a range of keys, and its steps in the log.</summary>
+    internal const int RangeDeletes = 34;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = GetAndDelete;
+    public const int Known = RangeDeletes;
 #pragma warning restore RS0016
 }

@@ -41,19 +41,10 @@ public sealed record GetMany(ImmutableArray<Key> Keys) : KvRequest(Keys.IsDefaul
     /// </summary>
     public const int ReadBytesMax = 8 * 1024 * 1024;
 
-    /// <summary>Keys that a replica reads about as quickly as one.</summary>
-    private const int FewKeysMax = 16;
-
     /// <summary>The consistency of the reads. The default is <see cref="ReadTier.Linearizable"/>.</summary>
     public ReadTier Tier { get; init; } = ReadTier.Linearizable;
 
     public override bool IsWrite => false;
-
-    /// <summary>Of values, what one shard shows at most beside its first one. A whole request has none.</summary>
-    internal int ShardBytesMax { get; init; }
-
-    /// <summary>It takes as long as a scan: single keys do not wait for it, and it waits for scans.</summary>
-    internal bool IsLong => Keys.Length > FewKeysMax;
 
     /// <summary>Whether its answer is a snapshot.</summary>
     internal bool IsOfOneMoment => Keys.Length <= MomentKeysMax && !Tier.AnyReplica;

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Sessions;
@@ -23,7 +24,7 @@ public abstract record KvRequest
 
     /// <summary>
     /// The key, or the name of the lock. For a request with several keys this is the first one, and for a
-    /// <see cref="Scan"/> or <see cref="Watch"/> it is empty.
+    /// <see cref="Scan"/>, <see cref="Watch"/> or <see cref="DeleteRange"/> it is empty.
     /// </summary>
     public Key Key { get; init; }
 
@@ -38,9 +39,10 @@ public abstract record KvRequest
     /// the current holder. A shard remembers the newest token of a lock for 12 to 24 hours after its last use.
     /// </para>
     /// <para>
-    /// A token is allowed on a <see cref="Get"/>, a write of one key, a <see cref="Batch"/> and a
-    /// <see cref="Transaction"/>. A get with a token goes through the replicated log like a write, ignores its
-    /// <see cref="Get.Tier"/>, and can return a value of at most <see cref="Batch.ReadBytesMax"/> bytes.
+    /// A token is allowed on a <see cref="Get"/>, a write of one key, a <see cref="Batch"/>, a
+    /// <see cref="Transaction"/> and a <see cref="DeleteRange"/>. A get with a token goes through the replicated log
+    /// like a write, ignores its <see cref="Get.Tier"/>, and can return a value of at most
+    /// <see cref="Batch.ReadBytesMax"/> bytes.
     /// </para>
     /// </remarks>
     public LockToken? Holding { get; init; }
@@ -51,12 +53,21 @@ public abstract record KvRequest
     /// <summary>How new what is shown must be; null: it is no read.</summary>
     internal virtual ReadTier? ReadAt => null;
 
-    /// <summary>Of a read between nodes: the shard's time at which an earlier attempt found a key locked by a
-    /// transaction; null: none did.</summary>
-    internal LogTime? FoundLockedAt { get; init; }
-
     /// <summary>A replica may keep it until there is something to tell.</summary>
     internal virtual bool MayBeHeld => false;
+
+    /// <summary>A replica needs as long for it as for a scan, so reads of single keys must not wait behind it.
+    /// </summary>
+    internal virtual bool IsLongRead => false;
+
+    /// <summary>The position after which the request waits for changes; null if it waits for none.</summary>
+    internal virtual SessionToken? ResumesFrom => null;
+
+    /// <summary>The conditions that decide which of its <see cref="Parts"/> are applied.</summary>
+    internal virtual ImmutableArray<Compare> Comparisons => [];
+
+    /// <summary>The same read without the parts of its session token that concern other shards.</summary>
+    internal virtual KvRequest ForShard(ShardId shard) => this;
 
     /// <summary>Decides the shard.</summary>
     internal virtual RoutingKey PlaceBy(KeyHashing hashing) => RoutingKey.Of(Key.Span, hashing);
@@ -108,6 +119,9 @@ public sealed record Get(Key Key) : KvRequest(Key)
     internal override ReadTier? ReadAt => Tier;
 
     internal override RequestType Type => RequestTypes.Get;
+
+    internal override KvRequest ForShard(ShardId shard) =>
+        Tier is ReadTier.SessionTier ? this with { Tier = Tier.ForShard(shard) } : this;
 }
 
 /// <summary>The base type of the requests that write keys.</summary>
@@ -145,6 +159,10 @@ public abstract record KvWrite : KvRequest
     internal WriteNumber? Number { get; init; }
 
     public sealed override bool IsWrite => true;
+
+    /// <summary>Set for a step of a larger request whose attempts differ in their bytes. Two writes under one id are
+    /// then the same if this is equal.</summary>
+    internal virtual Guid? RetryDigest => null;
 
     /// <summary>The same operation with another value.</summary>
     internal KvWrite WithValue(ReadOnlyMemory<byte> value)

@@ -42,9 +42,6 @@ public sealed record AcquireLock(Key Key, LockHolder Holder, TimeSpan For) : KvR
 
     public override bool IsWrite => true;
 
-    /// <summary>One log entry: the region asks it, and waits by itself.</summary>
-    internal bool IsStep { get; init; }
-
     internal override RequestType Type => Waits ? RequestTypes.AcquireLock : RequestTypes.TryLock;
 
     internal override Operands Operands => new(ExpiresAfter: For, Holder: Holder);
@@ -90,12 +87,7 @@ public sealed record GetLock(Key Key) : KvRequest(Key)
 {
     public override bool IsWrite => false;
 
-    /// <summary>Set: the answer waits until the lock is this one's.</summary>
-    internal LockHolder? Turn { get; init; }
-
     internal override ReadTier? ReadAt => ReadTier.Linearizable;
-
-    internal override bool MayBeHeld => Turn is not null;
 
     internal override RequestType Type => RequestTypes.GetLock;
 }

@@ -1,3 +1,5 @@
+using ShardedKv.Core.Keys;
+
 namespace ShardedKv.Core.Requests;
 
 /// <summary>
@@ -28,6 +30,10 @@ public abstract record ReadTier
     /// older value than an earlier one.
     /// </summary>
     public static ReadTier Eventual { get; } = new EventualTier();
+
+    /// <summary>The same tier, with only this shard's part of a session token.</summary>
+    internal ReadTier ForShard(ShardId shard) =>
+        this is SessionTier { Token: var token } ? Session(token.Only(shard)) : this;
 
     /// <summary>
     /// True if a follower may serve the read, which is the case for <see cref="Session"/>, <see cref="Bounded"/> and

@@ -72,6 +72,13 @@ internal enum RequestTraits
 
     /// <summary>Its value becomes the key's value unchanged, so it can be the last write of an upload.</summary>
     SetsValue = 64,
+
+    /// <summary>It may run as a transaction. Shards remember an aborted one for a limited time, which bounds its
+    /// deadline.</summary>
+    MayLockKeys = 128,
+
+    /// <summary>Its feature level depends only on the types of its parts, not on their options.</summary>
+    LevelByPartTypes = 256,
 }
 
 /// <summary>The reply to an operation that succeeded.</summary>

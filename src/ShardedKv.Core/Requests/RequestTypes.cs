@@ -32,6 +32,10 @@ internal enum RequestKind
     ReleaseLock = 20,
     GetLock = 21,
     GetAndDelete = 22,
+    DeleteRange = 23,
+
+    /// <summary>One shard's step of a DeleteRange.</summary>
+    DeleteKeys = 24,
 }
 
 /// <summary>The declaration of every request type.</summary>
@@ -96,10 +100,11 @@ internal static class RequestTypes
 
     public static readonly RequestType Transaction = Declare(
         new("transaction", RequestKind.Transaction, FeatureLevels.Transactions, Subject.Operations, Access.ReadWrite),
-        Logged);
+        Logged | MayLockKeys | LevelByPartTypes);
 
     public static readonly RequestType GetMany = Declare(
-        new("get-many", RequestKind.GetMany, FeatureLevels.ManyReads, Subject.ManyKeys, Access.Read), Collects);
+        new("get-many", RequestKind.GetMany, FeatureLevels.ManyReads, Subject.ManyKeys, Access.Read),
+        Collects | MayLockKeys);
 
     public static readonly RequestType PutMany = Declare(
         new("put-many", RequestKind.PutMany, FeatureLevels.Batches, Subject.ManyKeys, Access.Write));
@@ -109,6 +114,14 @@ internal static class RequestTypes
 
     public static readonly RequestType Watch = Declare(
         new("watch", RequestKind.Watch, FeatureLevels.Watches, Subject.Range, Access.Read), Waits);
+
+    public static readonly RequestType DeleteRange = Declare(
+        new("delete-range", RequestKind.DeleteRange, FeatureLevels.RangeDeletes, Subject.Range, Access.Write),
+        Collects | StoresNothing);
+
+    public static readonly RequestType DeleteKeys = Declare(
+        new("delete-range", RequestKind.DeleteKeys, FeatureLevels.RangeDeletes, Subject.Operations, Access.Write),
+        Logged | StoresNothing);
 
     public static readonly RequestType AcquireLock =
         Lock(RequestKind.AcquireLock, Access.ReadWrite, Has.Holder | Has.Expiry, Logged | Waits);

@@ -72,15 +72,7 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
 
     public override bool IsWrite => false;
 
-    /// <summary>What is asked of one shard; null: of all.</summary>
-    internal RoutingRange? Shard { get; init; }
-
-    /// <summary>Of keys and values, what one shard shows at most beside its first row.</summary>
-    internal int ShardBytesMax { get; init; }
-
     internal override ReadTier? ReadAt => Tier;
-
-    internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)(Shard?.First ?? 0));
 
     /// <summary>Each shard shows its first row, however large. Beyond this, rows that the answer has no room for are
     /// dropped before the other shards have replied.</summary>

@@ -69,6 +69,8 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
 
     internal override RequestType Type => RequestTypes.Transaction;
 
+    internal override ImmutableArray<Compare> Comparisons => If;
+
     internal override IEnumerable<KvRequest> Parts => [.. Then.AsSpan(), .. Else.AsSpan()];
 
     internal override IEnumerable<Touch> OwnFootprint =>

@@ -61,14 +61,9 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
 
     public override bool IsWrite => false;
 
-    internal override bool MayBeHeld => From is not null;
-
-    /// <summary>What is asked of one shard; null: of all.</summary>
-    internal RoutingRange? Shard { get; init; }
+    internal override SessionToken? ResumesFrom => From;
 
     internal override ReadTier? ReadAt => From is null ? ReadTier.Linearizable : ReadTier.Eventual;
-
-    internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)(Shard?.First ?? 0));
 
     internal override RequestType Type => RequestTypes.Watch;
 

@@ -15,9 +15,9 @@ public sealed class WatchCanceledException : TaskCanceledException
 
     /// <summary>For a store that has ended a cancelled watch: throws when its last reply is worth keeping.</summary>
     /// <exception cref="WatchCanceledException">The reply has a newer token than the watch.</exception>
-    internal static void ThrowIfAdvanced(Watch watch, KvReply reply, CancellationToken cancellation)
+    internal static void ThrowIfAdvanced(KvRequest watch, KvReply reply, CancellationToken cancellation)
     {
-        if (reply is Watched last && watch.From is { } from && !last.Next.Marks.SequenceEqual(from.Marks))
+        if (reply is Watched last && watch.ResumesFrom is { } from && !last.Next.Marks.SequenceEqual(from.Marks))
         {
             throw new WatchCanceledException(last, cancellation);
         }

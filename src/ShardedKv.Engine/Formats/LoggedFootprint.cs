@@ -1,3 +1,7 @@
+using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.RangeDeletes;
+using ShardedKv.Engine.Transactions;
+
 namespace ShardedKv.Core.Requests;
 
 /// <summary>The parts and the footprint of a request that is in a log, read from its bytes.</summary>
@@ -13,6 +17,10 @@ internal static class LoggedFootprint
     public static List<RequestView>? BatchOf(in RequestView request) =>
         request.Kind == RequestKind.Batch && BatchCodec.TryRead(request.Value, out var operations) ? operations : null;
 
+    /// <returns>Null if the request is no step of a range delete, or a malformed one.</returns>
+    public static DeleteKeys? DeletesOf(in RequestView request) =>
+        request.Kind == RequestKind.DeleteKeys ? RangeDeleteCodec.ReadStep(request.Key, request.Value) : null;
+
     /// <summary>The operations of a batch or a transaction's step.</summary>
     public static IEnumerable<RequestView> PartsOf(in RequestView request) =>
         BatchOf(request) ?? StepOf(request)?.Operations ?? [];
@@ -20,5 +28,8 @@ internal static class LoggedFootprint
     /// <summary>The keys that the request compares, reads or writes. A lock's name is no key.</summary>
     public static IEnumerable<ReadOnlyMemory<byte>> KeysOf(in RequestView request) => request.Type.IsOperation
         ? [request.Key]
-        : BatchOf(request)?.Select(operation => operation.Key) ?? StepOf(request)?.PartKeys ?? [];
+        : BatchOf(request)?.Select(operation => operation.Key)
+            ?? StepOf(request)?.PartKeys
+            ?? DeletesOf(request)?.Keys.Select(key => key.Memory)
+            ?? [];
 }

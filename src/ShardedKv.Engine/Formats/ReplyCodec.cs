@@ -3,6 +3,13 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.RangeDeletes;
+using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Transactions;
+using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Core.Requests;
 
@@ -38,6 +45,9 @@ internal enum ReplyKind
     LockLost = 27,
     LockReleased = 28,
     TokenUnknown = 29,
+    RangeDeleted = 30,
+    RangePartlyDeleted = 31,
+    KeysDeleted = 32,
 }
 
 /// <summary>A reply as it goes between nodes: ReplyMessage in reply.proto. Busy's hint is rounded up to milliseconds.</summary>
@@ -67,6 +77,7 @@ public static class ReplyCodec
             Scanned { Seen: { IsEmpty: false } token } => token.Encode(),
             ManyAnswered { Seen: { IsEmpty: false } token } => token.Encode(),
             TransactionDone { Seen: { IsEmpty: false } token } => token.Encode(),
+            RangeDeleted { Seen: { IsEmpty: false } token } => token.Encode(),
             Watched { Next: { IsEmpty: false } token } => token.Encode(),
             _ => [],
         };
@@ -185,6 +196,9 @@ public static class ReplyCodec
             ReplyKind.LockLost => new LockLost(),
             ReplyKind.LockReleased => new LockReleased(),
             ReplyKind.TokenUnknown => new TokenUnknown(),
+            ReplyKind.RangeDeleted => new RangeDeleted(number) { Seen = SeenOf(seen) },
+            ReplyKind.RangePartlyDeleted when Decode(value) is Rejected why => new RangePartlyDeleted(number, why),
+            ReplyKind.KeysDeleted => new KeysDeleted(number, ScanCodec.KeyOf(value)),
             _ => throw new CoreFormatException($"a reply is invalid: kind {kind}, number {number}"),
         };
         return reply.At(new ShardId((int)shard), new Revision(revision), time == 0 ? null : new LogTime(time - 1));
@@ -214,6 +228,8 @@ public static class ReplyCodec
         StepDone step => step.Value,
         TransactionDone done => BatchCodec.Encode(done.Replies),
         TransactionRefused refused => Encode(refused.Why),
+        RangePartlyDeleted partly => Encode(partly.Why),
+        KeysDeleted { Next: { } next } => next.Memory,
         LockHeld held => LockCodec.Encode(held.Token, held.ExpiresIn, 0),
         LockTaken taken => LockCodec.Encode(taken.By, taken.ExpiresIn, taken.Ahead),
         _ => default,
@@ -228,6 +244,7 @@ public static class ReplyCodec
         NotLeader notLeader => (ReplyKind.NotLeader, notLeader.NothingDone ? 1 : 0, notLeader.Hint?.Value),
         TooStale stale => (ReplyKind.TooStale, 0, stale.Hint?.Value),
         Busy busy => (ReplyKind.Busy, (long)Math.Ceiling(busy.RetryAfter.TotalMilliseconds), null),
+        KeyLocked => Parts(KeyLocked.ToReleased(reply)),
         Unavailable unavailable => (ReplyKind.Unavailable, 0, unavailable.Reason),
         OutcomeUnknown unknown => (ReplyKind.OutcomeUnknown, unknown.IsUnsafeToRetry ? 1 : 0, unknown.Reason),
         ConditionFailed failed => (ReplyKind.ConditionFailed, failed.Current?.Revision.Value ?? 0, null),
@@ -248,6 +265,9 @@ public static class ReplyCodec
         LockLost => (ReplyKind.LockLost, 0, null),
         LockReleased => (ReplyKind.LockReleased, 0, null),
         TokenUnknown => (ReplyKind.TokenUnknown, 0, null),
+        RangeDeleted deleted => (ReplyKind.RangeDeleted, deleted.Count, null),
+        RangePartlyDeleted partly => (ReplyKind.RangePartlyDeleted, partly.Count, null),
+        KeysDeleted deleted => (ReplyKind.KeysDeleted, deleted.Count, null),
         Rejected rejected => (ReplyKind.Rejected, (long)rejected.Reason, rejected.Detail),
         _ => throw new ArgumentOutOfRangeException(nameof(reply), reply, "unknown reply type"),
     };

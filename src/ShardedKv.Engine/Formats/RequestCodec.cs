@@ -1,5 +1,12 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.RangeDeletes;
+using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Transactions;
+using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Core.Requests;
 
@@ -7,45 +14,69 @@ namespace ShardedKv.Core.Requests;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class RequestCodec
 {
-    public static byte[] Encode(KvRequest request)
+    public static byte[] Encode(KvRequest request) => request switch
     {
-        if (ManyCodec.Encode(request) is { } many)
-        {
-            return many;
-        }
-
-        var bytes = new byte[SizeOf(request)];
-        var writer = new WireWriter(bytes);
-        Write(ref writer, request);
-        return bytes;
-    }
+        RetriedRead retried => FoundLockedField.AddTo(Encode(retried.Read), retried.FoundLockedAt),
+        { Type.IsOperation: true } => EncodeFields(request),
+        GetMany get => ManyCodec.Encode(get.Keys, 0, ReadTierView.Of(get)),
+        GetShardKeys get => ManyCodec.Encode(get.Keys, get.BytesMax, ReadTierView.Of(get)),
+        PutMany put => ManyCodec.Encode(put),
+        Scan scan => ScanCodec.AddTo(EncodeFields(scan), scan, null, 0),
+        ScanShard part => ScanCodec.AddTo(EncodeFields(part), part.Scan, part.Shard, part.BytesMax),
+        Watch watch => WatchCodec.AddTo(EncodeFields(watch), watch.Range, null, watch.From),
+        PollChanges poll => WatchCodec.AddTo(EncodeFields(poll), poll.Range, poll.Shard, poll.From),
+        ProbeShard probe => WatchCodec.AddTo(EncodeFields(probe), probe.Range, probe.Shard, null),
+        _ => EncodeFields(request),
+    };
 
     /// <summary>The key and value of the result are slices of <paramref name="bytes"/>.</summary>
     /// <exception cref="CoreFormatException">Not a request, or a kind that this program does not know.</exception>
     public static KvRequest Decode(ReadOnlyMemory<byte> bytes)
     {
-        var request = DecodeByKind(bytes);
-        return !request.IsWrite && FoundLockedField.Of(bytes) is { } time
-            ? request with { FoundLockedAt = time }
-            : request;
+        var request = LeadingKind(bytes) switch
+        {
+            RequestKind.Scan => ScanCodec.Decode(bytes),
+            RequestKind.Watch => WatchCodec.Decode(bytes),
+            RequestKind.GetMany => ManyCodec.DecodeGets(bytes),
+            RequestKind.PutMany => ManyCodec.DecodePuts(bytes),
+            RequestKind.GetLock => LockCodec.Decode(bytes),
+            RequestKind.DeleteRange => RangeDeleteCodec.Decode(bytes),
+            _ => DecodeLogged(bytes),
+        };
+        return !request.IsWrite && FoundLockedField.Of(bytes) is { } time ? new RetriedRead(request, time) : request;
     }
 
-    private static KvRequest DecodeByKind(ReadOnlyMemory<byte> bytes)
+    /// <summary>An operation as a batch or a transaction has it. A read's tier means nothing there.</summary>
+    internal static KvRequest AsPart(KvRequest operation) => operation is Get ? new Get(operation.Key) : operation;
+
+    /// <summary>A transaction's comparison is encoded as a conditional delete, which has the same fields.</summary>
+    internal static KvRequest AsPart(Compare compare) => new CompareAndDelete(compare.Key, compare.Condition);
+
+    internal static bool IsComparison(RequestView part) => part.Kind == RequestKind.CompareAndDelete;
+
+    private static RequestKind LeadingKind(ReadOnlyMemory<byte> bytes)
     {
-        if ((ScanCodec.Decode(bytes) ?? ManyCodec.Decode(bytes) ?? LockCodec.Decode(bytes)) is { } other)
-        {
-            return other;
-        }
+        var reader = new WireReader(bytes);
+        return reader.TryReadTag(out var field, out var type) && field == 1
+            ? RequestTypes.Of(reader.ReadNumber(type))?.Kind ?? RequestKind.None
+            : RequestKind.None;
+    }
 
-        if (WatchCodec.Decode(bytes) is { } watch)
-        {
-            return watch;
-        }
-
+    private static KvRequest DecodeLogged(ReadOnlyMemory<byte> bytes)
+    {
         var request = RequestView.Of(bytes).ToRequest();
         return request is Get get && ReadTierView.Of(bytes) is { Kind: not ReadTierKind.Linearizable } tier
             ? get with { Tier = tier.ToTier() }
             : request;
+    }
+
+    /// <summary>The fields that requests of all kinds share.</summary>
+    private static byte[] EncodeFields(KvRequest request)
+    {
+        var bytes = new byte[SizeOf(request)];
+        var writer = new WireWriter(bytes);
+        Write(ref writer, request);
+        return bytes;
     }
 
     internal static int SizeOf(KvRequest request)
@@ -58,9 +89,7 @@ public static class RequestCodec
             + ConditionView.Of(operands.Condition).Size
             + ReadTierView.Of(request).Size
             + WireWriter.SizeOfNumber(ExpiryField.Of(operands.ExpiresAfter))
-            + LockCodec.SizeOf(request.Holding)
-            + (request is Scan scan ? ScanCodec.SizeOf(scan) : 0)
-            + (request is Watch watch ? WatchCodec.SizeOf(watch) : 0);
+            + LockCodec.SizeOf(request.Holding);
     }
 
     internal static void Write(ref WireWriter writer, KvRequest request)
@@ -82,14 +111,6 @@ public static class RequestCodec
         ReadTierView.Of(request).Write(ref writer);
         writer.Number(ExpiryField.Number, ExpiryField.Of(operands.ExpiresAfter));
         LockCodec.Write(ref writer, request.Holding);
-        if (request is Scan scan)
-        {
-            ScanCodec.Write(ref writer, scan);
-        }
-        else if (request is Watch watch)
-        {
-            WatchCodec.Write(ref writer, watch);
-        }
     }
 
     /// <summary>Makes an object of a request that is in a log, without its fencing token.</summary>
@@ -108,6 +129,7 @@ public static class RequestCodec
         RequestKind.Batch when BatchCodec.TryRead(view.Value, out var operations) =>
             new Batch([.. operations.Select(operation => operation.ToRequest())]),
         RequestKind.Transaction => TransactionCodec.Decode(key, view.Value),
+        RequestKind.DeleteKeys when RangeDeleteCodec.ReadStep(view.Key, view.Value) is { } step => step,
         _ => throw new CoreFormatException($"a malformed request of kind {view.Kind}"),
     };
 
@@ -127,14 +149,16 @@ public static class RequestCodec
         return new Operands(view.Value, condition, ExpiryField.ToTime(view.ExpiresAfter), number);
     }
 
-    /// <summary>A number, a lock's holder and a transaction all travel in the field for the value.</summary>
+    /// <summary>Numbers, holders, transactions and ranges all travel in the field for the value.</summary>
     private static ReadOnlyMemory<byte> ValueOf(KvRequest request, in Operands operands) => request switch
     {
         _ when request.Type.Has(OperandKinds.Number) => CounterText.Of(operands.Number),
         _ when request.Type.Has(OperandKinds.Holder) => LockCodec.HolderOf(operands.Holder),
         Transaction transaction => TransactionCodec.Encode(TransactionCodec.StepOf(transaction)),
         TransactionStep step => TransactionCodec.Encode(step),
-        GetLock { Turn: { } holder } => LockCodec.HolderOf(holder),
+        DeleteRange range => RangeDeleteCodec.ValueOf(range),
+        DeleteKeys step => RangeDeleteCodec.ValueOf(step),
+        AwaitLock wait => LockCodec.HolderOf(wait.Holder),
         _ => operands.Value,
     };
 }

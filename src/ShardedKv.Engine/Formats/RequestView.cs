@@ -1,5 +1,7 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Locks;
 
 namespace ShardedKv.Core.Requests;
 

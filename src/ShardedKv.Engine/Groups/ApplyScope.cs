@@ -1,6 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Batches;
 
 namespace ShardedKv.Core.Groups;
 

@@ -2,6 +2,8 @@ using ShardedKv.Core.Formats;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Core.Groups;
 
@@ -34,13 +36,22 @@ internal readonly struct GroupCommand
 
     public ApplyConfiguration? Configuration => other as ApplyConfiguration;
 
-    public Restore? Restore => other as Restore;
+    public Restore Restore => (Restore)other!;
 
     public HandOffCommand? HandOff => other as HandOffCommand;
 
     public RemoveExpired? Expired => other as RemoveExpired;
 
-    public KeepChanges? Keep => other as KeepChanges;
+    public KeepChanges Keep => (KeepChanges)other!;
+
+    /// <summary>Encodes a request that is a command of its own, and needs no session.</summary>
+    /// <returns>Null for all other requests.</returns>
+    public static byte[]? EncodeWithoutSession(KvRequest request) => request switch
+    {
+        Restore restore => GroupCommandCodec.Encode(restore),
+        KeepChanges keep => keep.Encode(),
+        _ => null,
+    };
 
     /// <param name="level">Of the command's entry. A kind above it is no command: a replica that is too old for the kind takes it for none.</param>
     /// <returns>False: the bytes are no command.</returns>

@@ -19,6 +19,9 @@ public interface IGroupMachine
     /// <exception cref="Formats.CoreFormatException">An entry that this program is too old for: the replica stops.</exception>
     ImmutableArray<ApplyResult> Apply(Entry entry);
 
+    /// <summary>Like <see cref="Apply"/>, but with the replies that only nodes know among each other.</summary>
+    internal ImmutableArray<ApplyResult> ApplyEntry(Entry entry) => Apply(entry);
+
     /// <summary>Of the newest applied entry. May be read from any thread.</summary>
     LogTime LogTime { get; }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Expiry;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;

@@ -1,5 +1,9 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Core.Groups;
 
@@ -14,7 +18,7 @@ internal static class ShardCommands
         {
             // A retry of a write that was applied need not wait for its keys.
             return shard.KeptAnswer(command, time, state.Limits, scope)?.At(shard.Shard, shard.Revision, time)
-                ?? TransactionWrites.Locked;
+                ?? KeyLocked.Instance;
         }
 
         state.ShardGenerations.Touch(shard);
@@ -26,7 +30,7 @@ internal static class ShardCommands
 
         var reply = command.TokenCheck == TokenCheck.Refuted
             ? StoredReply.Rejected(RejectReason.LockLost)
-            : ShardWrites.Apply(command.Request, shard, time, state.Limits, scope);
+            : ShardRules.Apply(command.Request, shard, time, state.Limits, scope);
         scope.CountCopy(reply.Value.Length);
         sessions.Remember(command, reply);
         return reply.ToReply().At(shard.Shard, shard.Revision, time);

@@ -3,6 +3,10 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Transactions;
+using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;

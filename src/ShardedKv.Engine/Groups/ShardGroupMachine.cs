@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Diagnostics.CodeAnalysis;
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
@@ -9,6 +10,10 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Transactions;
+using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;
@@ -49,7 +54,16 @@ public sealed class ShardGroupMachine : IGroupMachine
     /// <summary>The log time from which on <see cref="FindUnfinished"/> finds something; null: there is nothing. May be read from any thread.</summary>
     internal LogTime? FirstUnfinished => state.FirstUnfinished;
 
-    public ImmutableArray<ApplyResult> Apply(Entry entry)
+    public ImmutableArray<ApplyResult> Apply(Entry entry) =>
+    [
+        .. ApplyEntry(entry).Select(result =>
+            result.Reply is KvReply reply ? result with { Reply = KeyLocked.ToReleased(reply) } : result),
+    ];
+
+    ImmutableArray<ApplyResult> IGroupMachine.ApplyEntry(Entry entry) => ApplyEntry(entry);
+
+    /// <inheritdoc cref="IGroupMachine.ApplyEntry"/>
+    internal ImmutableArray<ApplyResult> ApplyEntry(Entry entry)
     {
         var at = store.Applied.Index;
         if (entry.Index <= at)
@@ -78,140 +92,33 @@ public sealed class ShardGroupMachine : IGroupMachine
 
     public RunningRecount BeginRecount() => state.Hashes.BeginRunningRecount();
 
-    /// <summary>As the two below.</summary>
+    /// <summary>Answers a read without regard to keys that have expired since the newest entry.</summary>
     /// <param name="request">A read.</param>
     public KvReply Read(KvRequest request, IStoreSnapshot snapshot) => Read(request, snapshot, default);
 
-    /// <summary>The same for keys that expire while nothing is logged.</summary>
+    /// <summary>Answers a read from one snapshot, from any thread and while entries are applied.</summary>
     /// <param name="now">The group's log time, as the replica carries it on from its newest entry.</param>
-    public KvReply Read(KvRequest request, IStoreSnapshot snapshot, LogTime now) => request switch
-    {
-        Get get => Read(get, snapshot, now),
-        Scan scan => Read(scan, snapshot, now),
-        Watch watch => Read(watch, snapshot, now),
-        GetMany many => ManyReads.Read(many, get => Read(get, snapshot, now)),
-        GetLock turn => Read(turn, snapshot, now),
-        _ => Rejections.NoRead,
-    };
+    public KvReply Read(KvRequest request, IStoreSnapshot snapshot, LogTime now) =>
+        KeyLocked.ToReleased(Serve(request, snapshot, now));
 
-    /// <summary>Answers a read from one snapshot, ownership and revision included. From any thread, while entries are applied. The
-    /// caller has made sure that the snapshot is new enough; for a session's read the snapshot says itself whether it is.</summary>
-    /// <remarks>A session's token is held against the shard's revision in this snapshot: an index of this group's log would mean nothing in the next group
-    /// that has the shard. A read that is too old is refused at once and goes on to the leader.</remarks>
+    /// <inheritdoc cref="Read(KvRequest, IStoreSnapshot)"/>
     public KvReply Read(Get request, IStoreSnapshot snapshot) => Read(request, snapshot, default);
 
-    private KvReply Read(Get request, IStoreSnapshot snapshot, LogTime now)
-    {
-        var view = OwnershipAt(snapshot);
-        var place = view.Find(RoutingKey.Of(request.Key.Span, view.Limits.Hashing));
-        if (place < 0)
-        {
-            return new WrongShard(view.Number);
-        }
+    /// <summary>Always true: a client's watch is never held by a replica.</summary>
+    [Obsolete("Replicas hold requests of an internal type."), EditorBrowsable(EditorBrowsableState.Never)]
+    [SuppressMessage("Performance", "CA1822", Justification = "It was released as an instance member.")]
+    public bool HasNews(Watch request) => true;
 
-        if (request.Key.Memory.Length > view.Limits.KeyBytesMax)
-        {
-            return Rejections.Of(RejectReason.KeyBounds);
-        }
+    /// <summary>Like <see cref="Read(KvRequest, IStoreSnapshot, LogTime)"/>, but may answer <see cref="KeyLocked"/>.
+    /// </summary>
+    internal KvReply Serve(KvRequest request, IStoreSnapshot snapshot, LogTime now) =>
+        ShardRules.Read(request, new ShardReads(OwnershipAt(snapshot), snapshot, now));
 
-        var owned = view.Shards[place];
-        var (revision, hasLocks) = StateOf(owned, snapshot);
-        if (IsTooStale(request.Tier, owned.Shard, revision))
-        {
-            return new TooStale(null);
-        }
-
-        // A transaction that locked the key after this read began cannot have committed before the read began.
-        var lockedSince = hasLocks ? LockedKeys.Since(owned, request.Key, snapshot) : null;
-        if (lockedSince is not null && IsCurrent(request.Tier) && !(lockedSince > request.FoundLockedAt))
-        {
-            return LockedKeys.Refusal(owned, snapshot);
-        }
-
-        var prefix = owned.ValuePrefix;
-        Span<byte> stored = stackalloc byte[prefix.Length + request.Key.Memory.Length];
-        prefix.CopyTo(stored);
-        request.Key.Span.CopyTo(stored[prefix.Length..]);
-        var mark = KvReply.MarkOf(owned.Shard, revision);
-        if (!snapshot.TryGet(stored, out var row))
-        {
-            return new NotFound { Mark = mark };
-        }
-
-        if (ValueRow.ExpiryOf(row) is null)
-        {
-            return new Found(ValueRow.ValueOf(row), ValueRow.RevisionOf(row)) { Mark = mark };
-        }
-
-        var logged = GroupRecord.LoadLogTime(snapshot).After(owned.TimeOffset);
-        return lockedSince < ValueRow.ExpiryOf(row)
-            ? ExpiryRules.Present(row, LogTime.Max(logged, now.After(owned.TimeOffset)), owned.Shard, revision)
-            : ExpiryRules.Read(row, request.Tier, logged, now.After(owned.TimeOffset), owned.Shard, revision);
-    }
-
-    /// <summary>As <see cref="Read(Get, IStoreSnapshot)"/>, of the keys of one shard.</summary>
-    private KvReply Read(Scan request, IStoreSnapshot snapshot, LogTime now)
-    {
-        var view = OwnershipAt(snapshot);
-        if (request.Shard is not { } range)
-        {
-            return Rejections.NoRead;
-        }
-
-        if (view.Shards.FirstOrDefault(owned => owned.Range == range) is not { } served)
-        {
-            return new WrongShard(view.Number);
-        }
-
-        var (revision, hasLocks) = StateOf(served, snapshot);
-        if (IsTooStale(request.Tier, served.Shard, revision))
-        {
-            return new TooStale(null);
-        }
-
-        if (hasLocks && MustWait(request, served, snapshot))
-        {
-            return LockedKeys.Refusal(served, snapshot);
-        }
-
-        var logged = GroupRecord.LoadLogTime(snapshot).After(served.TimeOffset);
-        var (shown, hides) = ShardScan.Read(request, served.ValuePrefix, logged, now.After(served.TimeOffset), snapshot);
-        return shown with { Mark = KvReply.MarkOf(served.Shard, ShardScan.Seen(request, revision, hides)) };
-    }
-
-    private KvReply Read(GetLock request, IStoreSnapshot snapshot, LogTime now)
-    {
-        var view = OwnershipAt(snapshot);
-        var place = view.Find(RoutingKey.Of(request.Key.Span, view.Limits.Hashing));
-        if (place < 0)
-        {
-            return new WrongShard(view.Number);
-        }
-
-        var owned = view.Shards[place];
-        var row = snapshot.TryGet(StoreKeys.Value(owned.NamedLockPrefix, request.Key.Span), out var there) ? there : (ReadOnlyMemory<byte>?)null;
-        return LockRules.Read(request, row, GroupRecord.LoadLogTime(snapshot).After(owned.TimeOffset), now.After(owned.TimeOffset));
-    }
-
-    /// <summary>What was changed in one shard (<see cref="ShardWatch"/>).</summary>
-    private KvReply Read(Watch request, IStoreSnapshot snapshot, LogTime now)
-    {
-        var view = OwnershipAt(snapshot);
-        if (view.ShardOf(request.Shard) is not { } served)
-        {
-            return request.Shard is null ? Rejections.NoRead : new WrongShard(view.Number);
-        }
-
-        var isKept = request.From is null
-            && RecordOf(served, snapshot).Changes is { } kept
-            && kept.WasRenewedLately(now.After(served.TimeOffset));
-        return ShardWatch.Read(request, served, StateOf(served, snapshot).Revision, isKept, snapshot);
-    }
-
-    /// <summary>Whether the shard has something for a watcher: changes behind the one that it has, or the word that it is served here no more. As of the newest applied entry; from any thread.</summary>
-    public bool HasNews(Watch request) =>
+    /// <summary>Whether the shard has changed since the poll's position, or is no longer served here. From any thread.
+    /// </summary>
+    internal bool HasNews(PollChanges request) =>
         state.Ownership.ShardOf(request.Shard) is not { } served
-        || served.Newest.Now > (request.From ?? SessionToken.Empty).Of(served.Shard);
+        || served.Newest.Now > request.From.Of(served.Shard);
 
     /// <summary>Locks that came to somebody who waits for them, since it was last asked. The applying thread's.</summary>
     internal IReadOnlyList<(Key Lock, LockHolder Holder)> TakePassedLocks()
@@ -251,7 +158,7 @@ public sealed class ShardGroupMachine : IGroupMachine
             return null;
         }
 
-        var record = RecordOf(served, snapshot);
+        var record = ShardReads.RecordOf(served, snapshot);
         var header = new BackupHeader(
             cluster, KeyspaceId.Default, shard, served.Range, view.Number, record.Revision, snapshot.Applied, record.Restored)
         { Hashing = view.Limits.Hashing };
@@ -270,26 +177,6 @@ public sealed class ShardGroupMachine : IGroupMachine
             PullChanges changes => HandOffSource.Answer(changes, OwnershipAt(snapshot), snapshot, log, bytesMax),
             _ => throw new ArgumentException("only rows and changes can be pulled", nameof(pull)),
         };
-
-    private static (Revision Revision, bool HasLocks) StateOf(OwnedShard owned, IStoreSnapshot snapshot) =>
-        owned.Newest.At(snapshot.Applied.Index) is { } newest ? (newest.Revision, newest.HasLocks)
-        : RecordOf(owned, snapshot) is var record ? (record.Revision, record.HasLocks)
-        : default;
-
-    /// <summary>Shows what others have been told already. Such a read must not show a key as it was before a transaction that shows at another one.</summary>
-    private static bool IsCurrent(ReadTier tier) => tier is not (ReadTier.EventualTier or ReadTier.SessionTier);
-
-    /// <summary>A session must not see a key expire that a transaction then renews.</summary>
-    private static bool MustWait(Scan scan, OwnedShard shard, IStoreSnapshot snapshot) => scan.Tier is ReadTier.SessionTier
-        ? LockedKeys.AnyExpired(shard, scan.Range, GroupRecord.LoadLogTime(snapshot).After(shard.TimeOffset), snapshot)
-        : IsCurrent(scan.Tier) && ShardScan.HasLocks(scan, shard.LockPrefix, snapshot);
-
-    private static bool IsTooStale(ReadTier tier, ShardId shard, Revision revision) => tier is ReadTier.SessionTier { Token: var token } && revision < token.Of(shard);
-
-    private static ShardRecord RecordOf(OwnedShard owned, IStoreSnapshot snapshot) =>
-        snapshot.TryGet(owned.RecordKey, out var row)
-            ? ShardRecord.Decode(row)
-            : throw new InvariantException("a shard that is served has a record");
 
     /// <summary>A view is published before the batch that makes it true is written. So whoever holds a snapshot finds here either
     /// the view of its position, or a later one; then the snapshot itself is asked.</summary>
@@ -325,11 +212,11 @@ public sealed class ShardGroupMachine : IGroupMachine
         return command.Kind switch
         {
             GroupCommandKind.Write => Apply(command.Write, scope),
-            GroupCommandKind.Restore => Apply(command.Restore!, scope),
+            GroupCommandKind.Restore => Apply(command.Restore, scope),
             GroupCommandKind.Configuration => ConfigurationStep.Apply(command.Configuration!, level, state, index, scope),
             GroupCommandKind.HandOff => HandOffRules.Apply(command.HandOff!, state, index, scope),
             GroupCommandKind.RemoveExpired => ExpiryRules.Apply(command.Expired!, state, scope),
-            GroupCommandKind.KeepChanges => ShardWatch.Keep(command.Keep!, state),
+            GroupCommandKind.KeepChanges => ShardWatch.Keep(command.Keep, state),
             GroupCommandKind.TrimChanges => TrimChanges.Apply(state),
             _ => throw new InvariantException("every type of group command is handled"),
         };

@@ -33,7 +33,7 @@ public sealed record HandOffManifest(ulong Hash, Revision Revision, LogTime Time
     /// <summary>The shard's changes are among its rows, and its next group goes on keeping them until then, in the shard's time; null: nobody watches.</summary>
     public LogTime? ChangesUntil { get; init; }
 
-    /// <summary>As <see cref="Groups.KeptChanges.OmitsParts"/>.</summary>
+    /// <summary>As <see cref="Engine.Watches.KeptChanges.OmitsParts"/>.</summary>
     internal bool ChangesOmitParts { get; init; }
 
     internal HandOffManifestMessage ToMessage() => new()

@@ -2,6 +2,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
@@ -81,7 +82,7 @@ internal static class TouchedRows
                 AddTransaction(command.Write.Request, touched);
             }
         }
-        else if (command.Kind == GroupCommandKind.Restore && command.Restore!.Shard == shard)
+        else if (command.Kind == GroupCommandKind.Restore && command.Restore.Shard == shard)
         {
             foreach (var row in command.Restore.Rows)
             {

@@ -38,8 +38,8 @@ internal static class LogRoom
         }
 
         var request = read.Write.Request;
-        return request.Type.LoadsValue || request.Type == RequestTypes.Transaction
-            || (LoggedFootprint.BatchOf(request)?.Exists(operation => operation.Type.LoadsValue) ?? false);
+        return LoggedFootprint.BatchOf(request)?.Exists(operation => operation.Type.LoadsValue)
+            ?? (request.Type.LoadsValue || request.Type.Subject == Subject.Operations);
     }
 
     private static long Within(long configured, long share) => Math.Min(configured, Math.Max(1, share));

@@ -6,7 +6,11 @@ using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Transactions;
+using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Replicas;
@@ -170,7 +174,7 @@ internal sealed class GroupReplica<TOrigin>
         locked.Write(origin, command, now);
     }
 
-    /// <summary>An applied entry has answered a client's write with <see cref="TransactionWrites.Locked"/>.</summary>
+    /// <summary>An applied entry has answered a client's write with <see cref="KeyLocked"/>.</summary>
     public void FoundLocked(TOrigin origin) => locked.Refused(origin, now);
 
     /// <summary>Whose writes are in this entry of the log, which is not committed yet.</summary>
@@ -180,7 +184,7 @@ internal sealed class GroupReplica<TOrigin>
     public void Read(TOrigin origin, ReadOnlyMemory<byte> request)
     {
         handOffs.Used(now);
-        if (requests.Read(origin, request, now) is { FoundLockedAt: not null } read)
+        if (requests.Read(origin, request, now) is ShardQuery { WasLocked: true } read)
         {
             locked.ReadAgain(origin, read, cluster?.Limits.Hashing ?? default, now);
         }

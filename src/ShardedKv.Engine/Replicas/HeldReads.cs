@@ -1,6 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Replicas;
@@ -11,27 +14,23 @@ internal sealed class HeldReads<TOrigin>
     where TOrigin : notnull
 {
     private readonly HeldWatches<TOrigin> watches = new();
-    private readonly HeldTurns<TOrigin> turns = new();
+    private readonly HeldLockWaits<TOrigin> turns = new();
     private readonly List<KeyRead<TOrigin>> ready = [];
 
     /// <returns>True: the answer says nothing, and the question is to be held instead.</returns>
-    public static bool IsNothing(KvRequest request, KvReply reply) => request switch
-    {
-        Watch { From: { } from } => reply is Watched { Changes.IsEmpty: true } && (reply.Mark is not { } mark || mark.Revision <= from.Of(mark.Shard)),
-        GetLock { Turn: not null } => reply is LockTaken,
-        _ => false,
-    };
+    public static bool IsNothing(KvRequest request, KvReply reply) =>
+        request is ShardQuery read && read.WaitsAfter(reply);
 
     /// <param name="request">One that <see cref="IsNothing"/> was said of.</param>
     public void Hold(TOrigin origin, KvRequest request, MonotonicTime now)
     {
-        if (request is GetLock turn)
+        if (request.Type.Subject == Subject.Lock)
         {
-            turns.Hold(origin, turn, now);
+            turns.Hold(origin, (AwaitLock)request, now);
         }
         else
         {
-            watches.Hold(origin, (Watch)request, now);
+            watches.Hold(origin, (PollChanges)request, now);
         }
     }
 

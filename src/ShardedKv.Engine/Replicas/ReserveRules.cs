@@ -3,6 +3,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Core.Replicas;
 
@@ -63,7 +64,7 @@ internal static class ReserveRules
 
     private static bool IsOfCleaner(RequestView request) =>
         Key.TryOf(request.Key, out var key)
-        && (request.Kind == RequestKind.TryLock
+        && (request.Type.Subject == Subject.Lock
             ? key == ObjectKeys.CleaningLock
-            : request.Kind == RequestKind.Put && ObjectCleaner.IsNote(key, request.Value));
+            : request.Type.Has(RequestTraits.SetsValue) && ObjectCleaner.IsNote(key, request.Value));
 }

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Expiry;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Replicas;

@@ -1,8 +1,9 @@
+using ShardedKv.Core.Life;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>Lets only as many requests into the router as the groups can answer in good time; the others wait here.
 /// </summary>

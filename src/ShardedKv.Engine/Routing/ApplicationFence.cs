@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>
 /// Whether the actors of this node's application may use the store. When others have given its actor system up, they may run again on another node, and two of each would write

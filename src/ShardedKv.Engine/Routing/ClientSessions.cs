@@ -1,7 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>When the sessions of clients that number their writes were opened, each shard by its own time. A client that comes from another node has them already: what the
 /// shard says then is kept here, too.</summary>

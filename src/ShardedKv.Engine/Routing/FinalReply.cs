@@ -1,8 +1,9 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>When a replica's reply is the answer to a request, and when the request is asked again.</summary>
 internal static class FinalReply
@@ -14,14 +15,18 @@ internal static class FinalReply
         ReadOnly when !request.MayBeDone => reply,
 
         // There will be no room by then, and at the deadline it could not be said that nothing was done.
-        Busy busy when !request.MayBeDone && now.Milliseconds + busy.RetryAfter.TotalMilliseconds > request.Deadline => reply,
+        Busy busy when IsTooLate(request, busy.RetryAfter, now) => reply,
+        KeyLocked when IsTooLate(request, KeyLocked.RetryAfter, now) => reply,
 
         // The request that this is a part of does not wait for a locked key: it goes on as a transaction.
-        Busy when request.Attempts >= request.Of?.Whole.Gathering!.LockedAttemptsMax && reply == TransactionWrites.Locked => reply,
+        KeyLocked when request.Attempts >= request.Whole?.Coordinator!.LockedAttemptsMax => reply,
 
         // An attempt before may have been applied and its answer lost; the session that would say so is gone.
         Rejected { Reason: RejectReason.SessionExpired or RejectReason.SessionWindow or RejectReason.SessionInFuture } refused when request.MayBeDone =>
             new OutcomeUnknown($"an earlier attempt may have been applied, and now {refused.Detail}"),
         _ => reply.MaySendAgain ? null : reply,
     };
+
+    private static bool IsTooLate<TClient>(PendingRequest<TClient> request, TimeSpan pause, MonotonicTime now) =>
+        !request.MayBeDone && now.Milliseconds + pause.TotalMilliseconds > request.Deadline;
 }

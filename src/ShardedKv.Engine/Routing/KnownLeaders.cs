@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>Where groups' leaders are, as far as a router has heard.</summary>
 /// <param name="local">The node whose replicas are the nearest; null: none is.</param>

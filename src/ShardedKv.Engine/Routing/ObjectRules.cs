@@ -1,7 +1,7 @@
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>Only an upload makes a key's value an <see cref="ObjectHead"/>. The parts belong to the key that they were uploaded for: a copy of its head could be read for an hour, and
 /// then lose them.</summary>
@@ -21,10 +21,10 @@ internal static class ObjectRules
 
     private static bool CopiesHead(KvRequest request) => request.Type.IsOperation
         ? HeadOf(request) is not null
-        : request.Parts.Any(part =>
-            HeadOf(part) is { } head && !(request is Transaction whole && EndsUpload(whole, head)));
+        : request.Parts.Any(part => HeadOf(part) is { } head && !EndsUpload(request, head));
 
-    private static bool EndsUpload(Transaction transaction, ObjectHead head) => transaction.If.Any(compare => compare.Key == ObjectKeys.Record(head.Id));
+    private static bool EndsUpload(KvRequest request, ObjectHead head) =>
+        request.Comparisons.Any(compare => compare.Key == ObjectKeys.Record(head.Id));
 
     private static ObjectHead? HeadOf(KvRequest request) =>
         request.Type.Has(RequestTraits.SetsValue | RequestTraits.RewritesValue)

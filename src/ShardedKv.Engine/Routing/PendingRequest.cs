@@ -1,8 +1,9 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Routing;
@@ -45,16 +46,19 @@ public sealed class PendingRequest<TClient>
     public bool IsWrite => Request.IsWrite;
 
     /// <summary>A read that need not go to the leader.</summary>
-    internal bool AnyReplica => Request is not Watch && Request.ReadAt is { AnyReplica: true };
+    internal bool AnyReplica => !Request.MayBeHeld && Request.ReadAt is { AnyReplica: true };
 
-    /// <summary>The request that this one is a part of, with its place there; null: it is whole.</summary>
-    internal (PendingRequest<TClient> Whole, int Part)? Of { get; init; }
+    /// <summary>It has passed admission, and the <see cref="ShardCaller{TClient}"/> has it.</summary>
+    internal bool IsStarted { get; set; }
 
-    /// <summary>Hears the answer in place of a client.</summary>
-    internal Action<KvReply, MonotonicTime>? Hears { get; init; }
+    /// <summary>The request that this one is a part of; null if it is no part.</summary>
+    internal PendingRequest<TClient>? Whole { get; init; }
 
-    /// <summary>What several shards answer together; null: one answers the request.</summary>
-    internal Gathering? Gathering { get; set; }
+    /// <summary>Gets the final reply in place of a client. The time is null if the router is closing.</summary>
+    internal Action<KvReply, MonotonicTime?>? OnReply { get; init; }
+
+    /// <summary>Set once a request that takes several steps has started.</summary>
+    internal Coordinator? Coordinator { get; set; }
 
     /// <summary>A replica that was asked was not as new as the read asks for.</summary>
     internal bool WasTooStale { get; set; }

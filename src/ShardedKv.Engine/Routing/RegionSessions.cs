@@ -1,10 +1,12 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>The sessions under which a region writes, one for each shard, and the bytes that its requests travel as.</summary>
 internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newSession)
@@ -20,21 +22,13 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
     {
         if (!request.IsWrite)
         {
-            request.Bytes = RequestCodec.Encode(request.Request is Get { Tier: ReadTier.SessionTier { Token: var token } } get
-                ? get with { Tier = ReadTier.Session(token.Only(request.Shard)) }
-                : request.Request);
+            request.Bytes = RequestCodec.Encode(request.Request.ForShard(request.Shard));
             return true;
         }
 
-        if (request.Request is Restore restore)
+        if (GroupCommand.EncodeWithoutSession(request.Request) is { } command)
         {
-            request.Bytes = GroupCommandCodec.Encode(restore);
-            return true;
-        }
-
-        if (request.Request is KeepChanges keep)
-        {
-            request.Bytes = keep.Encode();
+            request.Bytes = command;
             return true;
         }
 
@@ -80,7 +74,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
     /// <summary>A shard's answer tells its time; or, where it refuses that of a client's session, the right one.</summary>
     public void Heard<TClient>(PendingRequest<TClient> request, KvReply reply, MonotonicTime now)
     {
-        if (reply is Busy { ShardTime: { } lockedAt } && !request.IsWrite)
+        if (reply is KeyLocked { ShardTime: { } lockedAt } && !request.IsWrite)
         {
             // This is the time of the newest entry, which may be long ago: no session is opened by it.
             var isFirst = FoundLockedField.Of(request.Bytes) is null;

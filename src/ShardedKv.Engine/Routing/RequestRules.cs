@@ -2,29 +2,34 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Locks;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>What a region refuses by itself: requests that no shard would take.</summary>
 internal static class RequestRules
 {
     /// <summary>As soon as it comes.</summary>
     /// <param name="limits">Null: the cluster's are not known yet, and replicas judge by them.</param>
-    public static Rejected? Refusal(KvRequest request, StoreLimits? limits) => request switch
-    {
-        Batch batch => BatchRules.Refusal(batch),
-        GetMany get => ManyRules.Refusal(get),
-        PutMany put => ManyRules.Refusal(put),
-        Transaction transaction => TransactionRules.Refusal(transaction),
-        _ => null,
-    } ?? LockRequestRules.Refusal(request) ?? ObjectRules.Refusal(request) ?? (limits is null ? null : Bounds(request, limits));
+    public static Rejected? Refusal(KvRequest request, StoreLimits? limits) =>
+        RequestPlans.Refusal(request)
+        ?? LockRequestRules.Refusal(request)
+        ?? ObjectRules.Refusal(request)
+        ?? (limits is null ? null : Bounds(request, limits));
 
     /// <summary>Once the cluster is known.</summary>
+    public static Rejected? Refusal(KvRequest request, ClusterRoutes routes) =>
+        Refusal(request, routes.Meta) is { } reason ? Rejections.Of(reason) : RequestPlans.Refusal(request, routes);
+
+    /// <summary>The checks that also apply to the requests which a router makes itself.</summary>
     public static RejectReason? Refusal(KvRequest request, MetaState meta) =>
         CommandLevel.Of(request) > meta.FeatureLevel ? RejectReason.FeatureLevel
-        : (request.ReadAt is ReadTier.SessionTier { Token: var token } ? token : (request as Watch)?.From)?.Cluster is { } cluster && cluster != meta.Cluster ? RejectReason.OtherCluster
+        : TokenOf(request)?.Cluster is { } cluster && cluster != meta.Cluster ? RejectReason.OtherCluster
         : request.Operands.ExpiresAfter is { } after && !ExpiryBounds.Hold(after) ? RejectReason.ExpiryBounds
         : null;
+
+    private static SessionToken? TokenOf(KvRequest request) =>
+        request.ReadAt is ReadTier.SessionTier { Token: var token } ? token : request.ResumesFrom;
 
     private static Rejected? Bounds(KvRequest request, StoreLimits limits)
     {

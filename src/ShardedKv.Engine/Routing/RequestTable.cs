@@ -1,8 +1,9 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Routing;
+using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>The requests of a router that wait, each under a number of its own.</summary>
 /// <param name="last">The numbers that come are above it.</param>
@@ -24,16 +25,20 @@ internal sealed class RequestTable<TClient>(long last)
     /// <returns>Null: it is answered.</returns>
     public PendingRequest<TClient>? Find(Correlation correlation) => requests.GetValueOrDefault(correlation);
 
-    /// <summary>A leader finds an unfinished transaction at each look, also while somebody finishes it. Where a shard is busy, more of the same would keep it so.</summary>
-    /// <returns>False: it is under way already.</returns>
-    public bool TryBegin(KvRequest request) => request is not UnfinishedTransaction left || finishing.Add((left.Transaction, left.Key));
+    /// <summary>Creates a request of the router's own, which has no client. It is not added yet.</summary>
+    public PendingRequest<TClient> NewInternal(
+        KvRequest request, long deadline, Action<KvReply, MonotonicTime?> onReply) =>
+        new(NextNumber(), default!, request, deadline) { OnReply = onReply };
+
+    /// <returns>False if the same job is running already (<see cref="RequestPlans.JobOf"/>).</returns>
+    public bool TryBegin(KvRequest request) => RequestPlans.JobOf(request) is not { } job || finishing.Add(job);
 
     /// <summary>The request is answered.</summary>
     public void End(KvRequest request)
     {
-        if (request is UnfinishedTransaction left)
+        if (RequestPlans.JobOf(request) is { } job)
         {
-            finishing.Remove((left.Transaction, left.Key));
+            finishing.Remove(job);
         }
     }
 
@@ -57,7 +62,7 @@ internal sealed class RequestTable<TClient>(long last)
     /// <summary>Nobody waits for the others: the whole request is answered.</summary>
     public void RemovePartsOf(PendingRequest<TClient> whole)
     {
-        foreach (var part in requests.Values.Where(part => part.Of?.Whole == whole))
+        foreach (var part in requests.Values.Where(part => part.Whole == whole))
         {
             part.Ticket?.Session.Return(part.Ticket);
             Remove(part);

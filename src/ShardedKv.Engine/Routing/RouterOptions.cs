@@ -1,4 +1,5 @@
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Core.Routing;
 
@@ -40,17 +41,21 @@ public sealed record RouterOptions
 
     /// <summary>Nobody serves a shard that moves for some tens of milliseconds, and a transaction locks its keys for as long; a pause beyond them only adds to it.</summary>
     internal TimeSpan PauseMaxAfter(KvReply reply) =>
-        (reply is WrongShard || (reply is Busy busy && busy.RetryAfter <= RetryPause)) && RetryPause * 4 < RetryPauseMax ? RetryPause * 4 : RetryPauseMax;
+        (reply is WrongShard or KeyLocked || (reply is Busy busy && busy.RetryAfter <= RetryPause))
+        && RetryPause * 4 < RetryPauseMax
+            ? RetryPause * 4
+            : RetryPauseMax;
 
     /// <summary>Shards remember for a limited time that they have given a transaction up, so none goes on for longer than a session lives.</summary>
-    internal TimeSpan DeadlineOf(KvRequest request, TimeSpan wanted) => request is Transaction or GetMany && wanted > SessionLifetime ? SessionLifetime : wanted;
+    internal TimeSpan DeadlineOf(KvRequest request, TimeSpan wanted) =>
+        request.Type.Has(RequestTraits.MayLockKeys) && wanted > SessionLifetime ? SessionLifetime : wanted;
 
     /// <summary>A large request takes longer, and sending it again would add to the load that has delayed it. So an
     /// attempt gets another <see cref="AttemptTimeout"/> for each half mebibyte, and three of them at most.</summary>
     /// <param name="bytes">The size of the encoded request.</param>
     internal TimeSpan TimeoutOf(KvRequest request, int bytes) => request switch
     {
-        Scan or GetMany { IsLong: true } => ScanTimeout,
+        { IsLongRead: true } => ScanTimeout,
         { MayBeHeld: true } => WatchTimeout,
         _ => AttemptTimeout * Math.Min(1 + (bytes >> 19), 3),
     };

@@ -1,8 +1,7 @@
-using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>
 /// The session under which a region writes to one shard. One per shard, so that a shard that is away holds back

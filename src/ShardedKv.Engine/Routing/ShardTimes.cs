@@ -2,7 +2,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>What a region knows of the shards' times, by which it opens sessions: what each shard has said last, and the time that has passed here since.</summary>
 /// <remarks>So no clock of this machine is compared with another's, and a command names a moment that the shard itself can judge: a copy of it that is

@@ -3,7 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>A node leads a group in this term. A term has one leader, so it does not matter who says so.</summary>
 internal readonly record struct GroupLeader(GroupId Group, Term Term, NodeName Node);

@@ -5,8 +5,9 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Transactions;
 
-namespace ShardedKv.Core.Routing;
+namespace ShardedKv.Engine.Routing;
 
 /// <summary>Ends an upload: checks that its parts are kept for this key, then writes the head to the key.</summary>
 /// <remarks>
@@ -19,7 +20,7 @@ namespace ShardedKv.Core.Routing;
 /// <param name="write">A <see cref="Put"/> or <see cref="CompareAndSet"/>.</param>
 /// <param name="upload">What its value says.</param>
 /// <param name="level">The cluster's feature level.</param>
-internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepeated) upload, int level) : Gathering
+internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepeated) upload, int level) : Coordinator
 {
     private readonly Key record = ObjectKeys.Record(upload.Head.Id);
     private TransactionStep? question;
@@ -36,7 +37,7 @@ internal sealed class UploadCommit(KvWrite write, (ObjectHead Head, bool IsRepea
     public override bool IsScan => false;
 
     /// <summary>Far less than the cleaner's hour, whatever the request's deadline is.</summary>
-    public override TimeSpan? Patience => TimeSpan.FromMinutes(5);
+    public override TimeSpan? StepTimeout => TimeSpan.FromMinutes(5);
 
     public override KvReply? Answer => answer;
 

@@ -31,7 +31,7 @@ internal static class CommandLevel
             return level;
         }
 
-        var partsCountWhole = request.Type != RequestTypes.Transaction && request.Holding is null;
+        var partsCountWhole = PartsCountWhole(request.Type, request.Holding);
         return request.Parts
             .Aggregate(level, (max, part) => Math.Max(max, partsCountWhole ? Of(part) : part.Type.FeatureLevel));
     }
@@ -65,12 +65,15 @@ internal static class CommandLevel
             return level;
         }
 
-        // In a transaction or a fenced batch only the types of the parts count. Entries in stored logs name their
-        // levels by this rule, and a stricter one would refuse them.
-        var partsCountWhole = request.Type != RequestTypes.Transaction && request.Holding is null;
+        var partsCountWhole = PartsCountWhole(request.Type, request.Holding);
         return LoggedFootprint.PartsOf(request)
             .Aggregate(level, (max, part) => Math.Max(max, partsCountWhole ? Of(part) : part.Type.FeatureLevel));
     }
+
+    /// <summary>In a transaction or a fenced batch only the types of the parts count. Entries in stored logs name their
+    /// levels by this rule, and a stricter one would refuse them.</summary>
+    private static bool PartsCountWhole(RequestType type, LockToken? holding) =>
+        !type.Has(RequestTraits.LevelByPartTypes) && holding is null;
 
     public static int SizeOf(int level) => level == FeatureLevels.First ? 0 : WireWriter.SizeOfNumber(level);
 

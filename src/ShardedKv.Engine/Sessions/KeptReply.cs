@@ -3,7 +3,7 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Sessions;
 
-/// <summary>A reply as a session keeps it: StoredReply of store.proto.</summary>
+/// <summary>A reply as a session keeps it: StoredReplyMessage of store.proto.</summary>
 /// <param name="Sequence">0 in a batch.</param>
 /// <param name="Of">In a numbered session: what it answers. Null in all others.</param>
 internal readonly record struct KeptReply(long Sequence, StoredReply Reply, (SessionId Name, RequestDigest Digest)? Of = null)

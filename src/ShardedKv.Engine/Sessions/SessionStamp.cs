@@ -40,7 +40,7 @@ public sealed record SessionStamp(SessionId Session, LogTime OpenedAt, long Sequ
 
     /// <summary>Two writes under one id are the same request if this is equal.</summary>
     internal static RequestDigest DigestOf(KvWrite write) =>
-        new((write as TransactionStep)?.TransactionDigest ?? Digested(RequestCodec.Encode(ByContent(write))));
+        new(write.RetryDigest ?? Digested(RequestCodec.Encode(ByContent(write))));
 
     /// <summary>What names a transaction that was given an id.</summary>
     internal static Guid TransactionId(RequestId id, Keys.Key first) => Digested([.. id.Value.ToByteArray(bigEndian: true), .. first.Span]);

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Core.Sessions;
 
@@ -237,8 +238,7 @@ internal sealed class SessionTable(byte[] prefix)
     /// make different digests, so this may be a retry through a node that has not heard of the raised level yet.
     /// </summary>
     private static bool MayBeRetryOfAttempt(in RequestView request, KvReply kept) =>
-        request.Kind == RequestKind.Transaction
-        && TransactionCodec.Read(request.Value) is { Kind: StepKind.Commit, IsAttempt: false, Keys.Count: > 0 }
+        LoggedFootprint.StepOf(request) is { Kind: StepKind.Commit, IsAttempt: false, Keys.Count: > 0 }
         && (kept is Rejected { Reason: RejectReason.LockLost }
             || (kept is StepDone done && StepResult.Of(done).Attempt is not null));
 

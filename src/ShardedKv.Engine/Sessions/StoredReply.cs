@@ -1,4 +1,10 @@
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.RangeDeletes;
+using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Core.Sessions;
 
@@ -36,6 +42,9 @@ internal readonly record struct StoredReply(ReplyKind Kind, long Number, ReadOnl
 
     public static StoredReply LockTaken(LockToken by, int ahead, TimeSpan expiresIn) => new(ReplyKind.LockTaken, by.Number, LockCodec.Encode(by, expiresIn, ahead));
 
+    public static StoredReply KeysDeleted(long count, Key? next) =>
+        new(ReplyKind.KeysDeleted, count, next?.Memory.ToArray());
+
     public static StoredReply FoundAbsent() => new(ReplyKind.ConditionFailed, 0);
 
     public static StoredReply FoundOther(Revision revision, ReadOnlyMemory<byte> value) => value.Length > PresentValue.BytesMax
@@ -52,6 +61,7 @@ internal readonly record struct StoredReply(ReplyKind Kind, long Number, ReadOnl
         ReplyKind.LockLost => new LockLost(),
         ReplyKind.LockReleased => new LockReleased(),
         ReplyKind.StepDone => new StepDone(Number, Value),
+        ReplyKind.KeysDeleted => new KeysDeleted(Number, ScanCodec.KeyOf(Value)),
         ReplyKind.BatchDone => new BatchDone(BatchReplies.Decode(Value)),
         ReplyKind.Counted => ReplyCodec.ReadCounted(Number, Value),
         ReplyKind.Replaced => new Replaced(new Revision(Number), Value),

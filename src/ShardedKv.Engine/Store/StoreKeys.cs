@@ -4,6 +4,7 @@ using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Locks;
 
 namespace ShardedKv.Core.Store;
 

@@ -17,25 +17,10 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, 
 {
     private readonly MeterCollector _metrics = new(extension.Meter);
 
-    /// <summary>The region answers by the deadline; silence beyond this means that it is gone.</summary>
-    private static readonly TimeSpan AskSlack = TimeSpan.FromSeconds(5);
-
     /// <inheritdoc />
-    public async Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
-    {
-        var within = deadline ?? extension.Settings.Region.Deadline;
-        try
-        {
-            return await extension.AskAsync(request, within, RequestDoor.Http, within + AskSlack, cancellation)
-                .ConfigureAwait(false);
-        }
-        catch (TimeoutException)
-        {
-            return request.IsWrite
-                ? new OutcomeUnknown("The node's request router did not respond; the write may have been applied.")
-                : new Unavailable("The node's request router did not respond.");
-        }
-    }
+    public Task<KvReply> AskAsync(
+        KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
+        extension.AskAsync(request, deadline ?? extension.Settings.Region.Deadline, RequestDoor.Http, cancellation);
 
     /// <inheritdoc />
     public Task<ClusterStatus> StatusAsync(TimeSpan wait) => extension.Operator.StatusAsync(wait);
@@ -61,6 +46,10 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, 
         try
         {
             return await extension.ExportAsync(shard, deadline).ConfigureAwait(false);
+        }
+        catch (CallRefusedException refused)
+        {
+            return new ExportAnswer.Later(refused.Message);
         }
         catch (AskTimeoutException)
         {

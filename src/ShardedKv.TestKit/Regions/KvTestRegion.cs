@@ -68,7 +68,7 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
             Busy or Unavailable or Rejected => static _ => true,
             OutcomeUnknown or ReadOnly => static request => request.IsWrite,
             TooStale => static request => !request.IsWrite,
-            Compacted => static request => request is Watch { From: not null },
+            Compacted => static request => request.ResumesFrom is not null,
             _ => throw new ArgumentException(
                 $"{reply} is not a failure that can be injected. To control what a request finds, "
                 + "write the data with Put first.",
@@ -98,7 +98,7 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
     internal Task<KvReply> Answer(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
         // A waiting watch is found by its identity, and callers may share one object.
-        request = request is Watch watch ? watch with { } : request;
+        request = request.ResumesFrom is null ? request : request with { };
         Task<KvReply> answer;
         lock (_lock)
         {
@@ -127,14 +127,14 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
         {
             return await answer.WaitAsync(cancellation).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (request is Watch watch)
+        catch (OperationCanceledException) when (request.ResumesFrom is not null)
         {
             lock (_lock)
             {
-                _group.Cancel(watch);
+                _group.Cancel(request);
             }
 
-            WatchCanceledException.ThrowIfAdvanced(watch, await answer.ConfigureAwait(false), cancellation);
+            WatchCanceledException.ThrowIfAdvanced(request, await answer.ConfigureAwait(false), cancellation);
             throw;
         }
     }

@@ -7,6 +7,7 @@ using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Expiry;
 using ShardedKv.Raft;
 
 namespace ShardedKv.TestKit.Regions;
@@ -75,7 +76,7 @@ internal sealed class MemoryGroup
     }
 
     /// <summary>Answers a waiting watch at once.</summary>
-    public void Cancel(Watch watch)
+    public void Cancel(KvRequest watch)
     {
         Look();
         _router.Watches.Cancel(watch, Now);

@@ -14,6 +14,8 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Regions;
@@ -145,7 +147,7 @@ public sealed class RegionActorTests : IAsyncDisposable
         var sent = _sent.Writer;
         var instruments = new RequestInstruments(_meter);
         var fence = new SharedFence(new ApplicationFence(_system.Name, closesWhenQuarantined));
-        var region = _system.ActorOf(Props.Create(() => new RegionActor(settings, new NodeName("n1"), clock, instruments, fence)));
+        var region = _system.ActorOf(Props.Create(() => new RegionActor(settings, new NodeName("n1"), clock, instruments, new NodeGate(fence))));
         region.Tell(new PeerLinks(new Dictionary<NodeName, IActorRef> { [Other] = _system.ActorOf(Props.Create(() => new Link(sent))) }));
         region.Tell(new MetaState(
             default,

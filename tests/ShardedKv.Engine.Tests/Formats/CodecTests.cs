@@ -10,6 +10,7 @@ using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
@@ -189,9 +190,9 @@ public sealed class CodecTests
             Assert.Equal(get, RequestCodec.Decode(bytes));
             Assert.Equal(bytes, RequestMessage.Parser.ParseFrom(bytes).ToByteArray());
 
-            var many = new GetMany([Key.FromText("k"), Key.FromText("l")]) { Tier = tier, ShardBytesMax = 300 };
+            var many = new GetShardKeys([Key.FromText("k"), Key.FromText("l")], tier, 300);
             bytes = RequestCodec.Encode(many);
-            var decoded = Assert.IsType<GetMany>(RequestCodec.Decode(bytes));
+            var decoded = Assert.IsType<GetShardKeys>(RequestCodec.Decode(bytes));
             Assert.Equal(many, decoded with { Keys = many.Keys });
             Assert.Equal(many.Keys.AsEnumerable(), decoded.Keys);
             Assert.Equal(bytes, RequestMessage.Parser.ParseFrom(bytes).ToByteArray());

@@ -7,6 +7,7 @@ using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Tests.Controller;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.Meta;

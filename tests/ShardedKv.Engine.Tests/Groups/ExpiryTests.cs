@@ -4,6 +4,8 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Scans;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Groups.GroupUnderTest;
 
@@ -48,10 +50,11 @@ public sealed class ExpiryTests
         Do(Of("k", "v", 1000));
         Pass(1000);
         using var snapshot = _group.Store.Snapshot();
-        var scan = new Scan(KeyRange.All) { Shard = new RoutingRange(0, RoutingRange.EndMax), ShardBytesMax = 1000 };
+        var scan = new ScanShard(new Scan(KeyRange.All), new RoutingRange(0, RoutingRange.EndMax), 1000);
+        var ofSession = scan with { Scan = scan.Scan with { Tier = ReadTier.Session(SessionToken.Empty) } };
 
         var listed = Assert.IsType<Scanned>(_group.Machine.Read(scan, snapshot));
-        var inSession = Assert.IsType<Scanned>(_group.Machine.Read(scan with { Tier = ReadTier.Session(SessionToken.Empty) }, snapshot));
+        var inSession = Assert.IsType<Scanned>(_group.Machine.Read(ofSession, snapshot));
 
         Assert.Equal((0, new Revision(1)), (listed.Rows.Length, listed.Mark!.Value.Revision));
         Assert.Equal((0, new Revision(2)), (inSession.Rows.Length, inSession.Mark!.Value.Revision));
@@ -67,12 +70,8 @@ public sealed class ExpiryTests
         Do(new Put(Key.FromText("owner"), default));
         Pass(100);
         using var snapshot = _group.Store.Snapshot();
-        var scan = new Scan(KeyRange.All)
-        {
-            Content = content,
-            Shard = new RoutingRange(0, RoutingRange.EndMax),
-            ShardBytesMax = 1000,
-        };
+        var scan = new ScanShard(
+            new Scan(KeyRange.All) { Content = content }, new RoutingRange(0, RoutingRange.EndMax), 1000);
 
         var listed = Assert.IsType<Scanned>(_group.Machine.Read(scan, snapshot, _group.Now.After(idle)));
         var received = ScanCodec.DecodeRows(ScanCodec.Encode(listed.Rows));

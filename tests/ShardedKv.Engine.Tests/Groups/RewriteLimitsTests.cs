@@ -1,6 +1,7 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Tests.Groups;
 

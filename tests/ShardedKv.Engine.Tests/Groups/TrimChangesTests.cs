@@ -1,8 +1,7 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Groups;
@@ -64,6 +63,6 @@ public sealed class TrimChangesTests
         var shard = GroupUnderTest.Configuration(1, shards: 1).Shards[0];
         var from = SessionToken.Empty.With(new ShardMark(shard.Shard, new Revision(revision)));
         using var snapshot = _group.Store.Snapshot();
-        return _group.Machine.Read(new Watch(KeyRange.All) { From = from, Shard = shard.Range }, snapshot, _group.Now);
+        return _group.Machine.Read(new PollChanges(KeyRange.All, shard.Range, from), snapshot, _group.Now);
     }
 }

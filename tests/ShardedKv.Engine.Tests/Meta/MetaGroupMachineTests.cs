@@ -139,7 +139,7 @@ public sealed class MetaGroupMachineTests
         Assert.Equal(["r4 n1", "r5 n2", "r6 n3"], first.Replicas.Select(replica => $"{replica.Replica} {replica.Node}"));
         Assert.Equal(new GroupId(2), second.Group);
         Assert.Equal(["r7 n2", "r8 n3"], second.Replicas.Select(replica => $"{replica.Replica} {replica.Node}"));
-        Assert.Equal(Node(1).Incarnation, first.Replicas[0].Incarnation);
+        Assert.Equal(MetaUnderTest.Node(1).Incarnation, first.Replicas[0].Incarnation);
     }
 
     [Fact]
@@ -159,7 +159,7 @@ public sealed class MetaGroupMachineTests
     {
         var meta = Initialized();
         var epoch = meta.Acquire();
-        var form = new FormGroup(meta.NewRequest(), epoch, [Node(1).Name]);
+        var form = new FormGroup(meta.NewRequest(), epoch, [MetaUnderTest.Node(1).Name]);
         var put = new PutConfiguration(meta.NewRequest(), new ConfigNumber(0), epoch, InitialPlan.Spread(4, [new GroupId(1)]));
         var tooEarly = new PutConfiguration(meta.NewRequest(), new ConfigNumber(7), epoch, put.Shards);
 
@@ -195,17 +195,17 @@ public sealed class MetaGroupMachineTests
     public void A_placed_node_may_change_its_address_and_not_everywhere_its_incarnation(int level, int incarnation)
     {
         var meta = Initialized(level: level);
-        var moved = Node(1) with { Address = "10.0.0.1:9101" };
+        var moved = MetaUnderTest.Node(1) with { Address = "10.0.0.1:9101" };
 
         Assert.Equal(new MetaAccepted(), meta.Apply(new RegisterNode(meta.NewRequest(), moved)));
-        var wiped = meta.Apply(new RegisterNode(meta.NewRequest(), Node(2, incarnation: 1)));
-        Assert.Equal(new MetaAccepted(), meta.Apply(new RegisterNode(meta.NewRequest(), Node(4))));
-        Assert.Equal(new MetaAccepted(), meta.Apply(new RegisterNode(meta.NewRequest(), Node(4, incarnation: 1))));
+        var wiped = meta.Apply(new RegisterNode(meta.NewRequest(), MetaUnderTest.Node(2, incarnation: 1)));
+        Assert.Equal(new MetaAccepted(), meta.Apply(new RegisterNode(meta.NewRequest(), MetaUnderTest.Node(4))));
+        Assert.Equal(new MetaAccepted(), meta.Apply(new RegisterNode(meta.NewRequest(), MetaUnderTest.Node(4, incarnation: 1))));
 
-        Assert.Equal("10.0.0.1:9101", meta.State.Nodes[Node(1).Name].Address);
+        Assert.Equal("10.0.0.1:9101", meta.State.Nodes[MetaUnderTest.Node(1).Name].Address);
         Assert.Equal(level < FeatureLevels.Members, wiped is MetaRefused);
-        Assert.Equal(Node(2, incarnation).Incarnation, meta.State.Nodes[Node(2).Name].Incarnation);
-        Assert.Equal(Node(4, incarnation: 1).Incarnation, meta.State.Nodes[Node(4).Name].Incarnation);
+        Assert.Equal(MetaUnderTest.Node(2, incarnation).Incarnation, meta.State.Nodes[MetaUnderTest.Node(2).Name].Incarnation);
+        Assert.Equal(MetaUnderTest.Node(4, incarnation: 1).Incarnation, meta.State.Nodes[MetaUnderTest.Node(4).Name].Incarnation);
     }
 
     [Fact]

@@ -1,6 +1,6 @@
-using ShardedKv.Core.Nodes;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Routing;
+using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Tests.Nodes;
 

@@ -1,9 +1,10 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Tests.Replicas;
 
@@ -156,7 +157,7 @@ public sealed class LockedWritesTests
     /// <summary>A listing of the hot key's prefix finds it locked and asks again every 40 ms.</summary>
     private void ScanFor(int milliseconds)
     {
-        var scan = new Scan(KeyRange.Prefix("h")) { Shard = new RoutingRange(0, 1L << 32), ShardBytesMax = 1024 };
+        var scan = new ScanShard(new Scan(KeyRange.Prefix("h")), new RoutingRange(0, 1L << 32), 1024);
         for (; milliseconds > 0; milliseconds -= 40)
         {
             _under.Pass(40);
@@ -169,7 +170,7 @@ public sealed class LockedWritesTests
     private List<string> TurnedAway()
     {
         var answer = _under.Single<AnswerRequests<string>>();
-        Assert.Equal(TransactionWrites.Locked, answer.Reply);
+        Assert.IsType<KeyLocked>(answer.Reply);
         return [.. answer.Origins];
     }
 

@@ -6,6 +6,8 @@ using ShardedKv.Core.Objects;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Transactions;
+using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Engine.Tests.Replicas;
 

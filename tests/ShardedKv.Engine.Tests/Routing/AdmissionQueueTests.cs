@@ -1,8 +1,8 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
-using Admission = ShardedKv.Core.Routing.AdmissionQueue<int>;
+using Admission = ShardedKv.Engine.Routing.AdmissionQueue<int>;
 
 namespace ShardedKv.Engine.Tests.Routing;
 

@@ -9,6 +9,7 @@ using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Tests.Groups;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Routing;

@@ -6,6 +6,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Tests.Groups;
 
 namespace ShardedKv.Engine.Tests.Routing;
@@ -159,9 +160,9 @@ public sealed class ManyTests
         var (a, b, c) = (Key.FromText("a"), Key.FromText("b"), Key.FromText("c"));
         var after = new LogTime(GroupUnderTest.Start.UnixMilliseconds + 1001);
 
-        Assert.IsType<Found>(Assert.Single(Assert.IsType<ManyAnswered>(_group.Machine.Read(new GetMany([a, b, c]) { ShardBytesMax = 99 }, snapshot, after)).Replies));
-        Assert.IsType<Busy>(_group.Machine.Read(new GetMany([b, c]) { ShardBytesMax = 99 }, snapshot, after));
-        Assert.Equal(3, Assert.IsType<ManyAnswered>(_group.Machine.Read(new GetMany([a, b, c]) { ShardBytesMax = 99, Tier = ReadTier.Eventual }, snapshot, after)).Replies.Length);
+        Assert.IsType<Found>(Assert.Single(Assert.IsType<ManyAnswered>(_group.Machine.Read(new GetShardKeys([a, b, c], ReadTier.Linearizable, 99), snapshot, after)).Replies));
+        Assert.IsType<Busy>(_group.Machine.Read(new GetShardKeys([b, c], ReadTier.Linearizable, 99), snapshot, after));
+        Assert.Equal(3, Assert.IsType<ManyAnswered>(_group.Machine.Read(new GetShardKeys([a, b, c], ReadTier.Eventual, 99), snapshot, after)).Replies.Length);
     }
 
     /// <summary>It waits for scans; asked again, it would only be done twice.</summary>

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Routing;
@@ -56,10 +56,10 @@ public sealed class MissedChangesTests
         Assert.Equal(AskedMax + 1, _asked.Count);
     }
 
-    private static Watch Question(string prefix) => new(KeyRange.Prefix(prefix))
-    {
-        From = SessionToken.Empty.With(new ShardMark(new ShardId(1), new Revision(7))),
-    };
+    private static PollChanges Question(string prefix) => new(
+        KeyRange.Prefix(prefix),
+        new RoutingRange(0, RoutingRange.EndMax),
+        SessionToken.Empty.With(new ShardMark(new ShardId(1), new Revision(7))));
 
     private void AddDifferent(int watchers)
     {

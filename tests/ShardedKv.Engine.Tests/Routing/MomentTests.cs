@@ -1,7 +1,7 @@
 using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Transactions;
 using static ShardedKv.Engine.Tests.Routing.BankBench;
 
 namespace ShardedKv.Engine.Tests.Routing;

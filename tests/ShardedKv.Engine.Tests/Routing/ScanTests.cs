@@ -7,6 +7,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Raft;
 
@@ -152,7 +153,7 @@ public sealed class ScanTests
     [Theory]
     [InlineData("{cart17}/", 1), InlineData("{cart17}", 1), InlineData("carts/{cart17}/x", 1), InlineData("{cart17", 8), InlineData("{}", 8), InlineData("cart17", 8)]
     public void Keys_that_belong_together_are_asked_of_their_shard_alone(string prefix, int shards) =>
-        Assert.Equal(shards, new ScanGathering(new Scan(KeyRange.Prefix(prefix))).Begin(GroupUnderTest.Configuration(1, 8), KeyHashing.Tag).Count);
+        Assert.Equal(shards, new ScanCoordinator(new Scan(KeyRange.Prefix(prefix))).Begin(GroupUnderTest.Configuration(1, 8), KeyHashing.Tag).Count);
 
     [Fact]
     public void More_scans_than_there_is_room_for_wait_and_are_answered()

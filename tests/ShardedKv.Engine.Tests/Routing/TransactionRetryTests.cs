@@ -3,6 +3,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Tests.Groups;
+using ShardedKv.Engine.Transactions;
 using static ShardedKv.Engine.Tests.Routing.BankBench;
 
 namespace ShardedKv.Engine.Tests.Routing;

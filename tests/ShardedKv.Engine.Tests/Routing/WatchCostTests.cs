@@ -1,6 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Engine.Tests.Routing;
 
@@ -69,6 +69,26 @@ public sealed class WatchCostTests
         Key AnyKey() => Key.Of(random.GetItems<byte>([0, 1, 2, 255], random.Next(1, 4)));
 
         Key? AnyEnd() => random.Next(10) == 0 ? null : AnyKey();
+    }
+
+    [Fact]
+    public void Writes_cost_nothing_extra_five_seconds_after_the_last_watcher_has_left()
+    {
+        var bench = new WatchBench();
+        SessionToken? from = bench.Begin(KeyRange.All);
+        bench.Write(new Put(Key.FromText("seen"), default));
+        Assert.Single(bench.Read(KeyRange.All, ref from));
+        bench.Pass(TimeSpan.FromSeconds(5));
+        var sent = bench.Sent;
+
+        bench.Write(new Put(Key.FromText("unwatched"), default));
+        bench.Write(new Put(Key.FromText("unwatched"), default));
+
+        Assert.Equal(sent, bench.Sent);
+        var renewals = 0;
+        bench.Loses = request => (renewals += request is KeepChanges ? 1 : 0) < 0;
+        Assert.NotEmpty(bench.Read(KeyRange.All, ref from));
+        Assert.Equal(0, renewals);
     }
 
     private static WatchBench Waiting(int count, out List<Watch> watches)

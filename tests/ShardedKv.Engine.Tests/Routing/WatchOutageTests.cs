@@ -1,5 +1,6 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Engine.Tests.Routing;
 
@@ -70,7 +71,8 @@ public sealed class WatchOutageTests
         Wait("quiet", KeyRange.Only(quiet), Hour);
         Wait("busy", KeyRange.Only(busy), Hour);
 
-        _bench.Loses = request => request is Watch watch && watch.Shard == silent;
+        _bench.Loses = request =>
+            ((request as PollChanges)?.Shard ?? (request as ProbeShard)?.Shard) == silent;
         _bench.Pass(TimeSpan.FromSeconds(5));
 
         Assert.IsType<Unavailable>(_bench.AnswerTo("all"));

@@ -2,8 +2,8 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Tests.HandOff;
+using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Engine.Tests.Routing;
 

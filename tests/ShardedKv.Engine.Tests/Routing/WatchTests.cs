@@ -1,8 +1,8 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Tests.Groups;
+using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Engine.Tests.Routing;
 

@@ -42,6 +42,7 @@ internal sealed class RequestGenerator
             (2, NextScan),
             (2, () => _watch is not null && _random.Percent(80) ? _watch : new Watch(NextRange())),
             (4, NextLockRequest),
+            (1, () => WithOptions(new DeleteRange(NextRange()))),
             (2, () => _identified.Count > 0 ? _random.Pick(_identified) : new Get(NextKey())),
         ];
         var favour = new Random(plan.WeightSeed);
@@ -72,6 +73,7 @@ internal sealed class RequestGenerator
             ManyAnswered many => many.Seen,
             TransactionDone done => done.Seen,
             Scanned scanned => scanned.Seen,
+            RangeDeleted deleted => deleted.Seen,
             _ => SessionToken.Empty,
         });
         switch (request, reply)

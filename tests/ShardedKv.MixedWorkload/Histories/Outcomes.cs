@@ -34,7 +34,7 @@ internal static class Outcomes
                 (done.Conflict is null ? transaction.Then : transaction.Else).Zip(done.Replies),
             (GetMany get, ManyAnswered many) => get.Keys.Select(KvRequest (key) => new Get(key)).Zip(many.Replies),
             (PutMany put, ManyAnswered many) => put.Puts.Cast<KvRequest>().Zip(many.Replies),
-            (Batch or Transaction or GetMany or PutMany or Scan or Watch, _) => [],
+            (Batch or Transaction or GetMany or PutMany or Scan or Watch or DeleteRange, _) => [],
             _ => [(request, reply)],
         };
 

@@ -27,6 +27,8 @@ internal static class Wording
         Scanned scan => $"{scan.Count} {List(scan.Rows, row => $"{row.Key} {Of(row.Value)} {row.Revision}")} "
             + $"next {scan.Next} seen {scan.Seen}",
         Watched news => $"{List(news.Changes, Of)} next {news.Next}",
+        RangeDeleted deleted => $"deleted {deleted.Count}",
+        RangePartlyDeleted partly => $"deleted {partly.Count}, then {Of(partly.Why)}",
         LockHeld held => $"held {held.Token}",
         LockTaken taken => $"taken {taken.By}",
         Unavailable unavailable => $"unavailable ({unavailable.Reason})",
@@ -55,6 +57,7 @@ internal static class Wording
         Scan scan => $"scan {scan.Range.From}..{scan.Range.To} {scan.Content}{(scan.Descending ? " descending" : "")} "
             + $"after {scan.After} limit {scan.Limit}{Of(scan.Tier)}",
         Watch watch => $"watch {watch.Range.From}..{watch.Range.To} from {watch.From?.ToString() ?? "now"}",
+        DeleteRange delete => $"delete {delete.Range.From}..{delete.Range.To}",
         AcquireLock acquire => $"acquire {acquire.Key}{(acquire.Waits ? " waiting" : "")}{Expiry(acquire.For)}",
         _ => $"{request.GetType().Name} {request.Key}",
     };

@@ -12,7 +12,8 @@ internal sealed class LockRules(WorkloadOptions options, IReadOnlyList<Exchange>
         [.. history.Where(exchange => exchange.Request is AcquireLock or RenewLock or ReleaseLock or GetLock)];
 
     private readonly List<Step> _fenced =
-        [.. steps.Where(step => step is { Request.Holding: not null, Reply: not null })];
+        [.. steps.Where(step =>
+            step is { Request.Holding: not null, Reply: not (null or RangePartlyDeleted) })];
 
     public void Check()
     {

@@ -37,7 +37,8 @@ internal sealed class OrderSearch
 
     public (Verdict Verdict, string Explanation) Run()
     {
-        var furthest = new Position(new KeyState[_log.Keys.Count], new bool[_steps.Length]);
+        var ranges = _steps.Max(step => step.PartOf?.Number + 1) ?? 0;
+        var furthest = new Position(new KeyState[_log.Keys.Count], new bool[_steps.Length], new RangeProgress[ranges]);
         var path = new Stack<IEnumerator<Position>>([Enumerable.Repeat(furthest, 1).GetEnumerator()]);
         while (path.TryPeek(out var choices))
         {
@@ -89,7 +90,8 @@ internal sealed class OrderSearch
             first = position.FirstOpen;
             foreach (var number in Candidates(position).TakeWhile(number => number < _answered))
             {
-                if (ReferenceEquals(Apply(_steps[number], position.Keys), position.Keys))
+                if (_steps[number].PartOf is null
+                    && ReferenceEquals(Apply(_steps[number], position.Keys), position.Keys))
                 {
                     position = position.After(number, position.Keys);
                 }
@@ -103,7 +105,14 @@ internal sealed class OrderSearch
     {
         foreach (var number in Candidates(position))
         {
-            if (Apply(_steps[number], position.Keys) is { } keys)
+            if (_steps[number].PartOf is { } range)
+            {
+                foreach (var next in DeleteInRange(position, number, range))
+                {
+                    yield return next;
+                }
+            }
+            else if (Apply(_steps[number], position.Keys) is { } keys)
             {
                 yield return position.After(number, keys);
             }
@@ -113,8 +122,26 @@ internal sealed class OrderSearch
         {
             if (StoreModel.Expire(_log, position.Keys, place, _steps[position.FirstOpen].End) is { } keys)
             {
-                yield return new Position(keys, position.Taken);
+                yield return new Position(keys, position.Taken, position.Ranges);
             }
+        }
+    }
+
+    /// <summary>The step either deletes its key or passes over it, as far as the request's count allows.</summary>
+    private IEnumerable<Position> DeleteInRange(Position position, int number, RangeCount range)
+    {
+        var step = _steps[number];
+        var (taken, deleted) = position.Ranges[range.Number];
+        if (deleted < range.Deleted && range.Deleted - deleted <= range.Keys - taken
+            && Apply(step with { Reply = null }, position.Keys) is { } keys)
+        {
+            yield return position.After(number, keys).With(range, new(taken + 1, deleted + 1));
+        }
+
+        var isAbsent = position.Keys[_log.PlaceOf(step.Request.Key)].Value is null;
+        if ((isAbsent || !range.IsComplete) && range.Deleted - deleted < range.Keys - taken)
+        {
+            yield return position.After(number, position.Keys).With(range, new(taken + 1, deleted));
         }
     }
 
@@ -153,12 +180,17 @@ internal sealed class OrderSearch
         return text.ToString();
     }
 
+    /// <summary>How many steps of a range delete are taken, and how many of them have deleted a key.</summary>
+    private readonly record struct RangeProgress(int Taken, int Deleted);
+
     /// <summary>The state of the keys, and which steps have led to it.</summary>
-    private sealed class Position(KeyState[] keys, bool[] taken) : IEquatable<Position>
+    private sealed class Position(KeyState[] keys, bool[] taken, RangeProgress[] ranges) : IEquatable<Position>
     {
         public KeyState[] Keys => keys;
 
         public bool[] Taken => taken;
+
+        public RangeProgress[] Ranges => ranges;
 
         public int FirstOpen { get; } = Array.IndexOf(taken, false) is >= 0 and var first ? first : taken.Length;
 
@@ -166,11 +198,19 @@ internal sealed class OrderSearch
         {
             bool[] more = [.. taken];
             more[step] = true;
-            return new Position(next, more);
+            return new Position(next, more, ranges);
+        }
+
+        public Position With(RangeCount range, RangeProgress progress)
+        {
+            RangeProgress[] next = [.. ranges];
+            next[range.Number] = progress;
+            return new Position(keys, taken, next);
         }
 
         public bool Equals(Position? other) =>
-            other is not null && taken.AsSpan().SequenceEqual(other.Taken) && keys.AsSpan().SequenceEqual(other.Keys);
+            other is not null && taken.AsSpan().SequenceEqual(other.Taken) && keys.AsSpan().SequenceEqual(other.Keys)
+            && ranges.AsSpan().SequenceEqual(other.Ranges);
 
         public override bool Equals(object? obj) => Equals(obj as Position);
 

@@ -8,5 +8,16 @@ namespace ShardedKv.MixedWorkload.Judging;
 /// <param name="Reply">Null: the outcome is unknown. The step may take effect at any later time, or never.</param>
 internal sealed record Step(Exchange Source, KvRequest Request, TimeSpan Sent, KvReply? Reply)
 {
+    /// <summary>Set if the step is one key's deletion in a range delete that was answered. Only the whole request's
+    /// count says whether the key was there.</summary>
+    public RangeCount? PartOf { get; init; }
+
     public TimeSpan End => Reply is null ? TimeSpan.MaxValue : Source.Answered;
 }
+
+/// <summary>What the steps of one range delete must add up to.</summary>
+/// <param name="Number">Distinguishes it from the history's other range deletes, counting from 0.</param>
+/// <param name="Keys">How many steps it has.</param>
+/// <param name="Deleted">How many of them delete a key.</param>
+/// <param name="IsComplete">If false, a step may also leave its key in place.</param>
+internal sealed record RangeCount(int Number, int Keys, long Deleted, bool IsComplete);

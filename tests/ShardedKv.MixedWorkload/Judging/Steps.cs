@@ -14,6 +14,7 @@ internal sealed class Steps
 {
     private readonly WorkloadOptions _options;
     private readonly ChangeLog _log;
+    private int _ranges;
 
     /// <exception cref="ViolationException">A reply is wrong whatever state the store was in.</exception>
     public Steps(WorkloadOptions options, ChangeLog log, IReadOnlyList<Exchange> history)
@@ -85,7 +86,7 @@ internal sealed class Steps
         var answers = attempts.FindAll(attempt => attempt.Reply is not OutcomeUnknown);
         if (answers is not [var first, ..])
         {
-            Ordered.Add(new Step(attempts[0].Exchange, request, sent, null));
+            Add(new Step(attempts[0].Exchange, request, sent, null));
             return;
         }
 
@@ -98,7 +99,29 @@ internal sealed class Steps
                 again.Exchange);
         }
 
-        Ordered.Add(new Step(first.Exchange, request, sent, first.Reply));
+        Add(new Step(first.Exchange, request, sent, first.Reply));
+    }
+
+    /// <summary>A range delete deletes each key of its range at a moment of its own.</summary>
+    private void Add(Step write)
+    {
+        if (write.Request is not DeleteRange range || Outcomes.IsLockLost(write.Reply))
+        {
+            Ordered.Add(write);
+            return;
+        }
+
+        var keys = _log.Keys.Where(range.Range.Contains).ToList();
+        var count = write.Reply switch
+        {
+            null => null,
+            RangeDeleted all => new RangeCount(_ranges++, keys.Count, all.Count, IsComplete: true),
+            RangePartlyDeleted { Count: > 0, Why.Reason: RejectReason.LockLost } some when range.Holding is not null =>
+                new RangeCount(_ranges++, keys.Count, some.Count, IsComplete: false),
+            _ => throw new ViolationException("A range delete got a reply of the wrong kind.", write.Source),
+        };
+        Ordered.AddRange(keys.Select(key =>
+            write with { Request = new Delete(key) { Holding = range.Holding }, PartOf = count }));
     }
 
     private void AddRead(Exchange read)

@@ -22,6 +22,8 @@ internal static class ReplyMatch
         (ManyAnswered a, ManyAnswered b) => Same(a.Replies, b.Replies),
         (TransactionDone a, TransactionDone b) => a.Conflict == b.Conflict && Same(a.Replies, b.Replies),
         (TransactionRefused a, TransactionRefused b) => a.Key == b.Key && a.Why.Reason == b.Why.Reason,
+        (RangeDeleted a, RangeDeleted b) => a.Count == b.Count,
+        (RangePartlyDeleted a, RangePartlyDeleted b) => a.Count == b.Count && a.Why.Reason == b.Why.Reason,
         _ => false,
     };
 

@@ -5,6 +5,8 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Simulation.Checks;
@@ -82,7 +84,7 @@ internal sealed class AtMostOnceCheck(ReferenceStore reference, Configuration co
         if (_done.TryGetValue(id, out var first))
         {
             var unopened = command.Stamp.OpenedAt == SessionStamp.Unknown || command.Stamp.Name is not null;
-            var refusedNow = (unopened && reply is Rejected { Reason: RejectReason.SessionInFuture }) || reply is Busy or WrongShard or Rejected { Reason: RejectReason.SessionWindow or RejectReason.SessionExpired };
+            var refusedNow = (unopened && reply is Rejected { Reason: RejectReason.SessionInFuture }) || reply is Busy or KeyLocked or WrongShard or Rejected { Reason: RejectReason.SessionWindow or RejectReason.SessionExpired };
 
             // Whoever finishes a transaction does so under its sender's id, also after that is forgotten. There is nothing left to do then.
             var isOver = command.Request is TransactionStep { Kind: StepKind.Resolve } && reply is StepDone { Number: (long)Decision.None };

@@ -4,6 +4,7 @@ using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Reports;
@@ -61,7 +62,7 @@ internal sealed class Applier(ReplicaContext context, KeyReader reads)
             return;
         }
 
-        var results = context.AnyMachine.Apply(apply.Entry);
+        var results = context.AnyMachine.ApplyEntry(apply.Entry);
         context.Trace.Line(context.Who, $"applies {apply.Entry}");
         context.Checks.Applied(context.Disk, apply.Entry, results, context.AnyMachine);
         ScheduleSync();
@@ -87,7 +88,7 @@ internal sealed class Applier(ReplicaContext context, KeyReader reads)
                 context.Checks.Acknowledged(context.Disk.Group, apply.Entry.Index);
                 context.Trace.Line(context.Who, $"answers {origin.Correlation} of region {origin.Region}: {MessageText.Of(reply)}");
                 context.World.Send(context.Node, origin.Region, Replies.To(origin, reply));
-                if (ReferenceEquals(reply, TransactionWrites.Locked) && !context.IsOver)
+                if (reply is KeyLocked && !context.IsOver)
                 {
                     context.Replica.FoundLocked(apply.Origins[place]!);
                 }

@@ -1,6 +1,8 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Clients;
@@ -112,7 +114,7 @@ internal sealed class KeyReader(ReplicaContext context)
 
             CurrentReadCheck.Served(context.Disk, read.Origin.Known, state);
             context.Trace.Line(context.Who, $"shows {MessageText.Of(read.Request)}, {read.Request.ReadAt}: {MessageText.Of(value.Reply)} at v{value.Revision}");
-            if (read.Request is Get)
+            if (value.Request is Get)
             {
                 context.Checks.Served(context.Disk, value, NodeDrift());
             }
@@ -125,7 +127,7 @@ internal sealed class KeyReader(ReplicaContext context)
     }
 
     private ServedValue[] Values(ReadKeys<Caller> reads) =>
-        [.. reads.Reads.Select(read => new ServedValue(read.Request, context.Machine.Read(read.Request, context.Disk.Store, reads.Now), Revision(read.Request)))];
+        [.. reads.Reads.Select(read => new ServedValue((read.Request as RetriedRead)?.Read ?? read.Request, context.Machine.Read(read.Request, context.Disk.Store, reads.Now), Revision(read.Request)))];
 
     private long Revision(KvRequest request)
     {

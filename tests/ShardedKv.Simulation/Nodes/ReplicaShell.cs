@@ -6,6 +6,7 @@ using ShardedKv.Core.Members;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Expiry;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Disks;

@@ -1,5 +1,8 @@
 using System.Text;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Simulation.Reports;
@@ -29,6 +32,9 @@ internal static class MessageText
         PutHash put => $"put hash {put.Key} {Text(put.Value)}",
         CompareAndSet set => $"compare and set {set.Key} {Of(set.Condition)} to {Text(set.Value)}{Expiry(set.ExpiresAfter)}",
         Batch batch => $"batch ({string.Join(", ", batch.Operations.Select(operation => Of(operation)))})",
+        RetriedRead retried => Of(retried.Read),
+        ScanShard part => Of(part.Scan),
+        GetShardKeys get => Of(new GetMany(get.Keys)),
         GetMany get => $"get many ({string.Join(", ", get.Keys)})",
         PutMany put => $"put many ({string.Join(", ", put.Puts.Select(one => Of(one)))})",
         Increment increment => $"increment {increment.Key} by {increment.By}",

@@ -11,8 +11,8 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
 using ShardedKv.Raft;
@@ -97,7 +97,7 @@ public sealed class StoreInProcess : IStoreDoor, IAsyncDisposable
             {
                 Restore restore => Apply(GroupCommandCodec.Encode(restore)),
                 Get get => Read(get),
-                Scan or GetMany or PutMany or Transaction => Gather(request),
+                Scan or GetMany or PutMany or Transaction or DeleteRange => Gather(request),
                 _ => Write(request),
             });
         }
@@ -141,17 +141,17 @@ public sealed class StoreInProcess : IStoreDoor, IAsyncDisposable
 
     private KvReply Gather(KvRequest request)
     {
-        var gathering = Gathering.Of(request, static () => new SessionId(Guid.NewGuid()), FeatureLevels.Known)!;
-        var parts = new Queue<(int Place, KvRequest Asked)>(gathering.Begin(_record.LastConfiguration(), _record.Limits.Hashing).Index());
-        while (parts.TryDequeue(out var part) || gathering.Asks.TryDequeue(out part))
+        var coordinator = RequestPlans.CoordinatorOf(request, static () => new SessionId(Guid.NewGuid()), FeatureLevels.Known)!;
+        var parts = new Queue<(int Place, KvRequest Asked)>(coordinator.Begin(_record.LastConfiguration(), _record.Limits.Hashing).Index());
+        while (parts.TryDequeue(out var part) || coordinator.Asks.TryDequeue(out part))
         {
-            if (gathering.Take(part.Place, part.Asked.IsWrite ? Write(part.Asked) : Read(part.Asked)) is { } next)
+            if (coordinator.Take(part.Place, part.Asked.IsWrite ? Write(part.Asked) : Read(part.Asked)) is { } next)
             {
                 parts.Enqueue((part.Place, next));
             }
         }
 
-        return gathering.Answer!;
+        return coordinator.Answer!;
     }
 
     private KvReply Write(KvRequest request)

@@ -1,0 +1,45 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Engine.Batches;
+
+/// <summary>Reads many keys. A shard may answer for the first of its keys only, and is asked again for the others.</summary>
+internal sealed class GetManyCoordinator(GetMany whole) : ManyKeysCoordinator(whole.Keys.Length)
+{
+    /// <summary>Of the values that one shard shows at once: there may be many shards, or one.</summary>
+    private const int ShardBytesMin = 64 * 1024;
+    private const int ShardBytesMax = 1024 * 1024;
+
+    private static readonly Rejected NoRoom = new(
+        RejectReason.BatchBounds,
+        $"the reply has reached its limit of {GetMany.ReadBytesMax} bytes of values; "
+        + "read the remaining keys in another request");
+
+    private int room = GetMany.ReadBytesMax;
+    private bool isFull;
+
+    protected override KvReply? Full => isFull ? NoRoom : null;
+
+    protected override Key KeyAt(int place) => whole.Keys[place];
+
+    protected override KvRequest Next(ShardKeys keys, int shardCount)
+    {
+        keys.Asked = Math.Min(keys.Places.Length, keys.Answered + Batch.OperationsMax);
+        return new GetShardKeys(
+            [.. keys.Places[keys.Answered..keys.Asked].Select(KeyAt)],
+            whole.Tier.ForShard(keys.Shard),
+            Math.Clamp(GetMany.ReadBytesMax / shardCount, ShardBytesMin, ShardBytesMax));
+    }
+
+    protected override KvReply Judge(KvReply reply)
+    {
+        if (reply is not Found { Value.Length: var length })
+        {
+            return reply;
+        }
+
+        isFull |= length > room;
+        room -= isFull ? 0 : length;
+        return isFull ? NoRoom : reply;
+    }
+}

@@ -1,0 +1,95 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Transactions;
+
+namespace ShardedKv.Engine.Batches;
+
+/// <summary>
+/// Reads keys of several shards as they all are at one moment. They are read twice: what has not changed from one time to the next was so in between. Keys that are written all the time, or
+/// stay locked, are read by a transaction in the end, which keeps writers away from them.
+/// </summary>
+internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> newId, int level) : Coordinator
+{
+    /// <summary>Then a transaction reads them: it writes to the log of each shard, and no read does.</summary>
+    private const int ReadsMax = 4;
+
+    /// <summary>About a tenth of a second. A read that has waited for its key finds it written, and the next one would wait again: a transaction waits once.</summary>
+    private const int AttemptsWhileLocked = 4;
+
+    private static readonly Unavailable NoMoment = new(
+        "a consistent snapshot of the keys could not be read: they keep changing, or a shard did not answer in time");
+
+    private Configuration configuration = Configuration.Empty;
+    private KeyHashing hashing;
+    private Coordinator asks = new GetManyCoordinator(whole);
+    private GetManyCoordinator? before;
+    private int reads = 1;
+    private bool isTooLarge;
+    private KvReply? answer;
+
+    public override bool IsScan => false;
+
+    public override KvReply? Answer => answer;
+
+    public override int? LockedAttemptsMax => asks is GetManyCoordinator && !isTooLarge ? AttemptsWhileLocked : null;
+
+    public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
+    {
+        (this.configuration, this.hashing) = (configuration, hashing);
+        return asks.Begin(configuration, hashing);
+    }
+
+    public override KvRequest? Take(int part, KvReply reply)
+    {
+        var next = Delegate(asks, part, reply);
+        if (asks.Answer is null)
+        {
+            return next;
+        }
+
+        switch (asks.Answer)
+        {
+            case ManyAnswered when asks is GetManyCoordinator { IsHeldUp: true } && !isTooLarge:
+            case OutcomeUnknown when asks is TwoPhaseCommit { HasLostReplies: true }:
+                Ask(Transaction());
+                break;
+            case ManyAnswered when asks is GetManyCoordinator read && !read.IsOfOneMoment && !read.HasFailed && !(before is not null && read.IsAs(before)):
+                before = read;
+                Ask(++reads <= ReadsMax ? new GetManyCoordinator(whole) : Transaction());
+                break;
+            case TransactionRefused { Why.Reason: RejectReason.BatchBounds } when !isTooLarge && reads <= ReadsMax:
+                // The reads that are left may show what no transaction can.
+                isTooLarge = true;
+                Ask(new GetManyCoordinator(whole));
+                break;
+            case TransactionDone done:
+                answer = new ManyAnswered(done.Replies) { Seen = done.Seen };
+                break;
+            case ManyAnswered many:
+                answer = many;
+                break;
+            case var refusal:
+                // It is a read, whatever the transaction was refused for. Only that the values are too large for one is said as it is.
+                KvReply why = refusal is TransactionRefused { Why: { Reason: RejectReason.BatchBounds } bounds } ? bounds with { Mark = null } : NoMoment;
+                answer = new ManyAnswered([.. whole.Keys.Select(_ => why)]);
+                break;
+        }
+
+        return null;
+    }
+
+    private TwoPhaseCommit Transaction() =>
+        TwoPhaseCommit.For(new Transaction([], [.. whole.Keys.Select(key => new Get(key))], []), newId, level);
+
+    private void Ask(Coordinator next)
+    {
+        asks = next;
+        foreach (var (place, part) in asks.Begin(configuration, hashing).Index())
+        {
+            Asks.Enqueue((place, part));
+        }
+    }
+}

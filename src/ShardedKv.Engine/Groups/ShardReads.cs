@@ -1,0 +1,146 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Store;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Transactions;
+using ShardedKv.Engine.Watches;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Groups;
+
+/// <summary>Answers reads from one snapshot of a group's store, ownership and revision included.</summary>
+/// <remarks>
+/// The caller has made sure that the snapshot is new enough, except for a session's read. Its token is compared with
+/// the shard's revision in this snapshot, because an index of this group's log would mean nothing in the next group
+/// that has the shard. A read that is too old is refused at once and goes on to the leader.
+/// </remarks>
+/// <param name="now">The group's log time, as the replica carries it on from its newest entry.</param>
+internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, LogTime now)
+{
+    public static ShardRecord RecordOf(OwnedShard owned, IStoreSnapshot snapshot) =>
+        snapshot.TryGet(owned.RecordKey, out var row)
+            ? ShardRecord.Decode(row)
+            : throw new InvariantException("a shard that is served has a record");
+
+    /// <param name="foundLockedAt">As <see cref="RetriedRead.FoundLockedAt"/>; null for a first attempt.</param>
+    public KvReply Get(Get request, LogTime? foundLockedAt = null)
+    {
+        var place = view.Find(RoutingKey.Of(request.Key.Span, view.Limits.Hashing));
+        if (place < 0)
+        {
+            return new WrongShard(view.Number);
+        }
+
+        if (request.Key.Memory.Length > view.Limits.KeyBytesMax)
+        {
+            return Rejections.Of(RejectReason.KeyBounds);
+        }
+
+        var owned = view.Shards[place];
+        var (revision, hasLocks) = StateOf(owned);
+        if (IsTooStale(request.Tier, owned.Shard, revision))
+        {
+            return new TooStale(null);
+        }
+
+        // A transaction that locked the key after this read began cannot have committed before the read began.
+        var lockedSince = hasLocks ? LockedKeys.Since(owned, request.Key, snapshot) : null;
+        if (lockedSince is not null && IsCurrent(request.Tier) && !(lockedSince > foundLockedAt))
+        {
+            return LockedKeys.Refusal(owned, snapshot);
+        }
+
+        var prefix = owned.ValuePrefix;
+        Span<byte> stored = stackalloc byte[prefix.Length + request.Key.Memory.Length];
+        prefix.CopyTo(stored);
+        request.Key.Span.CopyTo(stored[prefix.Length..]);
+        var mark = KvReply.MarkOf(owned.Shard, revision);
+        if (!snapshot.TryGet(stored, out var row))
+        {
+            return new NotFound { Mark = mark };
+        }
+
+        if (ValueRow.ExpiryOf(row) is null)
+        {
+            return new Found(ValueRow.ValueOf(row), ValueRow.RevisionOf(row)) { Mark = mark };
+        }
+
+        var logged = LoggedTime(owned);
+        return lockedSince < ValueRow.ExpiryOf(row)
+            ? ExpiryRules.Present(row, LogTime.Max(logged, now.After(owned.TimeOffset)), owned.Shard, revision)
+            : ExpiryRules.Read(row, request.Tier, logged, now.After(owned.TimeOffset), owned.Shard, revision);
+    }
+
+    public KvReply Scan(ScanShard request)
+    {
+        if (view.ShardOf(request.Shard) is not { } served)
+        {
+            return new WrongShard(view.Number);
+        }
+
+        var (revision, hasLocks) = StateOf(served);
+        if (IsTooStale(request.Scan.Tier, served.Shard, revision))
+        {
+            return new TooStale(null);
+        }
+
+        if (hasLocks && MustWait(request.Scan, served))
+        {
+            return LockedKeys.Refusal(served, snapshot);
+        }
+
+        var (shown, hides) =
+            ShardScan.Read(request, served.ValuePrefix, LoggedTime(served), now.After(served.TimeOffset), snapshot);
+        return shown with { Mark = KvReply.MarkOf(served.Shard, ShardScan.Seen(request.Scan, revision, hides)) };
+    }
+
+    /// <param name="waiter">The holder of an <see cref="AwaitLock"/>; null for a <see cref="GetLock"/>.</param>
+    public KvReply Lock(Key name, LockHolder? waiter)
+    {
+        var place = view.Find(RoutingKey.Of(name.Span, view.Limits.Hashing));
+        if (place < 0)
+        {
+            return new WrongShard(view.Number);
+        }
+
+        var owned = view.Shards[place];
+        var known = snapshot.TryGet(StoreKeys.Value(owned.NamedLockPrefix, name.Span), out var row)
+            ? LockRow.Decode(row)
+            : null;
+        return LockRules.Read(name, waiter, known, LoggedTime(owned), now.After(owned.TimeOffset));
+    }
+
+    public KvReply Probe(ProbeShard request) => view.ShardOf(request.Shard) is { } served
+        ? ShardWatch.Probe(
+            served,
+            StateOf(served).Revision,
+            RecordOf(served, snapshot).Changes is { } kept && kept.WasRenewedLately(now.After(served.TimeOffset)))
+        : new WrongShard(view.Number);
+
+    public KvReply Poll(PollChanges request) => view.ShardOf(request.Shard) is { } served
+        ? ShardWatch.Read(request, served, StateOf(served).Revision, snapshot)
+        : new WrongShard(view.Number);
+
+    /// <summary>Whether a read of this tier must show what others have been told already. It must then not show a key
+    /// as it was before a transaction that is visible in another shard.</summary>
+    private static bool IsCurrent(ReadTier tier) => tier is not (ReadTier.EventualTier or ReadTier.SessionTier);
+
+    private static bool IsTooStale(ReadTier tier, ShardId shard, Revision revision) =>
+        tier is ReadTier.SessionTier { Token: var token } && revision < token.Of(shard);
+
+    private LogTime LoggedTime(OwnedShard shard) => GroupRecord.LoadLogTime(snapshot).After(shard.TimeOffset);
+
+    private (Revision Revision, bool HasLocks) StateOf(OwnedShard owned) =>
+        owned.Newest.At(snapshot.Applied.Index) is { } newest ? (newest.Revision, newest.HasLocks)
+        : RecordOf(owned, snapshot) is var record ? (record.Revision, record.HasLocks)
+        : default;
+
+    /// <summary>A session must not see a key expire that a transaction then renews.</summary>
+    private bool MustWait(Scan scan, OwnedShard shard) => scan.Tier is ReadTier.SessionTier
+        ? LockedKeys.AnyExpired(shard, scan.Range, LoggedTime(shard), snapshot)
+        : IsCurrent(scan.Tier) && ShardScan.HasLocks(scan, shard.LockPrefix, snapshot);
+}

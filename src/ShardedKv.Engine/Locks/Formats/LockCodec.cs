@@ -1,0 +1,135 @@
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Locks;
+
+/// <summary>What requests and replies say of locks: LockTokenMessage of log.proto and LockReplyMessage of reply.proto.</summary>
+internal static class LockCodec
+{
+    /// <summary>Of RequestMessage.</summary>
+    public const int HoldingField = 13;
+
+    private const int HolderBytes = 16;
+
+    /// <summary>In the place of a request's value.</summary>
+    public static byte[] HolderOf(LockHolder holder) => holder.Value.ToByteArray(bigEndian: true);
+
+    /// <exception cref="CoreFormatException">Not the bytes of a holder.</exception>
+    public static LockHolder ReadHolder(ReadOnlyMemory<byte> value) => value.Length == HolderBytes
+        ? new LockHolder(new Guid(value.Span, bigEndian: true))
+        : throw new CoreFormatException($"a lock's holder has an invalid length of {value.Length} bytes");
+
+    /// <summary>Reads a <see cref="GetLock"/> or an <see cref="AwaitLock"/>, which are never in a log.</summary>
+    /// <exception cref="CoreFormatException">One whose name or holder is none.</exception>
+    public static KvRequest Decode(ReadOnlyMemory<byte> request)
+    {
+        var reader = new WireReader(request);
+        ReadOnlyMemory<byte> name = default, holder = default;
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            switch (field)
+            {
+                case 2:
+                    name = reader.ReadBytes(type);
+                    break;
+                case 3:
+                    holder = reader.ReadBytes(type);
+                    break;
+                default:
+                    reader.Skip(type);
+                    break;
+            }
+        }
+
+        return Key.TryOf(name, out var key)
+            ? (holder.IsEmpty ? new GetLock(key) : new AwaitLock(key, ReadHolder(holder)))
+            : throw new CoreFormatException($"a lock's name has an invalid length of {name.Length} bytes");
+    }
+
+    public static int SizeOf(LockToken? holding) => holding is { } token ? WireWriter.SizeOfMessage(InnerSize(token)) : 0;
+
+    public static void Write(ref WireWriter writer, LockToken? holding)
+    {
+        if (holding is { } token)
+        {
+            writer.Message(HoldingField, InnerSize(token));
+            writer.Bytes(1, token.Lock.Span);
+            writer.Number(2, token.Number);
+        }
+    }
+
+    /// <summary>The name is a slice of <paramref name="bytes"/>.</summary>
+    /// <param name="bytes">The nested message; empty: there is none.</param>
+    /// <exception cref="CoreFormatException">Not a token.</exception>
+    public static LockToken? ReadToken(ReadOnlyMemory<byte> bytes)
+    {
+        if (bytes.IsEmpty)
+        {
+            return null;
+        }
+
+        var (name, number, _, _) = Read(bytes, 0);
+        return number > 0
+            ? new LockToken(name, number)
+            : throw new CoreFormatException($"a lock token has the invalid number {number}");
+    }
+
+    /// <summary>In the place of a reply's value; the token's number is the reply's.</summary>
+    public static byte[] Encode(LockToken token, TimeSpan expiresIn, int ahead)
+    {
+        var milliseconds = (long)expiresIn.TotalMilliseconds;
+        var bytes = new byte[WireWriter.SizeOfBytes(token.Lock.Memory.Length) + WireWriter.SizeOfNumber(milliseconds) + WireWriter.SizeOfNumber(ahead)];
+        var writer = new WireWriter(bytes);
+        writer.Bytes(1, token.Lock.Span);
+        writer.Number(3, milliseconds);
+        writer.Number(4, ahead);
+        return bytes;
+    }
+
+    /// <param name="isHeld">By the one who asked.</param>
+    /// <exception cref="CoreFormatException">Not what <see cref="Encode"/> makes.</exception>
+    public static KvReply ReadReply(bool isHeld, long number, ReadOnlyMemory<byte> value)
+    {
+        var (name, _, milliseconds, ahead) = Read(value, number);
+        var token = new LockToken(name, number);
+        var expiresIn = TimeSpan.FromMilliseconds(ExpiryField.Checked(milliseconds));
+        return isHeld ? new LockHeld(token, expiresIn) : new LockTaken(token, (int)ahead, expiresIn);
+    }
+
+    private static int InnerSize(LockToken token) => WireWriter.SizeOfBytes(token.Lock.Memory.Length) + WireWriter.SizeOfNumber(token.Number);
+
+    private static (Key Name, long Number, long Milliseconds, long Ahead) Read(ReadOnlyMemory<byte> bytes, long number)
+    {
+        ReadOnlyMemory<byte> name = default;
+        long milliseconds = 0, ahead = 0;
+        var reader = new WireReader(bytes);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            switch (field)
+            {
+                case 1:
+                    name = reader.ReadBytes(type);
+                    break;
+                case 2:
+                    number = reader.ReadNumber(type);
+                    break;
+                case 3:
+                    milliseconds = reader.ReadNumber(type);
+                    break;
+                case 4:
+                    ahead = reader.ReadNumber(type);
+                    break;
+                default:
+                    reader.Skip(type);
+                    break;
+            }
+        }
+
+        return Key.TryOf(name, out var key) && ahead is >= 0 and <= int.MaxValue
+            ? (key, number, milliseconds, ahead)
+            : throw new CoreFormatException($"a lock's name has an invalid length of {name.Length} bytes");
+    }
+}

@@ -1,0 +1,178 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Life;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Store;
+using ShardedKv.Engine.Expiry;
+
+namespace ShardedKv.Engine.Locks;
+
+/// <summary>Who gets a lock, and whether a request that carries its token comes too late.</summary>
+/// <remarks>
+/// <para>A lock lies in the shard of its name. Getting it takes a revision of that shard, which is the token: so its numbers rise, wherever the shard goes and however often the lock is forgotten
+/// in between. It passes on in its shard's time, which keys expire by, too (<see cref="ExpiryRules"/>).</para>
+/// <para>Other shards know a lock only from requests that carry its token, and refuse lower ones from then on; for a day, which is the longest time that a request may take.</para>
+/// </remarks>
+internal static class LockRules
+{
+    /// <summary>How long a shard remembers a lock of another one.</summary>
+    private static readonly TimeSpan Remembered = TimeSpan.FromDays(1);
+
+    /// <param name="time">The shard's.</param>
+    public static StoredReply Apply(in RequestView request, ShardGeneration shard, LogTime time, ApplyScope scope)
+    {
+        var stored = StoreKeys.Value(shard.LocksPrefix, request.Key.Span);
+        var holder = LockCodec.ReadHolder(request.Value);
+        var row = Current(stored, shard, time, scope);
+        var place = row?.Line.FindIndex(waiter => waiter.Holder == holder) ?? -1;
+        var lasts = TimeSpan.FromMilliseconds(request.ExpiresAfter);
+        switch (request.Kind)
+        {
+            case RequestKind.AcquireLock or RequestKind.TryLock or RequestKind.RenewLock when row?.Holder == holder:
+                return Held(Keep(row with { Due = time.After(request.ExpiresAfter) }));
+            case RequestKind.AcquireLock or RequestKind.TryLock when row is null:
+                return Held(Keep(Given(holder, lasts, stored, shard, time, scope)));
+            case RequestKind.TryLock:
+                return StoredReply.LockTaken(TokenOf(row!), row!.Line.Count + 1, row.Due.Since(time));
+            case RequestKind.AcquireLock when place < 0 && row!.Line.Count >= AcquireLock.WaitersMax:
+                return StoredReply.Rejected(RejectReason.LockLine);
+            case RequestKind.AcquireLock:
+                var waiter = new LockWaiter(holder, lasts, time.After((long)AcquireLock.PlaceLasts.TotalMilliseconds));
+                Keep(row! with { Line = place < 0 ? row.Line.Add(waiter) : row.Line.SetItem(place, waiter) });
+                return StoredReply.LockTaken(TokenOf(row!), (place < 0 ? row!.Line.Count : place) + 1, row!.Due.Since(time));
+            case RequestKind.ReleaseLock when row?.Holder == holder:
+                Pass(row, stored, shard, time, scope);
+                return new StoredReply(ReplyKind.LockReleased, 0);
+            case RequestKind.ReleaseLock when place >= 0:
+                Keep(row! with { Line = row.Line.RemoveAt(place) });
+                return new StoredReply(ReplyKind.LockReleased, 0);
+            default:
+                return new StoredReply(ReplyKind.LockLost, 0);
+        }
+
+        LockRow Keep(LockRow next)
+        {
+            shard.Locks.Put(stored, next.Encode(), scope);
+            return next;
+        }
+
+        StoredReply Held(LockRow next) => StoredReply.LockHeld(TokenOf(next), next.Due.Since(time));
+
+        LockToken TokenOf(LockRow next) => new(Key.Of(KeyOf(stored)), next.Token);
+    }
+
+    /// <summary>Whether the token is newer than all that this shard has seen of a lock in another shard. Such a token
+    /// may never have been issued, and believing it would shut out the real holder.</summary>
+    public static bool IsUnknown(LockToken holding, ShardGeneration shard, KeyHashing hashing, ApplyScope scope) =>
+        !shard.Range.Contains(RoutingKey.Of(holding.Lock.Span, hashing))
+        && !(scope.TryGet(StoreKeys.Value(shard.LocksPrefix, holding.Lock.Span), out var row)
+            && LockRow.Decode(row).Token >= holding.Number);
+
+    /// <summary>Whether a request carries the token of a lock that somebody else has got since. What it says is remembered.</summary>
+    /// <param name="time">The shard's.</param>
+    public static bool IsLate(LockToken holding, ShardGeneration shard, LogTime time, KeyHashing hashing, ApplyScope scope)
+    {
+        var stored = StoreKeys.Value(shard.LocksPrefix, holding.Lock.Span);
+        var known = scope.TryGet(stored, out var row) ? LockRow.Decode(row) : null;
+        if (shard.Range.Contains(RoutingKey.Of(holding.Lock.Span, hashing)))
+        {
+            return known?.Token != holding.Number;
+        }
+
+        if (known?.Token > holding.Number)
+        {
+            return true;
+        }
+
+        // Not each time: the row would be written with each request.
+        if (known is null || known.Token < holding.Number || known.Due.Since(time) < Remembered / 2)
+        {
+            shard.Locks.Put(stored, new LockRow(holding.Number, time.After((long)Remembered.TotalMilliseconds)).Encode(), scope);
+        }
+
+        return false;
+    }
+
+    /// <summary>A lock's time may have come.</summary>
+    /// <returns>False: it has not, and nothing is changed.</returns>
+    public static bool Settle(ReadOnlyMemory<byte> name, ShardGeneration shard, LogTime time, ApplyScope scope)
+    {
+        if (!(shard.Locks.First <= time))
+        {
+            return false;
+        }
+
+        var stored = StoreKeys.Value(shard.LocksPrefix, name.Span);
+        var isDue = scope.TryGet(stored, out var row) && ValueRow.ExpiryOf(row) <= time;
+        Current(stored, shard, time, scope);
+        return isDue;
+    }
+
+    /// <summary>Answers a <see cref="GetLock"/> or an <see cref="AwaitLock"/> from a snapshot.</summary>
+    /// <param name="waiter">The holder that waits; null for a <see cref="GetLock"/>.</param>
+    /// <param name="known">Null: there is no such lock.</param>
+    /// <param name="logged">The shard's time in the snapshot.</param>
+    /// <param name="now">The shard's time by the replica's clock.</param>
+    public static KvReply Read(Key name, LockHolder? waiter, LockRow? known, LogTime logged, LogTime now)
+    {
+        if (known?.Holder is not { } holder || (known.Due <= logged && waiter is null))
+        {
+            return new NotFound();
+        }
+
+        var (token, left) = (new LockToken(name, known.Token), known.Due.Since(LogTime.Max(logged, now)));
+        if (waiter is not { } turn)
+        {
+            return new LockTaken(token, known.Line.Count + 1, left);
+        }
+
+        return holder == turn ? new LockHeld(token, left)
+            : known.Line.FindIndex(other => other.Holder == turn) is var place and >= 0 ? new LockTaken(token, place + 1, left)
+            : new LockLost();
+    }
+
+    /// <summary>As it is now, with its time and those of the places in its line.</summary>
+    /// <returns>Null: nobody has it.</returns>
+    private static LockRow? Current(byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope)
+    {
+        if (!scope.TryGet(stored, out var bytes))
+        {
+            return null;
+        }
+
+        var row = LockRow.Decode(bytes);
+        if (row.Due <= time)
+        {
+            return Pass(row, stored, shard, time, scope);
+        }
+
+        return row.Holder is null ? null : row with { Line = row.Line.RemoveAll(waiter => waiter.Until <= time) };
+    }
+
+    /// <summary>To the first in the line who still waits.</summary>
+    /// <returns>Null: nobody does.</returns>
+    private static LockRow? Pass(LockRow row, byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope)
+    {
+        var line = row.Line.RemoveAll(waiter => waiter.Until <= time);
+        if (line is not [var next, ..])
+        {
+            shard.Locks.Delete(stored, scope);
+            return null;
+        }
+
+        // Whoever has died in the line is found out soon. The others ask again, and have it for as long as they want.
+        var lasts = next.For < AcquireLock.PlaceLasts ? next.For : AcquireLock.PlaceLasts;
+        var passed = Given(next.Holder, lasts, stored, shard, time, scope) with { Line = line.RemoveAt(0) };
+        shard.Locks.Put(stored, passed.Encode(), scope);
+        scope.Passed.Add((Key.Of(KeyOf(stored)), next.Holder));
+        return passed;
+    }
+
+    private static LockRow Given(LockHolder holder, TimeSpan lasts, byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope) =>
+        new(shard.TakeLockToken(StoreKeys.KeyOf(stored)), time.After((long)lasts.TotalMilliseconds)) { Holder = holder };
+
+    /// <summary>Copied: the row's key may be a buffer of the batch.</summary>
+    private static byte[] KeyOf(byte[] stored) => StoreKeys.KeyOf(stored).ToArray();
+}

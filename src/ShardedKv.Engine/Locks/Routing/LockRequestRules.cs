@@ -1,0 +1,26 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Engine.Locks;
+
+/// <summary>What a request about a lock, or with a lock's token, must be for the door to take it.</summary>
+internal static class LockRequestRules
+{
+    /// <returns>Null: nothing is wrong with it, as far as it shows by itself.</returns>
+    public static Rejected? Refusal(KvRequest request) => request switch
+    {
+        { Holding: null, Type.Subject: not Subject.Lock } => null,
+        { Holding: not null, Type.Subject: Subject.Lock } => Malformed("a lock request cannot have a lock token"),
+        _ when request.Type.Has(OperandKinds.Holder) && request.Operands.Holder == default => NoHolder,
+        { Key.Memory.IsEmpty: true, Type.Subject: Subject.Lock } => Malformed("the lock has no name"),
+        { Holding: { } token } when token.Number <= 0 || token.Lock.Memory.IsEmpty => Malformed("the request's lock token has no name, or a number below 1"),
+        { Type.Subject: Subject.ManyKeys } or { Type.Subject: Subject.Range, IsWrite: false } => Malformed(
+            $"a {request.GetType().Name} cannot have a lock token; use a batch or a transaction of gets and puts"),
+        _ => null,
+    };
+
+    private static Rejected NoHolder => Malformed(
+        "the lock's holder is all zeros, so it is not unique; create one with LockHolder.New or LockHolder.FromText");
+
+    private static Rejected Malformed(string detail) => new(RejectReason.Malformed, detail);
+}

@@ -1,0 +1,97 @@
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Routing;
+
+/// <summary>Runs the requests that take several steps: sends what each <see cref="Coordinator"/> asks for, and gives it
+/// the replies.</summary>
+/// <param name="newId">Gives identifiers that are unique in the cluster.</param>
+internal sealed class CoordinatorRunner<TClient>(
+    RouterOptions options,
+    ClusterRoutes routes,
+    RequestTable<TClient> table,
+    RouterOutbox<TClient> outbox,
+    ShardCaller<TClient> caller,
+    Func<SessionId> newId)
+{
+    private int _scans;
+
+    /// <returns>Null if one shard answers the request in one step.</returns>
+    public Coordinator? CoordinatorOf(KvRequest request) =>
+        RequestPlans.CoordinatorOf(request, newId, routes.Meta.FeatureLevel);
+
+    public bool HasRoomFor(Coordinator coordinator) =>
+        !coordinator.IsScan || _scans < options.ScansMaxOver(routes.Configuration.Shards.Length);
+
+    /// <summary>From now on the request's parts are in the table instead of the request. Each part gets a reply of its
+    /// own, also at the deadline.</summary>
+    public void Start(PendingRequest<TClient> whole, Coordinator coordinator, MonotonicTime now)
+    {
+        _scans += coordinator.IsScan ? 1 : 0;
+        table.Remove(whole);
+        whole.Coordinator = coordinator;
+
+        // A part whose time is over is answered at once, and that can answer the whole request.
+        var parts = coordinator.Begin(routes.Configuration, routes.Meta.Limits.Hashing);
+        foreach (var (place, part) in parts.Index().TakeWhile(_ => coordinator.Answer is null))
+        {
+            Call(whole, place, part, now);
+        }
+    }
+
+    private void Call(PendingRequest<TClient> whole, int place, KvRequest part, MonotonicTime now)
+    {
+        var deadline = whole.Coordinator!.DeadlineOf(whole.Deadline, now);
+        var pending = new PendingRequest<TClient>(table.NextNumber(), whole.Client, part, deadline)
+        {
+            Whole = whole,
+            OnReply = (reply, at) => Replied(whole, place, reply, at),
+        };
+        caller.Call(pending, now);
+    }
+
+    /// <param name="now">Null if the router is closing, and nothing more may be sent.</param>
+    private void Replied(PendingRequest<TClient> whole, int place, KvReply reply, MonotonicTime? now)
+    {
+        var coordinator = whole.Coordinator!;
+        if (coordinator.Take(place, reply) is { } next && now is { } time)
+        {
+            Call(whole, place, next, time);
+        }
+        else if (coordinator.Answer is { } answer)
+        {
+            table.RemovePartsOf(whole);
+            _scans -= coordinator.IsScan ? 1 : 0;
+            outbox.Deliver(whole, answer, now);
+        }
+        else
+        {
+            // The first of these can answer the whole request, if its time is over.
+            while (now is { } at && coordinator.Answer is null && coordinator.Asks.TryDequeue(out var more))
+            {
+                Call(whole, more.Part, more.Request, at);
+            }
+        }
+
+        while (now is { } from && coordinator.CleanUps.TryDequeue(out var cleanUp))
+        {
+            StartCleanUp(cleanUp, from);
+        }
+    }
+
+    private void StartCleanUp(KvRequest request, MonotonicTime now)
+    {
+        var deadline = now.Milliseconds + (long)options.ScanTimeout.TotalMilliseconds;
+        var pending = table.NewInternal(request, deadline, static (_, _) => { });
+        if (CoordinatorOf(request) is { } coordinator)
+        {
+            Start(pending, coordinator, now);
+        }
+        else
+        {
+            caller.Call(pending, now);
+        }
+    }
+}

@@ -1,0 +1,57 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.RangeDeletes;
+using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Transactions;
+using ShardedKv.Engine.Watches;
+
+namespace ShardedKv.Engine.Routing;
+
+/// <summary>What a router does with each kind of request: how it checks it, and what coordinates it.</summary>
+internal static class RequestPlans
+{
+    /// <summary>The checks that need only the request.</summary>
+    public static Rejected? Refusal(KvRequest request) => request switch
+    {
+        Batch batch => BatchRules.Refusal(batch),
+        GetMany get => ManyRules.Refusal(get),
+        PutMany put => ManyRules.Refusal(put),
+        Transaction transaction => TransactionRules.Refusal(transaction),
+        _ => null,
+    };
+
+    /// <summary>The checks that need to know which shard has which keys.</summary>
+    public static Rejected? Refusal(KvRequest request, ClusterRoutes routes) => request is Batch batch
+        ? BatchRules.Refusal(batch, routes.Configuration, routes.ShardOf(batch), routes.Meta.Limits.Hashing)
+        : null;
+
+    /// <param name="newId">Gives identifiers that are unique in the cluster.</param>
+    /// <param name="level">The cluster's feature level.</param>
+    /// <returns>Null if one shard answers the request in one step.</returns>
+    public static Coordinator? CoordinatorOf(KvRequest request, Func<SessionId> newId, int level) => request switch
+    {
+        Transaction transaction => TwoPhaseCommit.For(transaction, newId, level),
+        UnfinishedTransaction left => new TransactionRecovery(left, level),
+        Scan scan => new ScanCoordinator(scan),
+        Watch { From: null } watch => new WatchStartCoordinator(watch),
+        GetMany { IsOfOneMoment: true } get when level >= FeatureLevels.Transactions =>
+            new SnapshotReadCoordinator(get, newId, level),
+        GetMany get => new GetManyCoordinator(get),
+        PutMany put => new PutManyCoordinator(put),
+        DeleteRange range => new RangeDeleteCoordinator(range),
+        Get { Holding: not null } get => new FencedReadCoordinator(get),
+        AcquireLock { Waits: true } acquire => new LockWaitCoordinator(acquire),
+        KvWrite write when ObjectRules.UploadEndedBy(write) is { } head => new UploadCommit(write, head, level),
+        _ => null,
+    };
+
+    /// <summary>Identifies background work that must not run twice at once. A leader reports an unfinished transaction
+    /// each time it looks, and more of the same requests would keep a busy shard busy.</summary>
+    /// <returns>Null for other requests.</returns>
+    public static (Guid Transaction, Key Key)? JobOf(KvRequest request) =>
+        request is UnfinishedTransaction left ? (left.Transaction, left.Key) : null;
+}

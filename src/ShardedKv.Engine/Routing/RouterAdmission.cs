@@ -1,0 +1,71 @@
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Watches;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Routing;
+
+/// <summary>Checks each client's request, and hands it to the part of the router that carries it out.</summary>
+/// <remarks>A request stays here while the cluster is not known, or while too many scans are running.</remarks>
+internal sealed class RouterAdmission<TClient>(
+    RouterOptions options,
+    ClusterRoutes routes,
+    RequestTable<TClient> table,
+    RouterOutbox<TClient> outbox,
+    ShardCaller<TClient> caller,
+    CoordinatorRunner<TClient> coordinators,
+    WatchTable<TClient> watches)
+{
+    public void Accept(TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now)
+    {
+        var end = now.Milliseconds + (long)options.DeadlineOf(request, deadline).TotalMilliseconds;
+        var pending = new PendingRequest<TClient>(table.NextNumber(), client, request, end);
+        if (table.Count >= options.RequestsMax || !table.TryBegin(request))
+        {
+            outbox.Answer(pending, new Busy(options.RetryPauseMax));
+        }
+        else if (RequestRules.Refusal(request, routes.Limits) is { } refusal)
+        {
+            outbox.Answer(pending, refusal);
+        }
+        else
+        {
+            table.Add(pending);
+            TryStart(pending, now);
+        }
+    }
+
+    /// <summary>Starts an accepted request, or pauses it if it cannot start yet.</summary>
+    public void TryStart(PendingRequest<TClient> pending, MonotonicTime now)
+    {
+        var request = pending.Request;
+        if (!routes.IsKnown)
+        {
+            Pause(pending, now);
+        }
+        else if (RequestRules.Refusal(request, routes) is { } refusal)
+        {
+            outbox.Complete(pending, refusal, now);
+        }
+        else if (request.ResumesFrom is not null)
+        {
+            table.Remove(pending);
+            watches.Accept(pending, routes.Configuration, routes.Meta, now);
+        }
+        else if (coordinators.CoordinatorOf(request) is not { } coordinator)
+        {
+            caller.Start(pending, now);
+        }
+        else if (coordinators.HasRoomFor(coordinator))
+        {
+            coordinators.Start(pending, coordinator, now);
+        }
+        else
+        {
+            Pause(pending, now);
+        }
+    }
+
+    private void Pause(PendingRequest<TClient> request, MonotonicTime now) =>
+        request.Pause(now, options.RetryPause, options.RetryPauseMax);
+}

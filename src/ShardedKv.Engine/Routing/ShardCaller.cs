@@ -1,0 +1,224 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.HandOff;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Locks;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Routing;
+
+/// <summary>Sends a request to the group that has its shard, and retries it until it is answered or its deadline has
+/// passed.</summary>
+/// <remarks>
+/// Every attempt of a write has the same session and sequence number, so a retry is always safe. A read that any
+/// replica may serve goes to this node's replica first, and to the leader if that one cannot serve it.
+/// </remarks>
+internal sealed class ShardCaller<TClient>(
+    RouterOptions options,
+    ClusterRoutes routes,
+    RequestTable<TClient> table,
+    RouterOutbox<TClient> outbox,
+    RegionSessions sessions,
+    KnownLeaders leaders)
+{
+    private const int RedirectsMax = 3;
+
+    /// <summary>Starts a request that has been admitted, and is in the table.</summary>
+    public void Start(PendingRequest<TClient> request, MonotonicTime now)
+    {
+        request.IsStarted = true;
+        Attempt(request, now);
+    }
+
+    /// <summary>Starts a request that the router has made itself.</summary>
+    public void Call(PendingRequest<TClient> request, MonotonicTime now)
+    {
+        table.Add(request);
+        if (request.Whole is not null && now.Milliseconds >= request.Deadline)
+        {
+            outbox.Complete(request, request.AtDeadline, now);
+        }
+        else if (RequestRules.Refusal(request.Request, routes.Meta) is { } reason)
+        {
+            outbox.Complete(request, Rejections.Of(reason), now);
+        }
+        else
+        {
+            Start(request, now);
+        }
+    }
+
+    /// <summary>Starts a request that has no client, and passes its reply to a callback.</summary>
+    public PendingRequest<TClient> Call(
+        KvRequest request, long deadline, Action<KvReply, MonotonicTime> onReply, MonotonicTime now)
+    {
+        var pending = table.NewInternal(request, deadline, (reply, at) => onReply(reply, at ?? default));
+        Call(pending, now);
+        return pending;
+    }
+
+    /// <summary>Handles a replica's reply to an attempt.</summary>
+    public void Replied(PendingRequest<TClient> request, KvReply reply, MonotonicTime now)
+    {
+        request.Refused(reply);
+        sessions.Heard(request, reply, now);
+        switch (reply)
+        {
+            case Rejected when request.MayOpenAnew(reply):
+                ReopenSession(request, now);
+                break;
+            case NotLeader notLeader:
+                Redirect(request, notLeader.Hint, now);
+                break;
+            case TooStale stale:
+                request.WasTooStale = true;
+                Redirect(request, stale.Hint ?? leaders.Of(request.Group), now);
+                break;
+            case TokenUnknown when request.Request.Holding is { } token:
+                ConfirmToken(request, token, now);
+                break;
+            case Unavailable:
+                // The node or its replica is gone. Asking it again and again would keep this node from the group's
+                // keys for as long as it is away.
+                leaders.Forget(request.Group, request.Target);
+                Pause(request, now);
+                break;
+            case var _ when FinalReply.Of(request, reply, now) is { } answer:
+                outbox.Complete(request, answer, now);
+                break;
+            default:
+                request.Pause(now, options.RetryPause, options.PauseMaxAfter(reply));
+                break;
+        }
+    }
+
+    /// <summary>Sends what waits for a group to its new leader at once.</summary>
+    public void LeaderKnown(GroupId group, NodeName leader, MonotonicTime now)
+    {
+        if (!leaders.Learn(group, leader))
+        {
+            return;
+        }
+
+        foreach (var request in table.InOrder())
+        {
+            if (request.Attempts > 0 && request.Group == group && request.Target != leader
+                && request is not { AnyReplica: true, InFlight: true })
+            {
+                Attempt(request, now);
+            }
+        }
+    }
+
+    /// <summary>Gives up the attempts that were sent to a node, without waiting for them to time out.</summary>
+    public void NodeLost(NodeName node, MonotonicTime now)
+    {
+        leaders.Lost(node);
+        foreach (var request in table.InOrder())
+        {
+            if (request.InFlight && request.Target == node)
+            {
+                Pause(request, now);
+            }
+        }
+    }
+
+    /// <summary>The request's pause is over, or its attempt has timed out.</summary>
+    public void Retry(PendingRequest<TClient> request, MonotonicTime now)
+    {
+        if (request.InFlight && !request.Request.MayBeHeld)
+        {
+            leaders.Forget(request.Group, request.Target);
+        }
+
+        Attempt(request, now);
+    }
+
+    /// <summary>Ends a request whose deadline has passed.</summary>
+    public void Expire(PendingRequest<TClient> request, MonotonicTime now)
+    {
+        // Otherwise requests with short deadlines would go to a lost leader for ever.
+        if (request.InFlight && !request.Request.MayBeHeld
+            && now.Milliseconds - request.SentAt >= options.AttemptTimeout.TotalMilliseconds / 2)
+        {
+            leaders.Forget(request.Group, request.Target);
+        }
+
+        request.GiveUp();
+        outbox.Complete(request, request.AtDeadline, now);
+    }
+
+    private void Attempt(PendingRequest<TClient> request, MonotonicTime now)
+    {
+        var assignment = routes.ShardOf(request.Request);
+        if (request.Attempts == 0)
+        {
+            request.Shard = assignment.Shard;
+            if (!sessions.TryEncode(request, routes.Meta.FeatureLevel, now))
+            {
+                outbox.Complete(request, new Busy(options.RetryPauseMax), now);
+                return;
+            }
+        }
+
+        request.Group = assignment.Group;
+        var placement = routes.Meta.Placements.GetValueOrDefault(request.Group);
+        if (leaders.Candidate(request.Group, placement, request.AnyReplica, request.Attempts) is not { } target)
+        {
+            Pause(request, now);
+            return;
+        }
+
+        request.GiveUp();
+        request.Target = target;
+        request.Attempts++;
+        request.InFlight = true;
+        request.SentAt = now.Milliseconds;
+        var timeout = options.TimeoutOf(request.Request, request.Bytes.Length);
+        request.WakeAt = Math.Min(request.Deadline, now.Milliseconds + (long)timeout.TotalMilliseconds);
+        outbox.Send(request, target);
+    }
+
+    private void Redirect(PendingRequest<TClient> request, NodeName? leader, MonotonicTime now)
+    {
+        if (leader is { } other && other != request.Target && request.Redirects < RedirectsMax)
+        {
+            request.Redirects++;
+            leaders.Learn(request.Group, other);
+            Attempt(request, now);
+        }
+        else
+        {
+            leaders.Forget(request.Group, request.Target);
+            Pause(request, now);
+        }
+    }
+
+    /// <summary>The shard has refused the start time of the write's session, and has said which time to use.</summary>
+    private void ReopenSession(PendingRequest<TClient> request, MonotonicTime now)
+    {
+        table.Renumber(request);
+        request.Attempts = 0;
+        sessions.GiveUp(request);
+        Attempt(request, now);
+    }
+
+    /// <summary>The write waits until the lock's shard has said whether the token is its holder's.</summary>
+    private void ConfirmToken(PendingRequest<TClient> write, LockToken token, MonotonicTime now)
+    {
+        write.WakeAt = write.Deadline;
+        Call(TokenConfirmation.Question(token), write.Deadline, Confirmed, now);
+
+        void Confirmed(KvReply answer, MonotonicTime at)
+        {
+            if (table.Find(write.Correlation) == write && TokenConfirmation.Verdict(token, answer) is { } verdict)
+            {
+                write.Bytes = TokenConfirmation.With(write.Bytes, verdict);
+                Attempt(write, at);
+            }
+        }
+    }
+
+    private void Pause(PendingRequest<TClient> request, MonotonicTime now) =>
+        request.Pause(now, options.RetryPause, options.RetryPauseMax);
+}

@@ -1,0 +1,214 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Scans;
+
+/// <summary>What a scan has beside the fields of other requests, and its rows: ScanMessage in log.proto, ScannedRowMessage in reply.proto.</summary>
+internal static class ScanCodec
+{
+    public const int Field = 14;
+
+    private const int RowField = 1;
+
+    /// <returns>A <see cref="Scan"/> or a <see cref="ScanShard"/>.</returns>
+    /// <exception cref="CoreFormatException">A scan that this program does not know.</exception>
+    public static KvRequest Decode(ReadOnlyMemory<byte> request)
+    {
+        var reader = new WireReader(request);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            if (field == Field)
+            {
+                return Read(reader.ReadBytes(type), ReadTierView.Of(request).ToTier());
+            }
+
+            reader.Skip(type);
+        }
+
+        throw new CoreFormatException("a scan has no key range");
+    }
+
+    /// <param name="request">The encoded fields that all requests have.</param>
+    /// <param name="shard">Null for a client's scan of all shards.</param>
+    public static byte[] AddTo(ReadOnlySpan<byte> request, Scan scan, RoutingRange? shard, int bytesMax)
+    {
+        var size = SizeOfFields(scan)
+            + WireWriter.SizeOfNumber(shard?.First ?? 0)
+            + WireWriter.SizeOfNumber(shard?.End ?? 0)
+            + WireWriter.SizeOfNumber(bytesMax);
+        var bytes = new byte[request.Length + WireWriter.SizeOfMessage(size)];
+        var writer = new WireWriter(bytes);
+        writer.Raw(request);
+        writer.Message(Field, size);
+        writer.Bytes(1, Bytes(scan.Range.From));
+        writer.Bytes(2, Bytes(scan.Range.To));
+        writer.Bytes(3, Bytes(scan.After));
+        writer.Number(4, scan.Limit);
+        writer.Number(5, scan.Descending ? 1 : 0);
+        writer.Number(6, (long)scan.Content);
+        writer.Number(7, shard?.First ?? 0);
+        writer.Number(8, shard?.End ?? 0);
+        writer.Number(9, bytesMax);
+        return bytes;
+    }
+
+    /// <summary>One after the other, as they are read.</summary>
+    public static byte[] Encode(ImmutableArray<ScannedRow> rows)
+    {
+        var size = 0;
+        foreach (var row in rows)
+        {
+            size += WireWriter.SizeOfMessage(SizeOf(row));
+        }
+
+        var bytes = GC.AllocateUninitializedArray<byte>(size);
+        var writer = new WireWriter(bytes);
+        foreach (var row in rows)
+        {
+            writer.Message(RowField, SizeOf(row));
+            writer.Bytes(1, row.Key.Span);
+            writer.Number(2, row.Revision.Value);
+            writer.Bytes(3, row.Value.Span);
+            writer.Number(4, MillisecondsLeft(row));
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Keys and values are slices of <paramref name="bytes"/>.</summary>
+    public static ImmutableArray<ScannedRow> DecodeRows(ReadOnlyMemory<byte> bytes)
+    {
+        var rows = ImmutableArray.CreateBuilder<ScannedRow>();
+        var reader = new WireReader(bytes);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            if (field == RowField)
+            {
+                rows.Add(ReadRow(reader.ReadBytes(type)));
+            }
+            else
+            {
+                reader.Skip(type);
+            }
+        }
+
+        return rows.DrainToImmutable();
+    }
+
+    /// <returns>Null: the field is absent.</returns>
+    public static Key? KeyOf(ReadOnlyMemory<byte> bytes) => bytes.IsEmpty ? null
+        : Key.TryOf(bytes, out var key) ? key
+        : throw new CoreFormatException($"a scan's key has an invalid length of {bytes.Length} bytes");
+
+    private static ReadOnlySpan<byte> Bytes(Key? key) => key is { } there ? there.Span : default;
+
+    private static int SizeOf(ScannedRow row) =>
+        WireWriter.SizeOfBytes(row.Key.Memory.Length) + WireWriter.SizeOfNumber(row.Revision.Value) + WireWriter.SizeOfBytes(row.Value.Length)
+        + WireWriter.SizeOfNumber(MillisecondsLeft(row));
+
+    /// <returns>0 if the key never expires.</returns>
+    private static long MillisecondsLeft(ScannedRow row) => (long)Math.Ceiling(row.ExpiresIn?.TotalMilliseconds ?? 0);
+
+    private static int SizeOfFields(Scan scan) =>
+        WireWriter.SizeOfBytes(Bytes(scan.Range.From).Length) + WireWriter.SizeOfBytes(Bytes(scan.Range.To).Length) + WireWriter.SizeOfBytes(Bytes(scan.After).Length)
+        + WireWriter.SizeOfNumber(scan.Limit) + WireWriter.SizeOfNumber(scan.Descending ? 1 : 0) + WireWriter.SizeOfNumber((long)scan.Content);
+
+    private static KvRequest Read(ReadOnlyMemory<byte> bytes, ReadTier tier)
+    {
+        ReadOnlyMemory<byte> from = default, to = default, after = default;
+        long limit = 0, descending = 0, content = 0, first = 0, end = 0, bytesMax = 0;
+        var reader = new WireReader(bytes);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            switch (field)
+            {
+                case 1:
+                    from = reader.ReadBytes(type);
+                    break;
+                case 2:
+                    to = reader.ReadBytes(type);
+                    break;
+                case 3:
+                    after = reader.ReadBytes(type);
+                    break;
+                case 4:
+                    limit = reader.ReadNumber(type);
+                    break;
+                case 5:
+                    descending = reader.ReadNumber(type);
+                    break;
+                case 6:
+                    content = reader.ReadNumber(type);
+                    break;
+                case 7:
+                    first = reader.ReadNumber(type);
+                    break;
+                case 8:
+                    end = reader.ReadNumber(type);
+                    break;
+                case 9:
+                    bytesMax = reader.ReadNumber(type);
+                    break;
+                default:
+                    reader.Skip(type);
+                    break;
+            }
+        }
+
+        if (limit is < 1 or > Scan.LimitMax || content is < (long)ScanContent.Values or > (long)ScanContent.Count
+            || first < 0 || end is < 0 or > RoutingRange.EndMax || (end != 0 && first >= end)
+            || bytesMax is < 0 or > Scan.BytesMax)
+        {
+            throw new CoreFormatException(
+                $"a scan is invalid: limit of {limit} rows and {bytesMax} bytes, content {content}, range [{first}, "
+                + $"{end})");
+        }
+
+        var scan = new Scan(new KeyRange(KeyOf(from), KeyOf(to)))
+        {
+            After = KeyOf(after),
+            Limit = (int)limit,
+            Descending = descending != 0,
+            Content = (ScanContent)content,
+            Tier = tier,
+        };
+        return end == 0 ? scan : new ScanShard(scan, new RoutingRange(first, end), (int)bytesMax);
+    }
+
+    private static ScannedRow ReadRow(ReadOnlyMemory<byte> bytes)
+    {
+        ReadOnlyMemory<byte> key = default, value = default;
+        long revision = 0, left = 0;
+        var reader = new WireReader(bytes);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            switch (field)
+            {
+                case 1:
+                    key = reader.ReadBytes(type);
+                    break;
+                case 2:
+                    revision = reader.ReadNumber(type);
+                    break;
+                case 3:
+                    value = reader.ReadBytes(type);
+                    break;
+                case 4:
+                    left = ExpiryField.Checked(reader.ReadNumber(type));
+                    break;
+                default:
+                    reader.Skip(type);
+                    break;
+            }
+        }
+
+        return KeyOf(key) is { } named && revision >= 1
+            ? new ScannedRow(named, new Revision(revision), value) { ExpiresIn = ExpiryField.ToTime(left) }
+            : throw new CoreFormatException(
+                $"a scanned row is invalid: key of {key.Length} bytes, revision {revision}");
+    }
+}

@@ -1,0 +1,39 @@
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Transactions;
+
+/// <summary><see cref="RetriedRead.FoundLockedAt"/> in RequestMessage of log.proto. It is never in a log, and a replica
+/// that does not know the field skips it, so it needs no feature level.</summary>
+internal static class FoundLockedField
+{
+    private const int Number = 15;
+
+    /// <param name="read">An encoded read without the field.</param>
+    public static byte[] AddTo(ReadOnlySpan<byte> read, LogTime time)
+    {
+        var bytes = new byte[read.Length + WireWriter.SizeOfNumber(time.UnixMilliseconds + 1)];
+        var writer = new WireWriter(bytes);
+        writer.Raw(read);
+        writer.Number(Number, time.UnixMilliseconds + 1);
+        return bytes;
+    }
+
+    /// <returns>Null: the read does not have the field.</returns>
+    public static LogTime? Of(ReadOnlyMemory<byte> read)
+    {
+        var reader = new WireReader(read);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            if (field == Number)
+            {
+                return new LogTime(reader.ReadNumber(type) - 1);
+            }
+
+            reader.Skip(type);
+        }
+
+        return null;
+    }
+}

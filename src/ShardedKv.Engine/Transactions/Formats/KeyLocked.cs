@@ -1,0 +1,30 @@
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Engine.Transactions;
+
+/// <summary>From a shard to a router: a transaction has locked a key of the request. Nothing was done.</summary>
+/// <remarks>
+/// For a read, <see cref="KvReply.ShardTime"/> is the time that its next attempt brings back
+/// (<see cref="RetriedRead"/>). Clients, the bytes between nodes and the released API know this reply as a
+/// <see cref="Busy"/> of 5 ms.
+/// </remarks>
+internal sealed record KeyLocked : KvReply
+{
+    /// <summary>About how long a transaction keeps its keys.</summary>
+    public static readonly TimeSpan RetryAfter = TimeSpan.FromMilliseconds(5);
+
+    public static KeyLocked Instance { get; } = new();
+
+    public override bool MaySendAgain => true;
+
+    internal override ReplyOutcome Outcome => ReplyOutcome.Busy;
+
+    /// <summary>Returns the released form of this reply, and any other reply unchanged.</summary>
+    public static KvReply ToReleased(KvReply reply) =>
+        reply is KeyLocked ? new Busy(RetryAfter) { Mark = reply.Mark, ShardTime = reply.ShardTime } : reply;
+
+    /// <summary>The reverse of <see cref="ToReleased"/>, for a reply that comes from a replica.</summary>
+    public static KvReply FromReleased(KvReply reply) => reply is Busy busy && busy.RetryAfter == RetryAfter
+        ? new KeyLocked { Mark = reply.Mark, ShardTime = reply.ShardTime }
+        : reply;
+}

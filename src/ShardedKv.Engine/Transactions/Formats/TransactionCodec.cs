@@ -1,0 +1,174 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Transactions;
+
+/// <summary>A transaction, or its step at one shard, as it stands in the place of a request's value: TransactionMessage in log.proto.</summary>
+internal static class TransactionCodec
+{
+    private const int IfField = 3;
+    private const int ThenField = 4;
+    private const int ElseField = 5;
+    private const int KeysField = 6;
+
+    /// <summary>Of a whole transaction, which has no id yet.</summary>
+    public static TransactionStep StepOf(Transaction transaction) =>
+        new(transaction.Key, StepKind.Commit, default) { If = transaction.If, Then = transaction.Then, Else = transaction.Else, Decision = Decision.Then };
+
+    public static byte[] Encode(TransactionStep step)
+    {
+        var lists = new[]
+        {
+            (Field: IfField, Requests: step.If.Select(RequestCodec.AsPart)),
+            (Field: ThenField, Requests: step.Then.Select(RequestCodec.AsPart)),
+            (Field: ElseField, Requests: step.Else.Select(RequestCodec.AsPart)),
+        }.SelectMany(list => list.Requests.Select(request => (list.Field, Bytes: RequestCodec.Encode(request)))).ToArray();
+        var bytes = new byte[WireWriter.SizeOfNumber((long)step.Kind) + WireWriter.SizeOfMessage(16) + lists.Sum(item => WireWriter.SizeOfMessage(item.Bytes.Length))
+            + step.Keys.Sum(key => WireWriter.SizeOfMessage(key.Memory.Length)) + WireWriter.SizeOfNumber((long)step.Decision)
+            + WireWriter.SizeOfNumber(step.ThenIsRefused ? 1 : 0) + WireWriter.SizeOfNumber(step.ElseIsRefused ? 1 : 0)
+            + WireWriter.SizeOfNumber(step.IsAttempt ? 1 : 0) + WireWriter.SizeOfBytes(step.Found.Length)];
+        var writer = new WireWriter(bytes);
+        writer.Number(1, (long)step.Kind);
+        writer.Id(2, step.Transaction);
+        foreach (var (field, item) in lists)
+        {
+            writer.Message(field, item.Length);
+            writer.Raw(item);
+        }
+
+        foreach (var key in step.Keys)
+        {
+            writer.Message(KeysField, key.Memory.Length);
+            writer.Raw(key.Span);
+        }
+
+        writer.Number(7, (long)step.Decision);
+        writer.Number(8, step.ThenIsRefused ? 1 : 0);
+        writer.Number(9, step.ElseIsRefused ? 1 : 0);
+        writer.Number(10, step.IsAttempt ? 1 : 0);
+        writer.Bytes(11, step.Found.Span);
+        return bytes;
+    }
+
+    /// <summary>Keys and values are slices of <paramref name="value"/>.</summary>
+    /// <returns>Null: no step that this program knows.</returns>
+    public static StepView? Read(ReadOnlyMemory<byte> value)
+    {
+        try
+        {
+            var step = new StepView();
+            long kind = 0, decision = 0;
+            var reader = new WireReader(value);
+            while (reader.TryReadTag(out var field, out var type))
+            {
+                switch (field)
+                {
+                    case 1:
+                        kind = reader.ReadNumber(type);
+                        break;
+                    case 2:
+                        step.Transaction = reader.ReadId(type);
+                        break;
+                    case IfField:
+                        step.If.Add(RequestView.Of(reader.ReadBytes(type)));
+                        break;
+                    case ThenField:
+                        step.Then.Add(RequestView.Of(reader.ReadBytes(type)));
+                        break;
+                    case ElseField:
+                        step.Else.Add(RequestView.Of(reader.ReadBytes(type)));
+                        break;
+                    case KeysField:
+                        step.Keys.Add(reader.ReadBytes(type));
+                        break;
+                    case 7:
+                        decision = reader.ReadNumber(type);
+                        break;
+                    case 8:
+                        step.ThenIsRefused = reader.ReadNumber(type) != 0;
+                        break;
+                    case 9:
+                        step.ElseIsRefused = reader.ReadNumber(type) != 0;
+                        break;
+                    case 10:
+                        step.IsAttempt = reader.ReadNumber(type) != 0;
+                        break;
+                    case 11:
+                        step.Found = reader.ReadBytes(type);
+                        break;
+                    default:
+                        reader.Skip(type);
+                        break;
+                }
+            }
+
+            step.Kind = (StepKind)kind;
+            step.Decision = (Decision)decision;
+            return kind is >= (long)StepKind.Commit and <= (long)StepKind.Ask && decision is >= 0 and <= (long)Decision.Abort
+                && step.If.TrueForAll(RequestCodec.IsComparison)
+                && step.Operations.All(operation => operation.Type.IsOperation)
+                ? step
+                : null;
+        }
+        catch (CoreFormatException)
+        {
+            return null;
+        }
+    }
+
+    /// <exception cref="CoreFormatException">No step that this program knows.</exception>
+    public static KvWrite Decode(Key key, ReadOnlyMemory<byte> value)
+    {
+        var view = Read(value) ?? throw new CoreFormatException("the bytes are not a valid transaction");
+        var step = new TransactionStep(key, view.Kind, view.Transaction)
+        {
+            If = [.. view.If.Select(compare => new Compare(Key.Of(compare.Key), compare.Condition.ToCondition()))],
+            Then = [.. view.Then.Select(operation => operation.ToRequest())],
+            Else = [.. view.Else.Select(operation => operation.ToRequest())],
+            Keys = [.. view.Keys.Select(Key.Of)],
+            Decision = view.Decision,
+            ThenIsRefused = view.ThenIsRefused,
+            ElseIsRefused = view.ElseIsRefused,
+            IsAttempt = view.IsAttempt,
+            Found = view.Found,
+        };
+        return view is { Kind: StepKind.Commit, Transaction: var id } && id == default ? new Transaction(step.If, step.Then, step.Else) : step;
+    }
+}
+
+/// <summary>A step as slices of its bytes.</summary>
+internal sealed class StepView
+{
+    public StepKind Kind { get; set; }
+
+    public Guid Transaction { get; set; }
+
+    /// <summary>Each as a <see cref="CompareAndDelete"/>.</summary>
+    public List<RequestView> If { get; } = [];
+
+    public List<RequestView> Then { get; } = [];
+
+    public List<RequestView> Else { get; } = [];
+
+    /// <summary>As <see cref="TransactionStep.Keys"/>.</summary>
+    public List<ReadOnlyMemory<byte>> Keys { get; } = [];
+
+    public Decision Decision { get; set; }
+
+    public bool ThenIsRefused { get; set; }
+
+    public bool ElseIsRefused { get; set; }
+
+    /// <summary>As <see cref="TransactionStep.IsAttempt"/>.</summary>
+    public bool IsAttempt { get; set; }
+
+    /// <summary>As <see cref="TransactionStep.Found"/>.</summary>
+    public ReadOnlyMemory<byte> Found { get; set; }
+
+    public IEnumerable<RequestView> Operations => Then.Concat(Else);
+
+    public IEnumerable<ReadOnlyMemory<byte>> PartKeys => If.Concat(Operations).Select(request => request.Key);
+}

@@ -1,0 +1,41 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Store;
+
+namespace ShardedKv.Engine.Transactions;
+
+/// <summary>What a reader of a snapshot learns about keys that transactions have locked.</summary>
+internal static class LockedKeys
+{
+    public static bool Contains(OwnedShard shard, Key key, IStoreSnapshot snapshot) =>
+        snapshot.TryGet(StoreKeys.Value(shard.LockPrefix, key.Span), out _);
+
+    /// <returns>The shard's time at which the key was locked; null: it is not locked.</returns>
+    public static LogTime? Since(OwnedShard shard, Key key, IStoreSnapshot snapshot)
+    {
+        if (!snapshot.TryGet(StoreKeys.Value(shard.LockPrefix, key.Span), out var holder))
+        {
+            return null;
+        }
+
+        var prepared = StoreKeys.OfKind(shard.LockPrefix, StoreKeys.PreparedKind);
+        return snapshot.TryGet(StoreKeys.Transaction(prepared, new Guid(holder.Span, bigEndian: true)), out var row)
+            ? TransactionRows.ReadPrepared(row).Time
+            : throw new Raft.InvariantException("a locked key belongs to a prepared part");
+    }
+
+    /// <summary>Whether a locked key of the range has run out of time. Its transaction may still renew it.</summary>
+    /// <param name="time">The shard's time in the snapshot.</param>
+    public static bool AnyExpired(OwnedShard shard, KeyRange range, LogTime time, IStoreSnapshot snapshot) =>
+        snapshot.Scan(shard.LockPrefix, StoreKeys.EndOf(shard.LockPrefix))
+            .Select(locked => Key.Of(StoreKeys.KeyOf(locked.Key)))
+            .Any(key => range.Contains(key)
+                && snapshot.TryGet(StoreKeys.Value(shard.ValuePrefix, key.Span), out var row)
+                && ValueRow.ExpiryOf(row) <= time);
+
+    /// <summary>Tells a reader to try again. Its next attempt brings this time back as
+    /// <see cref="RetriedRead.FoundLockedAt"/>.</summary>
+    public static KeyLocked Refusal(OwnedShard shard, IStoreSnapshot snapshot) =>
+        new() { ShardTime = GroupRecord.LoadLogTime(snapshot).After(shard.TimeOffset) };
+}

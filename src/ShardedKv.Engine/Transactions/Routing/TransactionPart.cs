@@ -1,0 +1,73 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Engine.Transactions;
+
+/// <summary>The comparisons and operations of a transaction that concern one shard.</summary>
+internal sealed class TransactionPart(Transaction transaction, Key key)
+{
+    // Places in the transaction's three lists.
+    private readonly List<int> compares = [];
+    private readonly List<int> then = [];
+    private readonly List<int> otherwise = [];
+
+    /// <summary>The part's first key, by which its steps are routed.</summary>
+    public Key Key => key;
+
+    /// <summary>All keys that the part compares, reads or writes.</summary>
+    public ImmutableArray<Key> Keys => [.. Step(StepKind.Prepare, default).PartKeys];
+
+    /// <summary>The shard's answer to the latest step; null before the first.</summary>
+    public StepResult? Result { get; set; }
+
+    public bool IsResolved { get; set; }
+
+    /// <summary>Another node has resolved the part, and the shard has not kept the results.</summary>
+    public bool IsLost => IsResolved && Result!.Decision == Decision.None;
+
+    /// <returns>In the order of the shards.</returns>
+    public static IEnumerable<TransactionPart> Split(
+        Transaction transaction, Configuration configuration, KeyHashing hashing)
+    {
+        var byShard = new SortedDictionary<ShardId, TransactionPart>();
+        Add(transaction.If.Select(compare => compare.Key), part => part.compares);
+        Add(transaction.Then.Select(operation => operation.Key), part => part.then);
+        Add(transaction.Else.Select(operation => operation.Key), part => part.otherwise);
+        return byShard.Values;
+
+        void Add(IEnumerable<Key> keys, Func<TransactionPart, List<int>> places)
+        {
+            foreach (var (place, key) in keys.Index())
+            {
+                var shard = configuration.Find(RoutingKey.Of(key.Span, hashing))!.Shard;
+                if (!byShard.TryGetValue(shard, out var part))
+                {
+                    byShard.Add(shard, part = new TransactionPart(transaction, key));
+                }
+
+                places(part).Add(place);
+            }
+        }
+    }
+
+    /// <summary>The places of the part's operations in one branch of the transaction.</summary>
+    public IReadOnlyList<int> PlacesIn(Decision branch) => branch == Decision.Then ? then : otherwise;
+
+    /// <summary>The shard's answer, with the place of its conflict counted in the whole transaction.</summary>
+    public StepResult Read(StepDone answer)
+    {
+        var result = StepResult.Of(answer);
+        return result.ConflictPlace is { } place ? result with { ConflictPlace = compares[place] } : result;
+    }
+
+    /// <summary>A step that carries the whole part.</summary>
+    public TransactionStep Step(StepKind kind, Guid attempt) => new(key, kind, attempt)
+    {
+        Holding = transaction.Holding,
+        If = [.. compares.Select(place => transaction.If[place])],
+        Then = [.. then.Select(place => transaction.Then[place])],
+        Else = [.. otherwise.Select(place => transaction.Else[place])],
+    };
+}

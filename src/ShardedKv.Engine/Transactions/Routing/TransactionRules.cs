@@ -1,0 +1,42 @@
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Batches;
+
+namespace ShardedKv.Engine.Transactions;
+
+/// <summary>What a transaction must be for the door to take it.</summary>
+internal static class TransactionRules
+{
+    /// <returns>Null: nothing is wrong with it, as far as it shows by itself.</returns>
+    public static Rejected? Refusal(Transaction transaction)
+    {
+        if (transaction.If.IsDefault || transaction.Then.IsDefault || transaction.Else.IsDefault || transaction.If.Length + transaction.Then.Length + transaction.Else.Length == 0)
+        {
+            return Malformed(
+                "the transaction is empty; it needs a comparison or an operation, and unused lists must be empty, "
+                + "not default");
+        }
+
+        var count = transaction.If.Length + transaction.Then.Length + transaction.Else.Length;
+        if (count > Transaction.OperationsMax)
+        {
+            return new(RejectReason.BatchBounds, $"the transaction has {count} comparisons and operations, at most {Transaction.OperationsMax} are allowed; nothing was done");
+        }
+
+        if (transaction.If.Any(compare => compare.Condition is null || compare.Key.Memory.IsEmpty))
+        {
+            return Malformed("a comparison of the transaction lacks its key or its condition");
+        }
+
+        if (PartRules.Refusal(transaction.Then.Concat(transaction.Else), "transaction") is { } refused)
+        {
+            return refused;
+        }
+
+        var bytes = TransactionCodec.Encode(TransactionCodec.StepOf(transaction)).Length;
+        return bytes > Transaction.BytesMax
+            ? new(RejectReason.BatchBounds, $"the transaction has {bytes} bytes, at most {Transaction.BytesMax} are allowed; nothing was done")
+            : null;
+    }
+
+    private static Rejected Malformed(string detail) => new(RejectReason.Malformed, detail);
+}

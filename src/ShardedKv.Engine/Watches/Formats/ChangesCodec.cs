@@ -1,0 +1,183 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Watches;
+
+/// <summary>A change as its shard keeps it.</summary>
+/// <param name="Value">Null: the key is gone, or its value is too long to be kept.</param>
+internal readonly record struct ShardChange(ChangeKind Kind, ReadOnlyMemory<byte> Key, ReadOnlyMemory<byte>? Value);
+
+/// <summary>Changes of keys: ChangesRow in store.proto as a shard keeps them, KeyChangeMessage in reply.proto as they are told.</summary>
+internal static class ChangesCodec
+{
+    /// <summary>Stored only: a lock was given to somebody, which took a revision. No watcher hears of it.</summary>
+    public const ChangeKind LockGiven = (ChangeKind)5;
+
+    private const int Format = 1;
+    private const int ChangesField = 3;
+
+    /// <summary>Of a put whose value is left out.</summary>
+    private const long PutWithoutValue = 4;
+
+    /// <summary>What a change adds to a row.</summary>
+    public static int SizeInRow(in ShardChange change) => WireWriter.SizeOfMessage(SizeOf(change));
+
+    /// <param name="first">The revision of the first.</param>
+    public static byte[] EncodeRow(Revision first, ReadOnlySpan<ShardChange> changes)
+    {
+        var size = WireWriter.SizeOfNumber(Format) + WireWriter.SizeOfNumber(first.Value);
+        foreach (var change in changes)
+        {
+            size += SizeInRow(change);
+        }
+
+        var bytes = GC.AllocateUninitializedArray<byte>(size);
+        var writer = new WireWriter(bytes);
+        writer.Number(1, Format);
+        writer.Number(2, first.Value);
+        foreach (var change in changes)
+        {
+            writer.Message(ChangesField, SizeOf(change));
+            Write(ref writer, change);
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Keys and values are slices of <paramref name="row"/>.</summary>
+    /// <exception cref="CoreFormatException">No such row.</exception>
+    public static (Revision First, List<ShardChange> Changes) DecodeRow(ReadOnlyMemory<byte> row)
+    {
+        var first = 0L;
+        var changes = new List<ShardChange>();
+        var reader = new WireReader(row);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            switch (field)
+            {
+                case 1:
+                    reader.ReadFormat(type);
+                    break;
+                case 2:
+                    first = reader.ReadNumber(type);
+                    break;
+                case ChangesField:
+                    changes.Add(Read(reader.ReadBytes(type), out _, out _));
+                    break;
+                default:
+                    reader.Skip(type);
+                    break;
+            }
+        }
+
+        return first > 0
+            ? (new Revision(first), changes)
+            : throw new CoreFormatException("a stored row of changes has no revision");
+    }
+
+    /// <summary>As a <see cref="Watched"/> has them.</summary>
+    public static byte[] Encode(ImmutableArray<KeyChange> changes)
+    {
+        var size = 0;
+        foreach (var change in changes)
+        {
+            size += WireWriter.SizeOfMessage(SizeOf(change));
+        }
+
+        var bytes = GC.AllocateUninitializedArray<byte>(size);
+        var writer = new WireWriter(bytes);
+        foreach (var change in changes)
+        {
+            writer.Message(1, SizeOf(change));
+            Write(ref writer, Kept(change));
+            writer.Number(4, change.At.Revision.Value);
+            writer.Number(5, change.At.Shard.Value);
+        }
+
+        return bytes;
+    }
+
+    /// <summary>Keys and values are slices of <paramref name="bytes"/>.</summary>
+    /// <exception cref="CoreFormatException">Something in it is no change.</exception>
+    public static ImmutableArray<KeyChange> Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var changes = ImmutableArray.CreateBuilder<KeyChange>();
+        var reader = new WireReader(bytes);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            if (field != 1)
+            {
+                reader.Skip(type);
+                continue;
+            }
+
+            var change = Read(reader.ReadBytes(type), out var revision, out var shard);
+            changes.Add(Key.TryOf(change.Key, out var key) && revision > 0 && shard is >= 0 and <= int.MaxValue
+                ? new KeyChange(change.Kind, key, change.Value, new ShardMark(new ShardId((int)shard), new Revision(revision)))
+                : throw new CoreFormatException(
+                    $"a change is invalid: key of {change.Key.Length} bytes, revision {revision}, shard {shard}"));
+        }
+
+        return changes.DrainToImmutable();
+    }
+
+    private static ShardChange Kept(in KeyChange change) => new(change.Kind, change.Key.Memory, change.Value);
+
+    private static int SizeOf(in KeyChange change) =>
+        SizeOf(Kept(change)) + WireWriter.SizeOfNumber(change.At.Revision.Value) + WireWriter.SizeOfNumber(change.At.Shard.Value);
+
+    private static long KindOf(in ShardChange change) => change is { Kind: ChangeKind.Put, Value: null } ? PutWithoutValue : (long)change.Kind;
+
+    private static int SizeOf(in ShardChange change) =>
+        WireWriter.SizeOfNumber(KindOf(change)) + WireWriter.SizeOfBytes(change.Key.Length) + WireWriter.SizeOfBytes(change.Value.GetValueOrDefault().Length);
+
+    private static void Write(ref WireWriter writer, in ShardChange change)
+    {
+        writer.Number(1, KindOf(change));
+        writer.Bytes(2, change.Key.Span);
+        writer.Bytes(3, change.Value.GetValueOrDefault().Span);
+    }
+
+    private static ShardChange Read(ReadOnlyMemory<byte> bytes, out long revision, out long shard)
+    {
+        (revision, shard) = (0, 0);
+        var kind = 0L;
+        ReadOnlyMemory<byte> key = default, value = default;
+        var reader = new WireReader(bytes);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            switch (field)
+            {
+                case 1:
+                    kind = reader.ReadNumber(type);
+                    break;
+                case 2:
+                    key = reader.ReadBytes(type);
+                    break;
+                case 3:
+                    value = reader.ReadBytes(type);
+                    break;
+                case 4:
+                    revision = reader.ReadNumber(type);
+                    break;
+                case 5:
+                    shard = reader.ReadNumber(type);
+                    break;
+                default:
+                    reader.Skip(type);
+                    break;
+            }
+        }
+
+        return kind switch
+        {
+            (long)ChangeKind.Put => new(ChangeKind.Put, key, value),
+            (long)ChangeKind.Deleted or (long)ChangeKind.Expired or (long)LockGiven => new((ChangeKind)kind, key, null),
+            PutWithoutValue => new(ChangeKind.Put, key, null),
+            _ => throw new CoreFormatException($"unknown change kind {kind}"),
+        };
+    }
+}

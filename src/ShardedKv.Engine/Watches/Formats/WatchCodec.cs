@@ -1,0 +1,97 @@
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Scans;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Watches;
+
+/// <summary>What a watch has beside the fields of other requests: WatchMessage in log.proto.</summary>
+internal static class WatchCodec
+{
+    public const int Field = 11;
+
+    /// <returns>A <see cref="Watch"/>, a <see cref="PollChanges"/> or a <see cref="ProbeShard"/>.</returns>
+    /// <exception cref="CoreFormatException">A watch that this program does not know.</exception>
+    public static KvRequest Decode(ReadOnlyMemory<byte> request)
+    {
+        var reader = new WireReader(request);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            if (field == Field)
+            {
+                return Read(reader.ReadBytes(type));
+            }
+
+            reader.Skip(type);
+        }
+
+        throw new CoreFormatException("a watch has no key range");
+    }
+
+    /// <param name="request">The encoded fields that all requests have.</param>
+    /// <param name="shard">Null for a client's watch of all shards.</param>
+    public static byte[] AddTo(ReadOnlySpan<byte> request, KeyRange range, RoutingRange? shard, SessionToken? from)
+    {
+        var token = from?.Encode() ?? [];
+        var size = WireWriter.SizeOfBytes(Bytes(range.From).Length)
+            + WireWriter.SizeOfBytes(Bytes(range.To).Length)
+            + WireWriter.SizeOfBytes(token.Length)
+            + WireWriter.SizeOfNumber(shard?.First ?? 0)
+            + WireWriter.SizeOfNumber(shard?.End ?? 0);
+        var bytes = new byte[request.Length + WireWriter.SizeOfMessage(size)];
+        var writer = new WireWriter(bytes);
+        writer.Raw(request);
+        writer.Message(Field, size);
+        writer.Bytes(1, Bytes(range.From));
+        writer.Bytes(2, Bytes(range.To));
+        writer.Bytes(3, token);
+        writer.Number(4, shard?.First ?? 0);
+        writer.Number(5, shard?.End ?? 0);
+        return bytes;
+    }
+
+    private static ReadOnlySpan<byte> Bytes(Key? key) => key is { } there ? there.Span : default;
+
+    private static KvRequest Read(ReadOnlyMemory<byte> bytes)
+    {
+        ReadOnlyMemory<byte> first = default, last = default, from = default;
+        long start = 0, end = 0;
+        var reader = new WireReader(bytes);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            switch (field)
+            {
+                case 1:
+                    first = reader.ReadBytes(type);
+                    break;
+                case 2:
+                    last = reader.ReadBytes(type);
+                    break;
+                case 3:
+                    from = reader.ReadBytes(type);
+                    break;
+                case 4:
+                    start = reader.ReadNumber(type);
+                    break;
+                case 5:
+                    end = reader.ReadNumber(type);
+                    break;
+                default:
+                    reader.Skip(type);
+                    break;
+            }
+        }
+
+        if (start < 0 || end is < 0 or > RoutingRange.EndMax || (end != 0 && start >= end))
+        {
+            throw new CoreFormatException($"a watch has the invalid shard range [{start}, {end})");
+        }
+
+        var range = new KeyRange(ScanCodec.KeyOf(first), ScanCodec.KeyOf(last));
+        var token = from.IsEmpty ? null : SessionToken.Decode(from);
+        return end == 0 ? new Watch(range) { From = token }
+            : token is null ? new ProbeShard(range, new RoutingRange(start, end))
+            : new PollChanges(range, new RoutingRange(start, end), token);
+    }
+}

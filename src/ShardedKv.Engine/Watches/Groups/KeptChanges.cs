@@ -1,0 +1,64 @@
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Watches;
+
+/// <summary>How much is kept for watchers, of which the older half goes as a whole: KeptChangesMessage of store.proto.</summary>
+/// <param name="Newer">Changes from this revision on are the newer half.</param>
+/// <param name="Bytes">Of the newer half.</param>
+/// <param name="Until">In the shard's time: nobody has asked for it lately, and all goes.</param>
+internal sealed record KeptChanges(Revision Newer, long Bytes, LogTime Until)
+{
+    /// <summary>
+    /// Writes of the parts of large values are kept without their bytes. No watcher sees them, and one upload would
+    /// push all other changes out.
+    /// </summary>
+    public bool OmitsParts { get; init; }
+
+    public int Size => WireWriter.SizeOfNumber(Newer.Value) + WireWriter.SizeOfNumber(Bytes)
+        + WireWriter.SizeOfNumber(Until.UnixMilliseconds) + WireWriter.SizeOfNumber(OmitsParts ? 1 : 0);
+
+    /// <summary>
+    /// Nodes with watchers renew it every hour. When none has for two hours, a new watch renews it before it begins:
+    /// otherwise the changes could be dropped a moment after the watch began.
+    /// </summary>
+    /// <param name="time">The shard's.</param>
+    public bool WasRenewedLately(LogTime time) =>
+        time.After((long)(KeepChanges.For - TimeSpan.FromHours(2)).TotalMilliseconds) <= Until;
+
+    public void Write(ref WireWriter writer)
+    {
+        writer.Number(1, Newer.Value);
+        writer.Number(2, Bytes);
+        writer.Number(3, Until.UnixMilliseconds);
+        writer.Number(4, OmitsParts ? 1 : 0);
+    }
+
+    /// <exception cref="CoreFormatException">The bytes say nothing of the kind.</exception>
+    public static KeptChanges Read(ReadOnlyMemory<byte> bytes)
+    {
+        Span<long> numbers = stackalloc long[5];
+        var reader = new WireReader(bytes);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            if (field is >= 1 and < 5)
+            {
+                numbers[field] = reader.ReadNumber(type);
+            }
+            else
+            {
+                reader.Skip(type);
+            }
+        }
+
+        return numbers[1] > 0 && numbers[2] >= 0 && numbers[3] >= 0
+            ? new KeptChanges(new Revision(numbers[1]), numbers[2], new LogTime(numbers[3]))
+            {
+                OmitsParts = numbers[4] != 0,
+            }
+            : throw new CoreFormatException(
+                $"the record of a shard's change history is invalid: {numbers[2]} bytes from revision {numbers[1]}");
+    }
+}

@@ -1,0 +1,79 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Store;
+
+namespace ShardedKv.Engine.Watches;
+
+/// <summary>Tells what has changed in one shard.</summary>
+internal static class ShardWatch
+{
+    /// <param name="newest">The shard's revision in the snapshot.</param>
+    /// <param name="isKept">Whether the shard keeps its changes.</param>
+    public static KvReply Probe(OwnedShard shard, Revision newest, bool isKept) =>
+        isKept ? Told([], shard.Shard, newest) : new Compacted();
+
+    /// <param name="newest">The shard's revision in the snapshot.</param>
+    /// <returns>The reply's mark says up to where it has the changes. If that is the poll's own position, nothing is
+    /// new. <see cref="Compacted"/> if the next change is no longer kept.</returns>
+    public static KvReply Read(PollChanges watch, OwnedShard shard, Revision newest, IStoreSnapshot snapshot)
+    {
+        var from = watch.From;
+        var told = from.Of(shard.Shard);
+        var changes = ImmutableArray.CreateBuilder<KeyChange>();
+        var bytes = 0;
+        if (told >= newest)
+        {
+            return Told([], shard.Shard, told);
+        }
+
+        foreach (var (_, row) in snapshot.Scan(StoreKeys.Changes(shard.ChangesPrefix, told.Next()), StoreKeys.EndOf(shard.ChangesPrefix)))
+        {
+            var (first, kept) = ChangesCodec.DecodeRow(row);
+            if (first > told.Next())
+            {
+                break;
+            }
+
+            foreach (var change in kept.Skip((int)(told.Value + 1 - first.Value)))
+            {
+                if (changes.Count == Watch.ChangesMax || bytes >= Watch.BytesMax)
+                {
+                    return Told(changes, shard.Shard, told);
+                }
+
+                told = told.Next();
+                var key = Key.Of(change.Key);
+                if (change.Kind != ChangesCodec.LockGiven && !ReservedKeys.Contains(key.Span) && watch.Range.Contains(key))
+                {
+                    var value = change is { Kind: ChangeKind.Put, Value: null } ? StillThere(key, told, shard, snapshot) : change.Value;
+                    changes.Add(new KeyChange(change.Kind, key, value, new ShardMark(shard.Shard, told)));
+                    bytes += key.Memory.Length + value.GetValueOrDefault().Length;
+                }
+            }
+        }
+
+        return told == from.Of(shard.Shard) ? new Compacted() : Told(changes, shard.Shard, told);
+    }
+
+    /// <summary>The answer says from where on.</summary>
+    public static KvReply Keep(KeepChanges command, GroupState state)
+    {
+        if (state.Serving.FirstOrDefault(shard => shard.Range == command.Shard) is not { } shard)
+        {
+            return new WrongShard(state.Configuration.Number);
+        }
+
+        var until = shard.TimeAt(state.LogTime).After((long)KeepChanges.For.TotalMilliseconds);
+        shard.Changes.Keep(shard.Revision, until, command.OmitsParts);
+        state.ShardGenerations.Touch(shard);
+        return new Watched([], SessionToken.Empty).At(shard.Shard, shard.Revision);
+    }
+
+    private static Watched Told(IEnumerable<KeyChange> changes, ShardId shard, Revision upTo) => new([.. changes], SessionToken.Empty) { Mark = KvReply.MarkOf(shard, upTo) };
+
+    /// <returns>Null: it was replaced since.</returns>
+    private static ReadOnlyMemory<byte>? StillThere(Key key, Revision revision, OwnedShard shard, IStoreSnapshot snapshot) =>
+        snapshot.TryGet(StoreKeys.Value(shard.ValuePrefix, key.Span), out var row) && ValueRow.RevisionOf(row) == revision ? ValueRow.ValueOf(row) : default(ReadOnlyMemory<byte>?);
+}

@@ -1,0 +1,24 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Watches;
+
+/// <summary>When a leader proposes <see cref="TrimChanges"/>.</summary>
+internal sealed class ChangeTrimming
+{
+    /// <summary>Changes are kept for at least this long, so watchers that are connected miss nothing.</summary>
+    public static readonly TimeSpan Interval = TimeSpan.FromSeconds(15);
+
+    private MonotonicTime? since;
+
+    /// <summary>To be asked on each tick.</summary>
+    /// <param name="refusesWrites">This replica leads a data group and refuses writes for lack of room.</param>
+    /// <param name="level">The cluster's feature level.</param>
+    public bool IsDue(bool refusesWrites, int level, MonotonicTime now)
+    {
+        since = refusesWrites && level >= FeatureLevels.TrimmedChanges ? since ?? now : null;
+        var isDue = now.Milliseconds - since?.Milliseconds >= Interval.TotalMilliseconds;
+        since = isDue ? now : since;
+        return isDue;
+    }
+}

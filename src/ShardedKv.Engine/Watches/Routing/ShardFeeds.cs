@@ -1,0 +1,258 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Watches;
+
+/// <summary>
+/// Follows the shards that clients of this node watch. However many clients there are, each shard has one open
+/// question for its next changes, is probed every second (<see cref="FeedContact"/>), and is told every hour to keep
+/// its changes.
+/// </summary>
+/// <param name="changed">Called with a shard's new changes.</param>
+/// <param name="ended">
+/// Called with a feed that is followed no longer, and the reply that ended it. Null: another feed has replaced it.
+/// </param>
+internal sealed class ShardFeeds<TClient>(
+    RouterOptions options,
+    ShardCaller<TClient> caller,
+    Action<ImmutableArray<KeyChange>> changed,
+    Action<ShardFeed, KvReply?, MonotonicTime> ended)
+{
+    /// <summary>With more feeds than this, each is probed less often than once a second.</summary>
+    private const int ProbesPerSecondMax = 1_000;
+
+    /// <summary>After this a request is asked anew, if the feed is still wanted.</summary>
+    private const long RequestMillisecondsMax = 30_000;
+
+    /// <summary>A feed that stays behind its leader for so long has left its question with the wrong replica.</summary>
+    private const long ResendMilliseconds = 500;
+
+    private const long RenewalMilliseconds = 3_600_000;
+    private const long RenewalRetryMilliseconds = 1_000;
+
+    private readonly SortedDictionary<ShardId, ShardFeed> _feeds = [];
+
+    // When the shards of dropped feeds need their next renewal, so that a slow poller does not cause one each time.
+    private readonly Dictionary<ShardId, long> _renewals = [];
+    private bool _omitsParts;
+    private int _shards = 1;
+
+    public ClusterId Cluster { get; private set; }
+
+    public IReadOnlyCollection<ShardFeed> All => _feeds.Values;
+
+    /// <summary>How long a shard may leave a probe unanswered: enough for an election or a move.</summary>
+    public TimeSpan SilenceMax { get; } = 4 * TimeSpan.FromSeconds(Math.Max(1, options.AttemptTimeout.TotalSeconds));
+
+    private TimeSpan ProbeInterval => TimeSpan.FromSeconds(Math.Max(1, (double)_feeds.Count / ProbesPerSecondMax));
+
+    /// <summary>The feed of a shard that a waiting client watches.</summary>
+    public ShardFeed this[ShardId shard] => _feeds[shard];
+
+    public bool IsSilent(ShardFeed feed, MonotonicTime now) => feed.Contact.HasWaited(SilenceMax, now);
+
+    /// <summary>Whether the feed was up to date recently enough to tell a client that nothing has changed.</summary>
+    public bool IsCurrent(ShardFeed feed, MonotonicTime now) =>
+        feed.Contact.IsConfirmedWithin(ProbeInterval + SilenceMax, now);
+
+    /// <summary>To be called before <see cref="Follow"/>.</summary>
+    public void Configure(MetaState meta)
+    {
+        Cluster = meta.Cluster;
+        _shards = meta.Configurations.IsEmpty ? 1 : Math.Max(1, meta.Configurations[^1].Shards.Length);
+        if (!_omitsParts && meta.FeatureLevel >= FeatureLevels.LeanChanges)
+        {
+            _omitsParts = true;
+            _renewals.Clear();
+            foreach (var feed in _feeds.Values)
+            {
+                feed.RenewAt = long.MinValue;
+            }
+        }
+    }
+
+    /// <summary>The shard's feed. When there is none, one begins after <paramref name="seen"/>.</summary>
+    public ShardFeed Follow(ShardAssignment shard, Revision seen, MonotonicTime now)
+    {
+        if (!_feeds.TryGetValue(shard.Shard, out var feed))
+        {
+            feed = new ShardFeed(shard, seen, _shards);
+            feed.RenewAt = _renewals.Remove(shard.Shard, out var due) ? due : feed.RenewAt;
+            _feeds.Add(shard.Shard, feed);
+            RenewWhenDue(feed, now);
+            AskForChanges(feed, now);
+        }
+
+        feed.WantedAt = now;
+        ProbeWhenDue(feed, now);
+        return feed;
+    }
+
+    /// <param name="isWatched">Whether a client waits for the shard now.</param>
+    public void Tick(ShardFeed feed, bool isWatched, MonotonicTime now)
+    {
+        feed.WantedAt = isWatched ? now : feed.WantedAt;
+        var unwanted = now.Milliseconds - feed.WantedAt.Milliseconds;
+        if (unwanted >= SilenceMax.TotalMilliseconds)
+        {
+            // A feed fetches every change of its shard, which slows writes down. Its last watcher has had time to
+            // poll again.
+            _feeds.Remove(feed.Shard);
+            if (feed is { IsRenewalRefused: false, RenewAt: { } due })
+            {
+                _renewals[feed.Shard] = due;
+            }
+        }
+        else
+        {
+            RenewWhenDue(feed, now);
+            ProbeWhenDue(feed, now);
+            ResendWhenStuck(feed, now);
+        }
+    }
+
+    public void Clear() => _feeds.Clear();
+
+    private void AskForChanges(ShardFeed feed, MonotonicTime now)
+    {
+        var question = Ask(feed, feed.Question, TakeChanges, now);
+        (feed.AskedAt, feed.Resend) = (now, () => question.WakeAt = 0);
+    }
+
+    private void TakeChanges(ShardFeed feed, KvReply reply, MonotonicTime now)
+    {
+        if (reply is Watched told)
+        {
+            var news = feed.Take(told, Cluster);
+            feed.Contact.Advanced(now);
+            if (!news.IsEmpty)
+            {
+                changed(news);
+            }
+
+            Confirm(feed, now);
+        }
+        else if (!reply.MaySendAgain)
+        {
+            _feeds.Remove(feed.Shard);
+            ended(feed, reply, now);
+            return;
+        }
+
+        AskForChanges(feed, now);
+    }
+
+    private static void ResendWhenStuck(ShardFeed feed, MonotonicTime now)
+    {
+        if (feed.Contact.IsBehind && now.Milliseconds - feed.AskedAt.Milliseconds >= ResendMilliseconds)
+        {
+            feed.AskedAt = now;
+            feed.Resend?.Invoke();
+        }
+    }
+
+    private void ProbeWhenDue(ShardFeed feed, MonotonicTime now)
+    {
+        if (feed.Contact.ProbedAt is not { } last
+            || now.Milliseconds - last.Milliseconds >= ProbeInterval.TotalMilliseconds)
+        {
+            Probe(feed, now);
+        }
+    }
+
+    private void Probe(ShardFeed feed, MonotonicTime now)
+    {
+        if (feed.Contact.MayProbe)
+        {
+            feed.Contact.ProbeSent(now);
+            Ask(feed, feed.Probe, TakeProbe, now);
+        }
+    }
+
+    private void TakeProbe(ShardFeed feed, KvReply reply, MonotonicTime now)
+    {
+        if (reply is Watched)
+        {
+            TakeRevision(feed, reply.Mark?.Revision ?? default, now);
+        }
+        else if (reply is Compacted && feed.IsRenewalRefused)
+        {
+            // The leader has answered. It names no revision while the shard keeps no changes.
+            TakeRevision(feed, feed.Tip, now);
+        }
+        else
+        {
+            feed.Contact.ProbeEnded(null);
+            if (reply is Compacted && feed.RenewAt > now.Milliseconds + RenewalRetryMilliseconds)
+            {
+                feed.RenewAt = now.Milliseconds + RenewalRetryMilliseconds;
+            }
+        }
+    }
+
+    private void TakeRevision(ShardFeed feed, Revision newest, MonotonicTime now)
+    {
+        if (newest < feed.Start)
+        {
+            // The first client's token was ahead of the shard. Others would hear nothing until the shard got there.
+            _feeds.Remove(feed.Shard);
+            Follow(feed.Assignment, newest, now);
+            ended(feed, null, now);
+            return;
+        }
+
+        feed.Contact.ProbeEnded(newest);
+        Confirm(feed, now);
+    }
+
+    private static void Confirm(ShardFeed feed, MonotonicTime now)
+    {
+        if (feed.Contact.TryConfirm(feed.Tip))
+        {
+            for (var waiting = feed.WhenConfirmed.Count; waiting > 0; waiting--)
+            {
+                feed.WhenConfirmed.Dequeue()(now);
+            }
+        }
+    }
+
+    private void RenewWhenDue(ShardFeed feed, MonotonicTime now)
+    {
+        if (feed.RenewAt <= now.Milliseconds)
+        {
+            feed.RenewAt = null;
+            Ask(feed, new KeepChanges(feed.Assignment.Range) { OmitsParts = _omitsParts }, TakeRenewal, now);
+        }
+    }
+
+    private void TakeRenewal(ShardFeed feed, KvReply reply, MonotonicTime now)
+    {
+        feed.IsRenewalRefused = reply is not Watched;
+        feed.RenewAt = now.Milliseconds + (feed.IsRenewalRefused ? RenewalRetryMilliseconds : RenewalMilliseconds);
+        if (!IsCurrent(feed, now))
+        {
+            Probe(feed, now);
+        }
+    }
+
+    private PendingRequest<TClient> Ask(
+        ShardFeed feed, KvRequest request, Action<ShardFeed, KvReply, MonotonicTime> take, MonotonicTime now)
+    {
+        return caller.Call(request, now.Milliseconds + RequestMillisecondsMax, TakeWhileFollowed, now);
+
+        void TakeWhileFollowed(KvReply reply, MonotonicTime at)
+        {
+            if (_feeds.GetValueOrDefault(feed.Shard) == feed)
+            {
+                take(feed, reply, at);
+            }
+        }
+    }
+}

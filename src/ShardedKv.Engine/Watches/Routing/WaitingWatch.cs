@@ -1,0 +1,44 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+
+namespace ShardedKv.Engine.Watches;
+
+/// <summary>A client's watch until it is answered.</summary>
+/// <param name="shards">The shards that can have keys of its range: one, or all.</param>
+internal sealed class WaitingWatch<TClient>(PendingRequest<TClient> request, ImmutableArray<ShardAssignment> shards)
+{
+    private readonly Watch _watch = (Watch)request.Request;
+
+    public PendingRequest<TClient> Request { get; } = request;
+
+    /// <summary>Rises in the order in which requests arrive.</summary>
+    public long Number => Request.Correlation.Value;
+
+    public KeyRange Range => _watch.Range;
+
+    public SessionToken From => _watch.From!;
+
+    public ImmutableArray<ShardAssignment> Shards => shards;
+
+    /// <summary>When it is to be answered without changes: at its deadline, or earlier with a newer token.</summary>
+    public long DueAt { get; set; } = request.Deadline;
+
+    /// <summary>Its deadline has passed, and it only waits for the reply to a question that was just asked.</summary>
+    public bool IsOverdue { get; set; }
+
+    /// <summary>
+    /// The shards whose feeds do not reach back to the client's token, each with the revision up to which the shard
+    /// itself has been read for this client.
+    /// </summary>
+    public Dictionary<ShardId, Revision> Behind { get; } = [];
+
+    /// <summary>When a question for what this client has missed was last queued.</summary>
+    public long AskedAt { get; set; }
+
+    /// <summary>Whether the client has yet to be told of this change.</summary>
+    public bool Wants(KeyChange change) =>
+        change.Revision > From.Of(change.At.Shard) && Range.Contains(change.Key);
+}

@@ -1,0 +1,322 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Watches;
+
+/// <summary>Decides when the clients of this node that wait for changes are answered, and with what.</summary>
+/// <remarks>
+/// Nothing is kept of a client between two of its requests, so no client can be too slow. Changes come from the
+/// shards' feeds; a client that is further behind than a feed reaches has the shard asked for what it missed. An answer
+/// without changes is only given when every watched shard's feed was recently confirmed.
+/// </remarks>
+internal sealed class WatchTable<TClient>
+{
+    /// <summary>
+    /// Changes to other keys push a waiting client's position out of what the shard keeps. The client gets a new token
+    /// when half of that room is used, so that it can still resume when this node stops.
+    /// </summary>
+    private const long TokenLagBytesMax = ChangeRows.HalfBytesMax / 2;
+
+    /// <summary>Such tokens are sent at most this often.</summary>
+    private const long TokenMilliseconds = 1_000;
+
+    /// <summary>A shard gets at least this long to reply, also when the client's deadline is shorter.</summary>
+    private const long ReplyMillisecondsMin = 200;
+
+    private static readonly Unavailable Silent = new(Watch.SilenceReason);
+
+    private readonly RouterOptions _options;
+    private readonly Action<PendingRequest<TClient>, KvReply> _answer;
+    private readonly WaitingWatches<TClient> _waiting = new();
+    private readonly ShardFeeds<TClient> _feeds;
+    private readonly MissedChanges<(WaitingWatch<TClient> Watch, ShardId Shard)> _missed;
+    private MonotonicTime _tickedAt;
+
+    /// <param name="answer">Answers a client.</param>
+    public WatchTable(
+        RouterOptions options,
+        ShardCaller<TClient> caller,
+        Action<PendingRequest<TClient>, KvReply> answer)
+    {
+        (_options, _answer) = (options, answer);
+        _feeds = new ShardFeeds<TClient>(options, caller, TellChanges, FeedEnded);
+        _missed = new(
+            (question, take, now) =>
+                caller.Call(question, now.Milliseconds + (long)_feeds.SilenceMax.TotalMilliseconds, take, now),
+            behind => _waiting.Contains(behind.Watch),
+            (behind, reply, now) => TakeMissed(behind.Watch, behind.Shard, reply, now));
+    }
+
+    public int Count => _waiting.Count;
+
+    /// <inheritdoc cref="WaitingWatches{TClient}.Visits"/>
+    public long Visits => _waiting.Visits;
+
+    /// <param name="request">Its request is a watch that has begun.</param>
+    public void Accept(PendingRequest<TClient> request, Configuration configuration, MetaState meta, MonotonicTime now)
+    {
+        if (Count >= _options.WatchesMax)
+        {
+            _answer(request, new Busy(TimeSpan.FromSeconds(1)));
+            return;
+        }
+
+        _feeds.Configure(meta);
+        var shards = RangeShards.Of(((Watch)request.Request).Range, configuration, meta.Limits.Hashing);
+        Accept(new WaitingWatch<TClient>(request, shards), now);
+    }
+
+    public void Tick(MonotonicTime now)
+    {
+        _tickedAt = now;
+        _missed.Tick(now);
+        foreach (var feed in _feeds.All.ToArray())
+        {
+            var isWatched = _waiting.AnyOf(feed.Shard);
+            _feeds.Tick(feed, isWatched, now);
+            if (isWatched && _feeds.IsSilent(feed, now))
+            {
+                Array.ForEach(_waiting.Of(feed.Shard), watch => TryEndSilent(watch, now));
+            }
+            else if (feed.BytesSinceTokens >= TokenLagBytesMax && now.Milliseconds >= feed.NextTokensAt)
+            {
+                ScheduleNewTokens(feed, now);
+            }
+        }
+
+        while (_waiting.FirstDue(now) is { } due)
+        {
+            AnswerDue(due, now);
+        }
+    }
+
+    /// <summary>The client waits no longer. It is answered at once, with the newest token that it can have.</summary>
+    /// <param name="request">The very object that was accepted.</param>
+    public void Cancel(KvRequest request, MonotonicTime now)
+    {
+        if (_waiting.Find(request) is { } watch)
+        {
+            Answer(watch, IsCurrent(watch, now) ? AnswerOf(watch, []) : Silent);
+        }
+    }
+
+    /// <summary>Ends all watches. A client whose token has become old gets a new one instead of the reply.</summary>
+    public void Close(KvReply reply)
+    {
+        foreach (var watch in _waiting.All())
+        {
+            var last = IsCurrent(watch, _tickedAt) ? AnswerOf(watch, []) : null;
+            Answer(watch, last is null || last.Next.Marks.SequenceEqual(watch.From.Marks) ? reply : last);
+        }
+
+        _feeds.Clear();
+    }
+
+    private void Accept(WaitingWatch<TClient> watch, MonotonicTime now)
+    {
+        var changes = ImmutableArray.CreateBuilder<KeyChange>();
+        var isAnySilent = false;
+        foreach (var shard in watch.Shards)
+        {
+            var seen = watch.From.Of(shard.Shard);
+            var feed = _feeds.Follow(shard, seen, now);
+            isAnySilent |= _feeds.IsSilent(feed, now);
+            if (seen < feed.Since)
+            {
+                watch.Behind.Add(shard.Shard, seen);
+            }
+            else if (seen < feed.Tip)
+            {
+                changes.AddRange(feed.After(seen).Where(watch.Wants));
+            }
+        }
+
+        // What other shards have told is passed on also while one is silent.
+        if (changes.Count > 0)
+        {
+            _answer(watch.Request, AnswerOf(watch, changes.ToImmutable()));
+            return;
+        }
+
+        _waiting.Add(watch);
+        if (isAnySilent && TryEndSilent(watch, now))
+        {
+            return;
+        }
+
+        foreach (var shard in watch.Behind.Keys.Order())
+        {
+            AskFor(watch, shard, now);
+        }
+    }
+
+    private void TellChanges(ImmutableArray<KeyChange> news)
+    {
+        // Many clients of the same keys have the same token. They share one answer, which is then encoded once.
+        (WaitingWatch<TClient> Watch, Watched Answer)? shared = null;
+        foreach (var (watch, changes) in _waiting.Match(news))
+        {
+            var mayShare = changes == news && watch.Behind.Count == 0;
+            if (mayShare && shared is var (first, same) && first.Shards.Length == watch.Shards.Length
+                && (ReferenceEquals(first.From, watch.From) || first.From.Equals(watch.From)))
+            {
+                Answer(watch, same);
+                continue;
+            }
+
+            var answer = AnswerOf(watch, changes);
+            shared = mayShare ? (watch, answer) : shared;
+            Answer(watch, answer);
+        }
+    }
+
+    /// <summary>The reply concerns the clients that had got as far as the feed. The others begin anew.</summary>
+    private void FeedEnded(ShardFeed feed, KvReply? reply, MonotonicTime now)
+    {
+        // The newest token comes first, because the next feed begins there.
+        foreach (var watch in _waiting.Of(feed.Shard).OrderByDescending(watch => watch.From.Of(feed.Shard)))
+        {
+            if (reply is not null && watch.From.Of(feed.Shard) <= feed.Tip && !watch.Behind.ContainsKey(feed.Shard))
+            {
+                Answer(watch, reply);
+            }
+            else
+            {
+                _waiting.Remove(watch);
+                Accept(new WaitingWatch<TClient>(watch.Request, watch.Shards), now);
+            }
+        }
+    }
+
+    /// <summary>Asks the shard for what this client has missed.</summary>
+    private void AskFor(WaitingWatch<TClient> watch, ShardId shard, MonotonicTime now)
+    {
+        var from = SessionToken.Empty.With(KvReply.MarkOf(shard, watch.Behind[shard]));
+        var question = new PollChanges(watch.Range, _feeds[shard].Assignment.Range, from);
+        watch.AskedAt = now.Milliseconds;
+        _missed.Add((watch, shard), question, now);
+    }
+
+    private void TakeMissed(WaitingWatch<TClient> watch, ShardId shard, KvReply reply, MonotonicTime now)
+    {
+        if (reply is not Watched told)
+        {
+            Answer(watch, reply.MaySendAgain ? Silent : reply);
+            return;
+        }
+
+        var position = watch.Behind[shard] = told.Mark?.Revision ?? watch.Behind[shard];
+        if (!told.Changes.IsEmpty)
+        {
+            Answer(watch, AnswerOf(watch, [.. ShardFeed.InCluster(told.Changes, _feeds.Cluster)]));
+        }
+        else if (position < _feeds[shard].Since)
+        {
+            AskFor(watch, shard, now);
+        }
+        else
+        {
+            JoinFeed(watch, _feeds[shard], position, now);
+        }
+    }
+
+    private void JoinFeed(WaitingWatch<TClient> watch, ShardFeed feed, Revision position, MonotonicTime now)
+    {
+        watch.Behind.Remove(feed.Shard);
+        ImmutableArray<KeyChange> missed = [.. feed.After(position).Where(watch.Wants)];
+        if (!missed.IsEmpty)
+        {
+            Answer(watch, AnswerOf(watch, missed));
+        }
+        else if (watch.IsOverdue)
+        {
+            AnswerDue(watch, now);
+        }
+        else
+        {
+            // Its token is old by an unknown amount.
+            _waiting.Reschedule(watch, Math.Min(watch.DueAt, now.Milliseconds + TokenMilliseconds));
+        }
+    }
+
+    private void ScheduleNewTokens(ShardFeed feed, MonotonicTime now)
+    {
+        (feed.BytesSinceTokens, feed.NextTokensAt) = (0, now.Milliseconds + TokenMilliseconds);
+        foreach (var watch in _waiting.Of(feed.Shard).Where(watch => watch.From.Of(feed.Shard) < feed.Tip))
+        {
+            _waiting.Reschedule(watch, watch.IsOverdue ? watch.DueAt : now.Milliseconds);
+        }
+    }
+
+    /// <summary>One of its shards is silent. It only goes on waiting for what it has missed in the others.</summary>
+    private bool TryEndSilent(WaitingWatch<TClient> watch, MonotonicTime now)
+    {
+        var ends = watch.Behind.Keys.All(shard => _feeds.IsSilent(_feeds[shard], now));
+        if (ends)
+        {
+            Answer(watch, Silent);
+        }
+
+        return ends;
+    }
+
+    private void AnswerDue(WaitingWatch<TClient> watch, MonotonicTime now)
+    {
+        var unconfirmed = LastUnconfirmed(watch, now);
+        if (unconfirmed is null && watch.Behind.Count == 0)
+        {
+            Answer(watch, AnswerOf(watch, []));
+            return;
+        }
+
+        if (now.Milliseconds < watch.Request.Deadline)
+        {
+            _waiting.Reschedule(watch, Math.Min(watch.Request.Deadline, now.Milliseconds + TokenMilliseconds));
+            return;
+        }
+
+        var askedAt = unconfirmed?.Contact.ProbedAt?.Milliseconds ?? watch.AskedAt;
+        var until = watch.IsOverdue ? watch.DueAt : askedAt + ReplyMillisecondsMin;
+        if (now.Milliseconds >= until)
+        {
+            Answer(watch, Silent);
+            return;
+        }
+
+        watch.IsOverdue = true;
+        _waiting.Reschedule(watch, until);
+        unconfirmed?.WhenConfirmed.Enqueue(at =>
+        {
+            if (_waiting.Contains(watch))
+            {
+                AnswerDue(watch, at);
+            }
+        });
+    }
+
+    private bool IsCurrent(WaitingWatch<TClient> watch, MonotonicTime now) =>
+        watch.Behind.Count == 0 && LastUnconfirmed(watch, now) is null;
+
+    /// <remarks>The last one, because probes are sent in the order of the shards, and mostly answered so.</remarks>
+    private ShardFeed? LastUnconfirmed(WaitingWatch<TClient> watch, MonotonicTime now) =>
+        watch.Shards.Select(shard => _feeds[shard.Shard]).LastOrDefault(feed => !_feeds.IsCurrent(feed, now));
+
+    private Watched AnswerOf(WaitingWatch<TClient> watch, ImmutableArray<KeyChange> changes)
+    {
+        var reached = watch.Shards.Select(assignment => assignment.Shard).Select(shard =>
+            new ShardMark(shard, watch.Behind.TryGetValue(shard, out var read) ? read : _feeds[shard].Tip));
+        return new Watched(changes, watch.From.Reach(reached, _feeds.Cluster));
+    }
+
+    private void Answer(WaitingWatch<TClient> watch, KvReply reply)
+    {
+        _waiting.Remove(watch);
+        _answer(watch.Request, reply);
+    }
+}
