@@ -1,3 +1,4 @@
+using System.Reflection;
 using Microsoft.CodeAnalysis;
 using Microsoft.CodeAnalysis.CSharp;
 using Microsoft.CodeAnalysis.CSharp.Syntax;
@@ -11,12 +12,23 @@ public sealed class RequestKindTests
 {
     private const int BranchingFilesMax = 10;
 
+    /// <summary>Only code that has one of these names is analyzed, because analyzing all of it is slow.</summary>
+    private static readonly HashSet<string> Names =
+    [
+        "RequestKind",
+        "RequestTypes",
+        .. new[] { "ShardedKv.Core", "ShardedKv.Engine" }
+            .SelectMany(name => Assembly.Load(name).GetTypes())
+            .Where(type => type.BaseType?.Name is "KvRequest" or "KvWrite" or "ShardQuery")
+            .Select(type => type.Name),
+    ];
+
     [Fact]
     public void Few_files_branch_on_the_kind_of_a_request()
     {
         var files = Repository.Projects.Keys
             .SelectMany(NamedType.ModelsOf)
-            .Where(model => NamedType.CodeOf(model).Any(node => Branches(node, model)))
+            .Where(model => NamedType.CodeOf(model).Any(node => IsCandidate(node) && Branches(node, model)))
             .Select(model => Path.GetFileName(model.SyntaxTree.FilePath))
             .ToList();
 
@@ -24,6 +36,10 @@ public sealed class RequestKindTests
         Assert.Contains("RequestPlans.cs", files);
         Assert.True(files.Count <= BranchingFilesMax, $"{files.Count} files branch: {string.Join(", ", files)}");
     }
+
+    private static bool IsCandidate(SyntaxNode node) =>
+        node is PatternSyntax or BinaryExpressionSyntax or CaseSwitchLabelSyntax
+        && node.DescendantTokens().Any(token => Names.Contains(token.Text));
 
     /// <summary>A test for a type of request, or a comparison with a request's kind or declaration.</summary>
     private static bool Branches(SyntaxNode node, SemanticModel model) => node switch

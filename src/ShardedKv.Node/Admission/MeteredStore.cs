@@ -13,7 +13,7 @@ internal sealed class MeteredStore(IKvStore store, RequestMemory memory, TimeSpa
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
         memory.ReleaseReply();
-        if ((request.Type == RequestTypes.AcquireLock && !memory.TryStayLong())
+        if ((request.IsWrite && request.Type.Has(RequestTraits.Waits) && !memory.TryStayLong())
             || (MemoryCosts.ReturnsValues(request)
                 && !await memory.WaitForReplyAsync(MemoryCosts.WriteReply).ConfigureAwait(false)))
         {
