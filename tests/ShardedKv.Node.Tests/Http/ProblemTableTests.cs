@@ -39,7 +39,7 @@ public sealed class ProblemTableTests
     [Fact]
     public void Every_problem_is_listed_by_a_route_unless_any_request_can_get_it()
     {
-        var listed = Routes.All.SelectMany(route => route.Responses).SelectMany(response => response.Problems);
+        var listed = Routes.All.SelectMany(route => route.Responses()).SelectMany(response => response.Problems);
 
         Assert.Equal(
             ["method-not-allowed", "not-a-node", "other-site", "unknown-host"],

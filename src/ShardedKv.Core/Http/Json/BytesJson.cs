@@ -61,6 +61,13 @@ internal sealed class Base64Bytes(ReadOnlyMemory<byte> bytes)
 {
     public ReadOnlyMemory<byte> Bytes => bytes;
 
+    public static void Write(Utf8JsonWriter json, ReadOnlySpan<byte> value)
+    {
+        var text = ArrayPool<byte>.Shared.Rent(Base64Url.GetEncodedLength(value.Length));
+        json.WriteStringValue(text.AsSpan(0, Base64Url.EncodeToUtf8(value, text)));
+        ArrayPool<byte>.Shared.Return(text);
+    }
+
     internal sealed class Converter : JsonConverter<Base64Bytes>
     {
         public override Base64Bytes Read(ref Utf8JsonReader reader, Type typeToConvert, JsonSerializerOptions options)
@@ -70,11 +77,7 @@ internal sealed class Base64Bytes(ReadOnlyMemory<byte> bytes)
                 isPlain ? Base64Url.DecodeFromUtf8(reader.ValueSpan) : Base64Url.DecodeFromChars(reader.GetString()));
         }
 
-        public override void Write(Utf8JsonWriter writer, Base64Bytes value, JsonSerializerOptions options)
-        {
-            var text = ArrayPool<byte>.Shared.Rent(Base64Url.GetEncodedLength(value.Bytes.Length));
-            writer.WriteStringValue(text.AsSpan(0, Base64Url.EncodeToUtf8(value.Bytes.Span, text)));
-            ArrayPool<byte>.Shared.Return(text);
-        }
+        public override void Write(Utf8JsonWriter writer, Base64Bytes value, JsonSerializerOptions options) =>
+            Base64Bytes.Write(writer, value.Bytes.Span);
     }
 }

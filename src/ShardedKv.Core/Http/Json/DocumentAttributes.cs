@@ -29,7 +29,7 @@ internal sealed class FieldAttribute(string? description) : Attribute
 {
     public string? Description => description;
 
-    /// <summary>The name of a field of <see cref="ValueForms"/>; null if the property's type says enough.</summary>
+    /// <summary>The name of a member of <see cref="ValueForms"/>; null if the property's type says enough.</summary>
     public string? Form { get; set; }
 
     public object? Minimum { get; set; }

@@ -1,24 +1,49 @@
 using System.Buffers;
 using System.Text.Json;
+using System.Text.Unicode;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Http;
 
 /// <summary>Writes a page of a scan as a <see cref="ListingDocument"/>. <see cref="ListingReader"/> reads it.</summary>
+/// <remarks>It does not use the serializer, which makes a full page about a fifth slower to serve.</remarks>
 internal static class ScanJson
 {
+    private static readonly JsonEncodedText Key = JsonEncodedText.Encode("key");
+    private static readonly JsonEncodedText Key64 = JsonEncodedText.Encode("key64");
+    private static readonly JsonEncodedText Revision = JsonEncodedText.Encode("revision");
+    private static readonly JsonEncodedText Value = JsonEncodedText.Encode("value");
+    private static readonly JsonEncodedText Value64 = JsonEncodedText.Encode("value64");
+
     /// <param name="text">An empty buffer, which usually holds the result.</param>
     /// <param name="content">What the scan asked for.</param>
     public static ReadOnlyMemory<byte> Write(ArrayBufferWriter<byte> text, Scanned scanned, ScanContent content)
     {
-        // The rows come last, so that a client can ask for the next page while it reads them.
-        var listing = new ListingDocument
+        using (var json = new Utf8JsonWriter(text, ReadableJson.WriterOptions))
         {
-            Count = scanned.Count,
-            Next64 = scanned.Next is { } next ? new Base64Bytes(next.Memory) : null,
-            Rows = content == ScanContent.Count ? null : scanned.Rows.Select(row => DocumentOf(row, content)),
-        };
-        ContractJson.Append(text, listing, ContractJson.Types.ListingDocument);
+            json.WriteStartObject();
+            json.WriteNumber("count"u8, scanned.Count);
+            if (scanned.Next is { } next)
+            {
+                json.WritePropertyName("next64"u8);
+                Base64Bytes.Write(json, next.Span);
+            }
+
+            // The rows come last, so that a client can ask for the next page while it reads them.
+            if (content != ScanContent.Count)
+            {
+                json.WriteStartArray("rows"u8);
+                foreach (var row in scanned.Rows)
+                {
+                    Write(json, row, content);
+                }
+
+                json.WriteEndArray();
+            }
+
+            json.WriteEndObject();
+        }
+
         return ReadableJson.SafeInPages(text.WrittenMemory);
     }
 
@@ -35,7 +60,8 @@ internal static class ScanJson
 
         foreach (var row in scanned.Rows)
         {
-            JsonSerializer.Serialize(json, DocumentOf(row, content), ContractJson.Types.RowDocument);
+            Write(json, row, content);
+            json.Flush();
             json.Reset();
             text.Write("\n"u8);
         }
@@ -43,20 +69,39 @@ internal static class ScanJson
         return text.WrittenMemory;
     }
 
-    private static RowDocument DocumentOf(ScannedRow row, ScanContent content)
+    private static void Write(Utf8JsonWriter json, ScannedRow row, ScanContent content)
     {
-        var document = new RowDocument
-        {
-            Revision = row.Revision.Value,
-            ExpiresAfterMs = ContractJson.MillisecondsOf(row.ExpiresIn),
-        };
-        (document.Key, document.Key64) = BytesJson.Split(row.Key.Memory);
+        json.WriteStartObject();
+        Write(json, Key, Key64, row.Key.Span);
+        json.WriteNumber(Revision, row.Revision.Value);
         if (content == ScanContent.Values)
         {
-            (document.Value, document.Value64) = BytesJson.Split(row.Value);
-            document.LargeBytes = ObjectHead.Of(row.Value)?.Length;
+            Write(json, Value, Value64, row.Value.Span);
+            if (ObjectHead.Of(row.Value) is { } head)
+            {
+                json.WriteNumber("largeBytes"u8, head.Length);
+            }
         }
 
-        return document;
+        if (ContractJson.MillisecondsOf(row.ExpiresIn) is { } left)
+        {
+            json.WriteNumber("expiresAfterMs"u8, left);
+        }
+
+        json.WriteEndObject();
+    }
+
+    private static void Write(
+        Utf8JsonWriter json, JsonEncodedText name, JsonEncodedText name64, ReadOnlySpan<byte> bytes)
+    {
+        if (Utf8.IsValid(bytes))
+        {
+            json.WriteString(name, bytes);
+        }
+        else
+        {
+            json.WritePropertyName(name64);
+            Base64Bytes.Write(json, bytes);
+        }
     }
 }

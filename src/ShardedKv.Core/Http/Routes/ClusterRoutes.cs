@@ -13,7 +13,7 @@ internal static class ClusterRoutes
         Summary = "Show nodes, groups and shards",
         Description = "Returns this node's view of the cluster. Statistics are null for nodes that do not respond.",
         Parameters = [Parameters.StatusTimeout],
-        Responses =
+        Responses = () =>
         [
             new(200, "The cluster as this node sees it.") { Contents = [new(typeof(ClusterStatus))] },
             Responses.Malformed, Responses.NothingDone,
@@ -26,7 +26,7 @@ internal static class ClusterRoutes
         Tag = RouteTags.Cluster,
         Summary = "Show the configuration",
         Description = "Returns the feature level, the limits, and each shard's range and group.",
-        Responses =
+        Responses = () =>
         [
             new(200, "The newest configuration that this node knows.")
             {
@@ -43,7 +43,7 @@ internal static class ClusterRoutes
         Description = "Returns a whole shard, including every write acknowledged before the request. A node that does "
             + "not lead the shard's group relays the export from the leader.",
         Parameters = [Parameters.ShardInPath, Parameters.ExportRelayed],
-        Responses =
+        Responses = () =>
         [
             new(200, "The shard in the backup format. An export without its trailer is incomplete.")
             {
@@ -62,7 +62,7 @@ internal static class ClusterRoutes
         Description = "Stores rows of a backup with their revisions.",
         Parameters = [Parameters.ShardInPath],
         Body = Content.Bytes with { Description = "A `RestoreMessage` in Protocol Buffers." },
-        Responses =
+        Responses = () =>
         [
             new(200, "How many of the message's rows are in the shard.")
             {
@@ -89,7 +89,7 @@ internal static class ClusterRoutes
                 new("counted", "Groups on nodes that the cluster chooses", """{"count":2,"replicas":3}"""),
             ],
         },
-        Responses =
+        Responses = () =>
         [
             Responses.ChangeDone, Responses.ChangePending, Responses.Malformed, Responses.BodyStalled,
             Responses.ChangeRefused, Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused,
@@ -104,7 +104,7 @@ internal static class ClusterRoutes
         Description = "Removes these groups and moves their shards to the remaining groups.",
         Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
         Body = new(typeof(LeaveDocument)) { Example = """{"groups":[1,2]}""" },
-        Responses =
+        Responses = () =>
         [
             Responses.ChangeDone, Responses.ChangePending, Responses.Malformed, Responses.BodyStalled,
             Responses.ChangeRefused, Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused,
@@ -119,7 +119,7 @@ internal static class ClusterRoutes
         Description = "Moves a shard to a group, where it stays until the next join or leave.",
         Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
         Body = new(typeof(MoveDocument)) { Example = """{"shard":7,"group":2}""" },
-        Responses =
+        Responses = () =>
         [
             Responses.ChangeDone, Responses.ChangePending, Responses.Malformed, Responses.BodyStalled,
             Responses.ChangeRefused, Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused,
@@ -134,7 +134,7 @@ internal static class ClusterRoutes
         Description = "Moves the replicas of these nodes to other nodes, so that these nodes can be stopped.",
         Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
         Body = new(typeof(DrainDocument)) { Example = """{"nodes":["n4"]}""" },
-        Responses =
+        Responses = () =>
         [
             Responses.ChangeDone, Responses.ChangePending, Responses.Malformed, Responses.BodyStalled,
             Responses.ChangeRefused, Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused,
@@ -149,7 +149,7 @@ internal static class ClusterRoutes
         Summary = "List cluster changes",
         Description = "Returns all pending changes and the last 64 finished ones.",
         Parameters = [Parameters.ControllerRead, Parameters.Timeout],
-        Responses =
+        Responses = () =>
         [
             new(200, "The requested changes and their states.") { Contents = [new(typeof(OperationsDocument))] },
             Responses.Malformed, Responses.NotConfirmed,
@@ -163,7 +163,7 @@ internal static class ClusterRoutes
         Summary = "Show a cluster change",
         Description = "Returns the state of one change.",
         Parameters = [Parameters.IdInPath, Parameters.ControllerRead, Parameters.Timeout],
-        Responses =
+        Responses = () =>
         [
             new(200, "The requested change and its state.")
             {
@@ -189,7 +189,7 @@ internal static class ClusterRoutes
         Description =
             "Returns the assignment of shards to groups in one configuration, with each group's current nodes.",
         Parameters = [Parameters.ConfigurationNumber, Parameters.ControllerRead, Parameters.Timeout],
-        Responses =
+        Responses = () =>
         [
             new(200, "The shard map.")
             {

@@ -23,7 +23,9 @@ internal sealed record HttpRoute(string Method, string Path, Resource Resource, 
     public Content? Body { get; init; }
 
     /// <summary>One for each status, without the problems that any request can get.</summary>
-    public required ImmutableArray<Response> Responses { get; init; }
+    /// <remarks>Only OpenAPI needs them, and building them all would delay the first request of each <c>skv</c>
+    /// command.</remarks>
+    public required Func<ImmutableArray<Response>> Responses { get; init; }
 
     public IEnumerable<string> QueryNames =>
         Parameters.Where(parameter => parameter.Place == Place.Query).Select(parameter => parameter.Name);

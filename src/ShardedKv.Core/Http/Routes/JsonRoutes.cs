@@ -16,7 +16,7 @@ internal static class JsonRoutes
             ItemsMax = Requests.GetMany.KeysMax,
             Example = """["owner","login","nobody",{"key64":"_w"}]""",
         },
-        Responses =
+        Responses = () =>
         [
             Responses.Replies, Responses.Malformed, Responses.BodyStalled,
             new([ProblemTypes.OtherCluster, ProblemTypes.UploadRefused]) { Headers = [ResponseHeaders.SessionToken] },
@@ -36,7 +36,7 @@ internal static class JsonRoutes
             ItemsMax = Requests.PutMany.PutsMax,
             Example = """[{"key":"owner","value":"dave"},{"key":"login","value":"4711","expiresAfterMs":600000}]""",
         },
-        Responses =
+        Responses = () =>
         [
             Responses.Replies, Responses.Malformed, Responses.BodyStalled, Responses.AnswerForgotten,
             Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused, Responses.NotKnownYet,
@@ -63,7 +63,7 @@ internal static class JsonRoutes
                 {"op":"get","key":"{cart17}/owner"}]
                 """,
         },
-        Responses =
+        Responses = () =>
         [
             Responses.Replies, Responses.Malformed, Responses.BodyStalled, Responses.WriteRefused,
             Responses.AnswerForgotten, Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused,
@@ -89,7 +89,7 @@ internal static class JsonRoutes
                 {"op":"append","key":"orders","value":"pen "}],"else":[{"op":"get","key":"pens"}]}
                 """,
         },
-        Responses =
+        Responses = () =>
         [
             new(200, "Which list was run, and a reply to each of its operations.")
             {
@@ -119,7 +119,7 @@ internal static class JsonRoutes
         {
             Example = """{"op":"acquire","lock":"nightly","holder":"job 4711"}""",
         },
-        Responses =
+        Responses = () =>
         [
             new(200, "Whether the caller holds the lock, and if not, which client does.")
             {

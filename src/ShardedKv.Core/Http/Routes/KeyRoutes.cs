@@ -32,7 +32,7 @@ internal static class KeyRoutes
             Parameters.ListingContent, Parameters.Timeout, Parameters.Read, Parameters.MaxStaleness,
             Parameters.SessionToken,
         ],
-        Responses =
+        Responses = () =>
         [
             new(200, "One page of the listing, or with `key64` the key's value.")
             {
@@ -71,7 +71,7 @@ internal static class KeyRoutes
             Parameters.IdempotencyKey, Parameters.WriteNumber, Parameters.LockToken, Parameters.SessionToken,
         ],
         Body = ValueBody,
-        Responses =
+        Responses = () =>
         [
             Responses.Written, Responses.Malformed, Responses.BodyStalled, Responses.WriteRefused,
             Responses.AnswerForgotten, Responses.ConditionFailed, Responses.TooLarge, Responses.BodyNotTaken,
@@ -91,7 +91,7 @@ internal static class KeyRoutes
             Parameters.WriteNumber, Parameters.LockToken, Parameters.SessionToken,
         ],
         Body = OperandBody,
-        Responses =
+        Responses = () =>
         [
             Responses.OperationResult, Responses.Written, Responses.Malformed, Responses.KeyAbsent,
             Responses.BodyStalled, Responses.WriteRefused, Responses.AnswerForgotten, Responses.TooLarge,
@@ -110,7 +110,7 @@ internal static class KeyRoutes
             Parameters.Key64, Parameters.IfValue, Parameters.Timeout, Parameters.WriteIfMatch,
             Parameters.IdempotencyKey, Parameters.WriteNumber, Parameters.LockToken, Parameters.SessionToken,
         ],
-        Responses =
+        Responses = () =>
         [
             Responses.Written, Responses.Malformed, Responses.KeyAbsent, Responses.WriteRefused,
             Responses.AnswerForgotten, Responses.ConditionFailed, Responses.TooLarge, Responses.IdempotencyKeyReused,
@@ -129,7 +129,7 @@ internal static class KeyRoutes
             Parameters.ReadIfNoneMatch, Parameters.Range, Parameters.IfRange, Parameters.ObjectHead,
             Parameters.LockToken, Parameters.SessionToken,
         ],
-        Responses =
+        Responses = () =>
         [
             new(200, "The value.")
             {
@@ -158,7 +158,7 @@ internal static class KeyRoutes
             Parameters.IdempotencyKey, Parameters.WriteNumber, Parameters.LockToken, Parameters.SessionToken,
         ],
         Body = ValueBody,
-        Responses =
+        Responses = () =>
         [
             Responses.Written, Responses.Malformed, Responses.BodyStalled, Responses.WriteRefused,
             Responses.AnswerForgotten, Responses.ConditionFailed, Responses.TooLarge, Responses.BodyNotTaken,
@@ -178,7 +178,7 @@ internal static class KeyRoutes
             Parameters.WriteNumber, Parameters.LockToken, Parameters.SessionToken,
         ],
         Body = OperandBody,
-        Responses =
+        Responses = () =>
         [
             Responses.OperationResult, Responses.Written, Responses.Malformed, Responses.KeyAbsent,
             Responses.BodyStalled, Responses.WriteRefused, Responses.AnswerForgotten, Responses.TooLarge,
@@ -197,7 +197,7 @@ internal static class KeyRoutes
             Parameters.KeyInPath, Parameters.IfValue, Parameters.Timeout, Parameters.WriteIfMatch,
             Parameters.IdempotencyKey, Parameters.WriteNumber, Parameters.LockToken, Parameters.SessionToken,
         ],
-        Responses =
+        Responses = () =>
         [
             Responses.Written, Responses.Malformed, Responses.KeyAbsent, Responses.WriteRefused,
             Responses.AnswerForgotten, Responses.ConditionFailed, Responses.TooLarge, Responses.IdempotencyKeyReused,
@@ -218,7 +218,7 @@ internal static class KeyRoutes
             Parameters.From64, Parameters.To, Parameters.To64, Parameters.Since, Parameters.WatchContent,
             Parameters.Timeout, Parameters.LastEventId, Parameters.SessionToken,
         ],
-        Responses =
+        Responses = () =>
         [
             new(200, "A stream of changes, or for a long poll the next changes.")
             {

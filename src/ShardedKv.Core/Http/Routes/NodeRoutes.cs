@@ -11,7 +11,7 @@ internal static class NodeRoutes
         Summary = "Liveness check",
         Description = "Fails only if the process needs a restart to recover.",
         IgnoresQuery = true,
-        Responses =
+        Responses = () =>
         [
             new(200, "The node is alive.") { Contents = [new("text/plain", ValueForms.Text) { Example = "live\n" }] },
             Responses.NothingDone,
@@ -25,7 +25,7 @@ internal static class NodeRoutes
         Description = "Succeeds if the node is serving requests. In a rolling restart, wait for it before restarting "
             + "the next node.",
         IgnoresQuery = true,
-        Responses =
+        Responses = () =>
         [
             new(200, "The node is ready.") { Contents = [new("text/plain", ValueForms.Text) { Example = "ready\n" }] },
             Responses.NothingDone,
@@ -38,7 +38,7 @@ internal static class NodeRoutes
         Summary = "Read the node's metrics",
         Description = "Returns this node's metrics in the Prometheus text format.",
         IgnoresQuery = true,
-        Responses = [new(200, "The metrics.") { Contents = [new("text/plain", ValueForms.Text)] }],
+        Responses = () => [new(200, "The metrics.") { Contents = [new("text/plain", ValueForms.Text)] }],
     };
 
     public static readonly HttpRoute OpenApi = new("GET", "/openapi.json", Resource.OpenApi, "getOpenApi")
@@ -46,7 +46,7 @@ internal static class NodeRoutes
         Tag = RouteTags.Node,
         Summary = "Read this document",
         Description = "Returns the OpenAPI description of this API.",
-        Responses =
+        Responses = () =>
         [
             new(200, "This document.") { Contents = [new("application/json", ValueForms.AnyObject)] },
             Responses.Malformed,
@@ -59,7 +59,7 @@ internal static class NodeRoutes
         Summary = "Redirect a browser to the console",
         Description = "Redirects browsers to the console. Other clients are not redirected.",
         IgnoresQuery = true,
-        Responses = [Responses.ToConsole, Responses.NoSuchFile],
+        Responses = () => [Responses.ToConsole, Responses.NoSuchFile],
     };
 
     public static readonly HttpRoute Console = new("GET", "/console", Resource.Console, "openConsole")
@@ -68,7 +68,7 @@ internal static class NodeRoutes
         Summary = "Redirect to the console",
         Description = "Redirects to the console's page.",
         IgnoresQuery = true,
-        Responses = [Responses.ToConsole],
+        Responses = () => [Responses.ToConsole],
     };
 
     public static readonly HttpRoute ConsoleFile = new("GET", "/console/{file}", Resource.Console, "getConsoleFile")
@@ -78,7 +78,7 @@ internal static class NodeRoutes
         Description = "Returns the console's page, styles, scripts or images.",
         Parameters = [Parameters.FileInPath],
         IgnoresQuery = true,
-        Responses =
+        Responses = () =>
         [
             new(200, "The file.")
             {

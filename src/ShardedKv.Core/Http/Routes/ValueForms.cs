@@ -63,7 +63,7 @@ internal static class ValueForms
 
     public static readonly ValueForm Expiry = Text with { Words = ["never"], Or = Duration };
 
-    public static readonly ValueForm ProblemUri = Text with
+    public static ValueForm ProblemUri => Text with
     {
         Words = [.. ProblemTypes.All.Select(type => type.Uri).Order(StringComparer.Ordinal)],
     };

@@ -80,6 +80,9 @@ internal sealed class OpenApiSchemas
     private static FieldAttribute? FieldOf(JsonPropertyInfo member) => FieldAttribute.Of(member)
         ?? Notes.GetValueOrDefault(member.DeclaringType)?[((MemberInfo)member.AttributeProvider!).Name];
 
+    private static ValueForm FormOf(string name) => (ValueForm)(typeof(ValueForms).GetField(name)?.GetValue(null)
+        ?? typeof(ValueForms).GetProperty(name)!.GetValue(null)!);
+
     private static JsonObject AnyOf(JsonObject one, JsonObject other) =>
         new() { ["anyOf"] = new JsonArray(one, other) };
 
@@ -160,7 +163,7 @@ internal sealed class OpenApiSchemas
         var schema = (member is null ? null : FieldOf(member)) switch
         {
             { IsIgnored: true } => [],
-            { Form: { } form } => Of((ValueForm)typeof(ValueForms).GetField(form)!.GetValue(null)!),
+            { Form: { } form } => Of(FormOf(form)),
             _ when type == typeof(Base64Bytes) => Of(ValueForms.Base64Url),
             _ when type == typeof(Utf8Text) => Of(ValueForms.Text),
             _ when type == typeof(JsonElement) => Of(ValueForms.AnyObject),

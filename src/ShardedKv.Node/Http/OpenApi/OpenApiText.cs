@@ -99,7 +99,7 @@ internal sealed class OpenApiText
         ["description"] = route.Description,
         ["parameters"] = route.Parameters.ToJsonArray(parameter => Refer(parameter, ParameterOf)),
         ["requestBody"] = route.Body is { } body ? BodyOf(body) : null,
-        ["responses"] = route.Responses.ToJsonObject(one => $"{one.Status}", one => Refer(one, ResponseOf)),
+        ["responses"] = route.Responses().ToJsonObject(one => $"{one.Status}", one => Refer(one, ResponseOf)),
     }.WithoutEmpty();
 
     private JsonObject ParameterOf(Parameter parameter) => new JsonObject
