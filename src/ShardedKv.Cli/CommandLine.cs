@@ -34,7 +34,7 @@ internal static class CommandLine
             IncrementVerb.Create(),
             BatchVerb.Create(),
             TransactionVerb.Create(),
-            WriteVerb.Delete(),
+            DeleteVerb.Create(),
             ExpireVerb.Create(),
             LockVerb.Create(),
             HealthVerb.Create(),

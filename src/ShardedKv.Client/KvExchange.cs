@@ -30,6 +30,8 @@ internal static class KvExchange
                 HasParts = true,
             },
             PutMany put => NodeRequest.To(JsonRoutes.PutMany, ManyJson.Write(put)) with { HasParts = true },
+            DeleteRange delete =>
+                NodeRequest.To(JsonRoutes.DeleteRange, DeleteRangeJson.Write(delete)) with { MayTakeLong = true },
             _ => throw new ArgumentException(
                 $"The HTTP client cannot send a {request.GetType().Name}.", nameof(request)),
         };
@@ -70,6 +72,9 @@ internal static class KvExchange
             : null,
         GetMany get => Many(get.Keys.IsDefault ? [] : [.. get.Keys.Select(key => new Get(key))], answer),
         PutMany => Many([.. request.Parts], answer),
+        DeleteRange => DeleteRangeJson.ReadReply(answer.Body) is { } deleted
+            ? deleted with { Seen = SeenOf(answer) }
+            : null,
         _ => throw new ArgumentException($"The HTTP client cannot send a {request.GetType().Name}.", nameof(request)),
     };
 

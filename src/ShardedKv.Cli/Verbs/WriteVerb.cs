@@ -3,28 +3,18 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Verbs;
 
-/// <summary>The verbs that write a value, or delete one, and print the new revision.</summary>
+/// <summary>The verbs that follow from the declarations of operations, and how any write prints its result.</summary>
 internal static class WriteVerb
 {
     /// <summary>A verb for each operation whose declaration asks for one.</summary>
     public static IEnumerable<Command> Declared() =>
         RequestTypes.Operations.Where(type => type.VerbHelp is not null).Select(Create);
 
-    public static Command Delete()
-    {
-        var verb = new StoreVerb(new WriteOptions());
-        var command = new Command(
-            "delete", "Delete a key and print the revision of the deletion. Exit code 1 if the key is absent.");
-        verb.AddTo(command);
-        command.SetAction((arguments, cancellation) => verb.RunAsync(
-            arguments, (key, _) => Task.FromResult<KvRequest>(new Delete(key)), PrintAsync, cancellation));
-        return command;
-    }
-
     public static Task PrintAsync(KvReply reply) => reply switch
     {
         Done done => Output.LineAsync(done.Revision.Value.ToString(CultureInfo.InvariantCulture)),
         Counted counted => Output.LineAsync(counted.Value.ToString(CultureInfo.InvariantCulture)),
+        RangeDeleted deleted => Output.LineAsync(deleted.Count.ToString(CultureInfo.InvariantCulture)),
         Replaced replaced => Output.BytesAsync(replaced.Previous),
         _ => throw new InvalidOperationException("Unexpected reply to a write."),
     };

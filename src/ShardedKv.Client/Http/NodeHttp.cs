@@ -36,11 +36,11 @@ internal sealed class NodeHttp : IDisposable
         _http.MaxResponseContentBufferSize = AnswerBytesMax;
     }
 
-    /// <param name="left">The answer has to come within it, and within <see cref="AnswerTimeMax"/>.</param>
+    /// <param name="left">The answer has to come within it, and within the request's own limit.</param>
     /// <exception cref="OperationCanceledException">The caller gave up.</exception>
     public async Task<NodeAnswer> SendAsync(Uri node, NodeRequest request, TimeSpan left, CancellationToken cancellation)
     {
-        var answerTime = left < AnswerTimeMax ? left : AnswerTimeMax;
+        var answerTime = left < request.AnswerTimeMax ? left : request.AnswerTimeMax;
         using var time = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         time.CancelAfter(answerTime > TimeSpan.Zero ? answerTime : TimeSpan.Zero);
         using var content = new WatchedContent(request.Body);

@@ -11,10 +11,19 @@ internal sealed record NodeRequest(HttpMethod Method, string Target, ReadOnlyMem
     /// <summary>Left of the caller's time for the answer to travel.</summary>
     private static readonly TimeSpan TravelMax = TimeSpan.FromMilliseconds(300);
 
+    /// <summary>The longest timeout that a node accepts.</summary>
+    private static readonly TimeSpan LongTimeMax = TimeSpan.FromSeconds(60);
+
     public ImmutableArray<(string Name, string Value)> Headers { get; init; } = [];
 
     /// <summary>The node can be told how long to try.</summary>
     public bool TakesTimeout { get; init; }
+
+    /// <summary>Its duration grows with the data, so one attempt gets as much time as a node allows.</summary>
+    public bool MayTakeLong { get; init; }
+
+    /// <summary>The longest wait for the response to one attempt.</summary>
+    public TimeSpan AnswerTimeMax => MayTakeLong ? LongTimeMax : NodeHttp.AnswerTimeMax;
 
     /// <summary>Done once, however often it is sent: a read, or a write with a key.</summary>
     public bool IsRepeatable { get; init; }
@@ -40,11 +49,12 @@ internal sealed record NodeRequest(HttpMethod Method, string Target, ReadOnlyMem
     /// <param name="left">The node's own deadline holds where there is more time than that.</param>
     public string TargetWithin(TimeSpan left)
     {
-        if (!TakesTimeout || left >= NodeHttp.AnswerTimeMax)
+        if (!TakesTimeout || (left >= AnswerTimeMax && !MayTakeLong))
         {
             return Target;
         }
 
+        left = left < AnswerTimeMax ? left : AnswerTimeMax;
         var wait = left - (left / 10 < TravelMax ? left / 10 : TravelMax);
         return string.Create(CultureInfo.InvariantCulture, $"{Target}{(Target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}timeout={Math.Max(1, (long)Math.Ceiling(wait.TotalMilliseconds))}ms");
     }

@@ -43,7 +43,7 @@ public sealed record RangeDeleted(long Count) : KvReply
 {
     /// <summary>
     /// The revision that each shard had reached. Merge it into your token to see the deletions at
-    /// <see cref="ReadTier.Session"/>. It is empty in replies from the HTTP client, and equality ignores it.
+    /// <see cref="ReadTier.Session"/>. Equality ignores it.
     /// </summary>
     public SessionToken Seen { get; init; } = SessionToken.Empty;
 

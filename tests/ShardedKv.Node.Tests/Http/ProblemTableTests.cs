@@ -37,6 +37,16 @@ public sealed class ProblemTableTests
     }
 
     [Fact]
+    public void A_partly_deleted_range_comes_back_with_its_count()
+    {
+        var sent = new RangePartlyDeleted(7, new Rejected(RejectReason.LockLost, "why"));
+
+        var read = Assert.IsType<RangePartlyDeleted>(RoundTrip(sent));
+
+        Assert.Equal((7, RejectReason.LockLost), (read.Count, read.Why.Reason));
+    }
+
+    [Fact]
     public void Every_problem_is_listed_by_a_route_unless_any_request_can_get_it()
     {
         var listed = Routes.All.SelectMany(route => route.Responses()).SelectMany(response => response.Problems);

@@ -70,6 +70,8 @@ internal static class ContractJson
 [JsonSerializable(typeof(PutDocument[]))]
 [JsonSerializable(typeof(TransactionDocument))]
 [JsonSerializable(typeof(TransactionAnswerDocument))]
+[JsonSerializable(typeof(KeyRangeDocument))]
+[JsonSerializable(typeof(RangeDeletedDocument))]
 [JsonSerializable(typeof(LockRequestDocument))]
 [JsonSerializable(typeof(LockAnswerDocument))]
 [JsonSerializable(typeof(JoinDocument))]

@@ -33,4 +33,7 @@ internal sealed class ErrorDocument
 
     [Field("The current value, up to 4 KiB, if the condition of a write failed.")]
     public Base64Bytes? Value64 { get; set; }
+
+    [Field("The number of keys that a range delete had deleted before it was refused.", Minimum = 1)]
+    public long? Count { get; set; }
 }

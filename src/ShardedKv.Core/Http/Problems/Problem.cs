@@ -30,6 +30,9 @@ internal sealed record Problem(ProblemType Type, string Detail)
     /// <summary>Set when one operation of a transaction stands in the way of all: its key, as the member <c>key</c>, or <c>key64</c> if it is no text.</summary>
     public Key? Key { get; private init; }
 
+    /// <summary>Set when a range delete is refused after it has deleted keys: their number.</summary>
+    public long? Count { get; private init; }
+
     /// <summary>Set with 415 only, when the body's coding is what is not taken: the codings that are.</summary>
     public string? AcceptEncoding { get; init; }
 
@@ -50,6 +53,14 @@ internal sealed record Problem(ProblemType Type, string Detail)
     /// <returns>The same about this key.</returns>
     public Problem Concerning(Key key) => this with { Key = key, _body = null };
 
+    /// <returns>The same for a range delete that had already deleted so many keys.</returns>
+    public Problem AfterDeleting(long count) => this with
+    {
+        Detail = $"The request deleted {count} of the keys, and they stay deleted. Its next step was refused: {Detail}",
+        Count = count,
+        _body = null,
+    };
+
     /// <returns>The same with another detail.</returns>
     public Problem Saying(string detail) => detail == Detail ? this : this with { Detail = detail, _body = null };
 
@@ -61,6 +72,7 @@ internal sealed record Problem(ProblemType Type, string Detail)
             Title = Title,
             Status = Status,
             Detail = Detail,
+            Count = Count,
             Revision = Current?.Revision.Value,
             Value64 = Current?.Value is { } value ? new Base64Bytes(value) : null,
         };

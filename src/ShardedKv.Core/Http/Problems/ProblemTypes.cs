@@ -157,6 +157,7 @@ internal static class ProblemTypes
     public static readonly ProblemType MalformedOffset = Invalid(400, "malformed-offset", "Invalid offset");
     public static readonly ProblemType MalformedPercentEncoding =
         Invalid(400, "malformed-percent-encoding", "Malformed percent encoding");
+    public static readonly ProblemType MalformedRange = Invalid(400, "malformed-range", "The range is invalid");
     public static readonly ProblemType MalformedSessionToken =
         Invalid(400, "malformed-session-token", "Invalid session token");
     public static readonly ProblemType MalformedSince = Invalid(400, "malformed-since", "Invalid watch token");

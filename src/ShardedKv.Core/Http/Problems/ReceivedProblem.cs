@@ -19,6 +19,9 @@ internal sealed record ReceivedProblem(int Status, string Name, string Title, st
     /// <summary>The state of an existing key after a failed condition; otherwise null.</summary>
     public PresentValue? Current { get; init; }
 
+    /// <summary>The number of keys that a refused range delete had already deleted; otherwise null.</summary>
+    public long? Count { get; init; }
+
     /// <summary>Null if the response has no <c>Retry-After</c> header.</summary>
     public TimeSpan? RetryAfter { get; init; }
 
@@ -42,6 +45,7 @@ internal sealed record ReceivedProblem(int Status, string Name, string Title, st
             QuotedText.Excerpt(document.Detail, DetailCharactersMax))
         {
             Key = BytesJson.KeyOf(document.Key, document.Key64),
+            Count = document.Count,
             Current = document.Revision is { } revision
                 ? new PresentValue(new Revision(revision), document.Value64?.Bytes)
                 : null,
@@ -63,7 +67,11 @@ internal sealed record ReceivedProblem(int Status, string Name, string Title, st
                 + $"upgrade the client. The node says: {Detail}");
         }
 
-        var reply = type.ReplyOf(this);
-        return reply is Rejected rejected && Key is { } key ? new TransactionRefused(key, rejected) : reply;
+        return type.ReplyOf(this) switch
+        {
+            Rejected why when Key is { } key => new TransactionRefused(key, why),
+            Rejected why when Count is { } count => new RangePartlyDeleted(count, why),
+            var reply => reply,
+        };
     }
 }

@@ -67,6 +67,7 @@ internal static class ReplyProblems
                 Current = current,
             },
         TransactionRefused refused => Of(refused.Why, isIdentified).Concerning(refused.Key),
+        RangePartlyDeleted partly => Of(partly.Why, isIdentified).AfterDeleting(partly.Count),
         Rejected rejected => ProblemOf(rejected, isIdentified),
         _ => throw new InvalidOperationException($"{reply.GetType().Name} is not an error"),
     };

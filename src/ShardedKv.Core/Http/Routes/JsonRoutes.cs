@@ -108,6 +108,29 @@ internal static class JsonRoutes
         ],
     };
 
+    public static readonly HttpRoute DeleteRange = new("POST", "/v1/delete-range", Resource.DeleteRange, "deleteRange")
+    {
+        Tag = RouteTags.SeveralKeys,
+        Summary = "Delete a range of keys",
+        Description = "Deletes all keys in a range, in steps and not atomically. After 504 some keys may be gone, and "
+            + "a retry with the same `Idempotency-Key` continues. If a later step is refused, the problem's `count` "
+            + "has the number of keys that were deleted.",
+        Parameters = [Parameters.Timeout, Parameters.IdempotencyKey, Parameters.LockToken, Parameters.SessionToken],
+        Body = new(typeof(KeyRangeDocument)) { Example = """{"prefix":"session/"}""" },
+        Responses = () =>
+        [
+            new(200, "All keys in the range were deleted.")
+            {
+                Headers = [ResponseHeaders.SessionToken],
+                Contents = [new(typeof(RangeDeletedDocument)) { Example = """{"count":12}""" }],
+            },
+            Responses.Malformed, Responses.BodyStalled,
+            new([ProblemTypes.LockLost, ProblemTypes.UploadRefused]) { Headers = [ResponseHeaders.SessionToken] },
+            Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused, Responses.NotKnownYet,
+            Responses.NothingDone, Responses.OutcomeUnknown, Responses.ReadOnly,
+        ],
+    };
+
     public static readonly HttpRoute Lock = new("POST", "/v1/lock", Resource.Lock, "lock")
     {
         Tag = RouteTags.Locks,
@@ -138,5 +161,5 @@ internal static class JsonRoutes
         ],
     };
 
-    public static readonly ImmutableArray<HttpRoute> All = [GetMany, PutMany, Batch, Transaction, Lock];
+    public static readonly ImmutableArray<HttpRoute> All = [GetMany, PutMany, Batch, Transaction, DeleteRange, Lock];
 }

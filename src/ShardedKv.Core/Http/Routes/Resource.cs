@@ -10,6 +10,7 @@ internal enum Resource
     GetMany,
     PutMany,
     Transaction,
+    DeleteRange,
     Lock,
     Status,
     Live,

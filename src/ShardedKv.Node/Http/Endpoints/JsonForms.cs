@@ -25,6 +25,10 @@ internal static class JsonForms
             "request", ProblemTypes.MalformedBatch, ManyJson.PutsTextBytesMax,
             (text, _) => ManyJson.ReadPuts(text),
             WriteMany),
+        [Resource.DeleteRange] = new(
+            "range", ProblemTypes.MalformedRange, DeleteRangeJson.TextBytesMax,
+            (text, _) => DeleteRangeJson.Read(text),
+            (reply, _) => reply is RangeDeleted deleted ? DeleteRangeJson.Write(deleted) : Failure),
         [Resource.Lock] = new(
             "lock request", ProblemTypes.MalformedLock, LockJson.TextBytesMax,
             (text, _) => LockJson.Read(text),

@@ -94,7 +94,7 @@ internal static class RequestProblems
 
     public static Problem MisplacedLockToken { get; } = new(
         ProblemTypes.MisplacedLockToken,
-        "Only single-key requests, batches and transactions take a Lock-Token.");
+        "Only single-key requests, batches, transactions and range deletes take a Lock-Token.");
 
     public static Problem MalformedOffset { get; } = new(
         ProblemTypes.MalformedOffset,
