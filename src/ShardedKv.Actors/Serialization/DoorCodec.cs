@@ -70,10 +70,13 @@ internal static class DoorCodec
             Found => new Rejected(RejectReason.ValueBounds, $"the value was found, {why}"),
             TransactionDone { Replies: var many } when many.All(one => one is Found or NotFound) => new Rejected(RejectReason.ValueBounds, $"the keys were read, {why}"),
             ManyAnswered { Replies: var many } when many.Any(one => one is Found or NotFound) => new Rejected(RejectReason.ValueBounds, $"the keys were read, {why}"),
+            Watched => new Rejected(RejectReason.ValueBounds, $"changes were found, {why}"),
 
             // A retry would be applied twice without an id, and get the same answer with one.
             ManyAnswered => new OutcomeUnknown($"the puts were answered, {why}") { IsUnsafeToRetry = true },
-            _ => new OutcomeUnknown($"the write was applied, {why}") { IsUnsafeToRetry = true },
+            Replaced or BatchDone or TransactionDone =>
+                new OutcomeUnknown($"the write was applied, {why}") { IsUnsafeToRetry = true },
+            _ => new OutcomeUnknown($"the request was answered, {why}") { IsUnsafeToRetry = true },
         });
     }
 

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Serialization;
 using ShardedKv.Actors.Regions;
+using ShardedKv.Actors.Serialization;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
@@ -109,5 +110,15 @@ public sealed class DoorTests
         Assert.IsType<Core.Requests.Done>(await cluster[0].Store.AskAsync(new Put(_key, _large)));
         Assert.StartsWith("the next key was found", Assert.IsType<Rejected>(await AskAsync(new Scan(KeyRange.Prefix(_key)))).Detail, StringComparison.Ordinal);
         await application.Terminate();
+    }
+
+    [Fact]
+    public void Changes_that_do_not_fit_into_a_message_are_not_called_a_write()
+    {
+        var change = new KeyChange(ChangeKind.Put, _key, _large, new ShardMark(new ShardId(1), new Revision(1)));
+
+        var reply = DoorCodec.ReadReply(DoorCodec.Write(new Watched([change], SessionToken.Empty), room: 1_000));
+
+        Assert.StartsWith("changes were found", Assert.IsType<Rejected>(reply).Detail, StringComparison.Ordinal);
     }
 }
