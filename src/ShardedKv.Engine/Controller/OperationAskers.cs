@@ -1,5 +1,6 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
@@ -72,7 +73,7 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         {
             return waiting.Operation is Drain drain && DrainRules.WasDone(state, drain)
                 ? new OperationAnswer.Done(state.LastConfiguration().Number)
-                : new OperationAnswer.Refused(fault);
+                : new OperationAnswer.Refused(RefusalWording.Of(fault));
         }
 
         if (isOver)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
 
 namespace ShardedKv.Core.Controller;
 
@@ -14,7 +15,7 @@ internal static class OperationDirector
     {
         if (OperationRules.Fault(state, operation.Body) is { } fault)
         {
-            return Finish(state, operation, settings, new OperationRefused(fault));
+            return Finish(state, operation, settings, new OperationRefused(RefusalWording.Of(fault)));
         }
 
         if (operation.Formed.Length < operation.Body.GroupsToForm)

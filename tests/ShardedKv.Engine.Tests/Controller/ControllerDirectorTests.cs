@@ -183,7 +183,8 @@ public sealed class ControllerDirectorTests
 
         Assert.Equal(new OperationDone(new ConfigNumber(2)), controller.State.OperationOf(first)!.Outcome);
         Assert.Equal(
-            new OperationRefused("the last group may not leave: its shards would be nowhere"), controller.State.OperationOf(second)!.Outcome);
+            new OperationRefused("the last group may not leave: no group would be left to hold its shards"),
+            controller.State.OperationOf(second)!.Outcome);
         Assert.Equal(new OperationRefused("g1 has left"), controller.State.OperationOf(third)!.Outcome);
         Assert.Equal([10], controller.Counts());
     }

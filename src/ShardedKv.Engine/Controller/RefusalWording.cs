@@ -1,0 +1,25 @@
+namespace ShardedKv.Engine.Controller;
+
+/// <summary>Rewords the meta group's reasons for refusing an operation before an operator sees them.</summary>
+/// <remarks>The meta group stores its refusals, and replicas of all versions must store the same bytes. So its own
+/// texts never change.</remarks>
+internal static class RefusalWording
+{
+    private static readonly (string Stored, string Shown)[] Phrases =
+    [
+        ("not every node of it knows how replicas are replaced", "upgrade all nodes first"),
+        ("not every node of it knows hand-off yet", "upgrade all nodes first"),
+        ("a drain is of", "a drain takes"),
+        ("groups at most; this one is of", "groups at most, but this one has"),
+        ("nodes; this one is of", "nodes, but this one has"),
+        ("a Join is of", "a join takes"),
+        ("a Leave is of", "a leave takes"),
+        ("a Join of no group changes nothing", "a join needs at least one group"),
+        ("a Leave of no group changes nothing", "a leave needs at least one group"),
+        ("operations are waiting, which is the most", "operations are waiting, which is the limit; try again later"),
+        ("its shards would be nowhere", "no group would be left to hold its shards"),
+    ];
+
+    public static string Of(string stored) => Phrases.Aggregate(
+        stored, (text, phrase) => text.Replace(phrase.Stored, phrase.Shown, StringComparison.Ordinal));
+}
