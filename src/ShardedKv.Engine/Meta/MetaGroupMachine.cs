@@ -14,6 +14,10 @@ namespace ShardedKv.Core.Meta;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MetaGroupMachine : IGroupMachine
 {
+    /// <summary>The level from which refused submissions are not remembered. It shares its number with the request
+    /// that was added in the same release.</summary>
+    internal const int ResubmissionsLevel = FeatureLevels.GetAndDelete;
+
     private readonly IOrderedStore store;
     private readonly RememberedRequests remembered;
     private readonly StateHashes hashes;
@@ -127,13 +131,20 @@ public sealed class MetaGroupMachine : IGroupMachine
         var (next, reply) = MetaRules.Apply(current, command, index);
 
         // Before there is a state nothing is remembered: its row holds their count.
-        if (next is not null)
+        if (next is not null && !MayBeResubmitted(next, command, reply))
         {
             remembered.Add(command.Request, reply, batch);
         }
 
         return (next, reply);
     }
+
+    /// <summary>
+    /// The node that submits an operation sees only g0's state, not the reply. If a refusal were remembered after its
+    /// cause had passed, the node would find no fault and no operation, and could never give its caller an answer.
+    /// </summary>
+    private static bool MayBeResubmitted(MetaState current, MetaCommand command, MetaReply reply) =>
+        command is SubmitOperation && reply is MetaRefused && current.FeatureLevel >= ResubmissionsLevel;
 
     private void WriteState(MetaState next, StoreBatch batch)
     {
