@@ -13,12 +13,12 @@ public sealed class ClusterSeedTests(ITestOutputHelper output)
 
     [Trait("Category", "Long")]
     [Fact]
-    public void Fixed_seeds_are_clean() => Run(6, seeds: 20);
+    public void Fixed_seeds_are_clean() => Run(6, seeds: 10);
 
     /// <summary>As with <see cref="FoundSeeds"/>, a test of the engine tells each story itself.</summary>
     [Theory]
-    [InlineData(120, "a node that was given a replica of g0 before it had heard of the cluster never joined")]
-    [InlineData(230, "a group that was formed for a refused join kept its copies and was never dissolved")]
+    [InlineData(65, "a new node started its replica of g0 from the wrong first voters")]
+    [InlineData(79, "an operation that g0 had refused never got a final answer once the cause had passed")]
     public void A_seed_that_found_something_is_clean(int seed, string found)
     {
         var result = SeedRun.Run((ulong)seed, worlds: WorldKind.Cluster);

@@ -21,6 +21,9 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
     /// <summary>Operations without a final answer. No other one is submitted while there are so many.</summary>
     private const int OpenMax = 4;
 
+    /// <summary>Reads that overlap each other and the first steps of an operation.</summary>
+    private const int ReadsInBurst = 16;
+
     private static readonly TimeSpan Wait = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ReadPauseMax = TimeSpan.FromMilliseconds(400);
 
@@ -31,7 +34,7 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
     {
         Repeat(profile.OperationPause, ChangeShards);
         Repeat(world.Scenario.Members!.Pause, ChangeNodes);
-        Repeat(ReadPauseMax, ReadState);
+        Repeat(ReadPauseMax, () => ReadState(random.Pick(world.Nodes), times: 1));
     }
 
     /// <returns>Null if every operation has a final answer.</returns>
@@ -55,40 +58,65 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
 
         var (state, replicas) = (world.Meta, world.Scenario.Replicas);
         var groups = state.DataGroups();
-        Submit(random.Next(6) switch
+        OperationBody body = random.Next(6) switch
         {
             0 when groups.Length < GroupsMax => new JoinAuto(1, replicas),
             1 when groups.Length < GroupsMax => new Join([[.. random.Shuffled(state.Nodes.Keys).Take(replicas)]]),
             2 => new Leave([random.Pick(groups)]),
             _ => new Move(random.Pick(state.LastConfiguration().Shards).Shard, random.Pick(groups)),
-        });
+        };
+        Submit(body);
+        if (body is Join join && random.Chance(50))
+        {
+            // The join is refused if this happens before its configuration is published.
+            world.Time.After(random.UpTo(Wait / 2), () => Remove(world.NodeOf(random.Pick(join.Groups[0]))));
+        }
     }
 
     private void ChangeNodes()
     {
         var node = random.Pick(world.Nodes);
-        var mayGo = world.Meta.Nodes.ContainsKey(node.Name) && world.Operator.CanSpare(node)
-            && !_open.Any(operation => operation.Body is Drain);
         if (node.IsGone || Registration.IsDrained(world.Meta, node.Record))
         {
             // An old version could join just before the level rises, and the simulator cannot run it above its level.
             world.Cluster!.Upgrade.Old.Remove(node.Name);
             node.BeReplaced();
         }
-        else if (mayGo && random.Chance(60))
+        else if (random.Chance(15) && world.Operator.BearsLossOf(node))
         {
-            if (random.Chance(50) && world.Operator.BearsLossOf(node))
-            {
-                node.BeGone();
-            }
-
-            Submit(new Drain([node.Name]));
+            node.BeReplaced();
+        }
+        else if (random.Chance(60))
+        {
+            Remove(node);
         }
     }
 
-    private void ReadState()
+    /// <summary>Drains the node if the cluster can spare it. Its machine may be lost first.</summary>
+    private void Remove(SimulatedNode node)
     {
-        var (node, committed) = (random.Pick(world.Nodes), world.Meta.Version);
+        if (!world.TakesLoad || !world.Meta.Nodes.ContainsKey(node.Name) || !world.Operator.CanSpare(node)
+            || _open.Any(operation => operation.Body is Drain))
+        {
+            return;
+        }
+
+        if (random.Chance(40) && world.Operator.BearsLossOf(node))
+        {
+            node.BeGone();
+        }
+
+        Submit(new Drain([node.Name]));
+    }
+
+    private void ReadState(SimulatedNode node, int times)
+    {
+        if (times > 1)
+        {
+            world.Time.After(random.UpTo(world.Scenario.Network.DelayMax), () => ReadState(node, times - 1));
+        }
+
+        var committed = world.Meta.Version;
         node.Cluster?.ReadState(Wait, answer =>
         {
             if (answer is MetaConfirmation.Confirmed confirmed)
@@ -103,6 +131,10 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
         var id = new RequestId(new Guid(++_operations, 1, 1, new byte[8]));
         _open.Add((id, body));
         Attempt(id, body);
+        if (random.Chance(50))
+        {
+            ReadState(random.Pick(world.Nodes), ReadsInBurst);
+        }
     }
 
     private void Attempt(RequestId id, OperationBody body)
@@ -112,19 +144,29 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
             return;
         }
 
-        var node = random.Pick(world.Nodes);
+        var (node, isAwaited) = (random.Pick(world.Nodes), true);
         world.Trace.Line("operator", $"submits {id} at {node.Name}: {body}");
-        node.Cluster?.Submit(id, body, Wait, answer => Answered(id, body, node, answer));
-        world.Time.After(Wait + random.UpTo(Wait), () => Attempt(id, body));
-    }
-
-    private void Answered(RequestId id, OperationBody body, SimulatedNode node, OperationAnswer answer)
-    {
-        world.Trace.Line("operator", $"is told of {id} by {node.Name}: {answer}");
-        world.Checks.Meta.Operations.Answered(id, body, answer, world.Meta);
-        if (answer is OperationAnswer.Done or OperationAnswer.Refused)
+        node.Cluster?.Submit(id, body, Wait, Answered);
+        world.Time.After(Wait + random.UpTo(Wait), () =>
         {
-            _open.RemoveAll(operation => operation.Id == id);
+            isAwaited = false;
+            Attempt(id, body);
+        });
+
+        void Answered(OperationAnswer answer)
+        {
+            // Like any client, the operator does not see the answer to a call that it has given up.
+            if (!isAwaited)
+            {
+                return;
+            }
+
+            world.Trace.Line("operator", $"is told of {id} by {node.Name}: {answer}");
+            world.Checks.Meta.Operations.Answered(id, body, answer, world.Meta);
+            if (answer is OperationAnswer.Done or OperationAnswer.Refused)
+            {
+                _open.RemoveAll(operation => operation.Id == id);
+            }
         }
     }
 }

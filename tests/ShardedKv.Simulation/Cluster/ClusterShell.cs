@@ -151,6 +151,8 @@ internal sealed class ClusterShell
             case NodePacket.Bootstrap bootstrap:
                 _entry.Receive(bootstrap);
                 break;
+            case NodePacket.Meta { Kind: ClusterMessageKind.State } when _world.Time.Now < _setup.MissesStatesUntil:
+                break;
             case NodePacket.Meta message:
                 Input(() => _cluster.Receive(message.From, message.Kind, message.Body));
                 break;

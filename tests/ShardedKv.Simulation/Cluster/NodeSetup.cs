@@ -10,5 +10,8 @@ namespace ShardedKv.Simulation.Cluster;
 /// <param name="Random">The process's own source of chance.</param>
 internal sealed record NodeSetup(ImmutableArray<NodeName> BootstrapNodes, int FeatureLevel, SeededRandom Random)
 {
+    /// <summary>Until then, every state of the meta group that is sent to the process is lost.</summary>
+    public TimeSpan MissesStatesUntil { get; init; }
+
     public Guid NewId() => new([.. BitConverter.GetBytes(Random.NextUInt64()), .. new byte[8]]);
 }

@@ -10,6 +10,7 @@ using ShardedKv.Simulation.Faults;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Scenarios;
+using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Cluster;
 
@@ -21,6 +22,9 @@ internal sealed class RealCluster
 
     /// <summary>How long the founding may take without faults.</summary>
     private static readonly TimeSpan FoundingMax = TimeSpan.FromSeconds(60);
+
+    /// <summary>For so long, the controller may place replicas on a new node that has heard nothing yet.</summary>
+    private static readonly TimeSpan MissedStatesMax = TimeSpan.FromSeconds(8);
 
     private readonly World _world;
     private readonly ClusterProfile _profile;
@@ -118,13 +122,17 @@ internal sealed class RealCluster
 
     public NodeSetup SetupOf(SimulatedNode node)
     {
+        var (random, missesStates) = (_world.Source($"process {++_processes}"), TimeSpan.Zero);
         if (node.Directory.Bootstrap is null)
         {
             _bootstrapNodes[node.Name] = BootstrapNodesFor(node);
+            missesStates = random.Chance(State is null ? 15 : 60) ? random.UpTo(MissedStatesMax) : TimeSpan.Zero;
         }
 
-        return new NodeSetup(
-            _bootstrapNodes[node.Name], Upgrade.LevelOf(node), _world.Source($"process {++_processes}"));
+        return new NodeSetup(_bootstrapNodes[node.Name], Upgrade.LevelOf(node), random)
+        {
+            MissesStatesUntil = _world.Time.Now + missesStates,
+        };
     }
 
     /// <returns>What has yet to happen after the faults; null: nothing.</returns>
