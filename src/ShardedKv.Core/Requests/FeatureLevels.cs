@@ -116,7 +116,10 @@ public static class FeatureLevels
     /// <summary>The request that deletes a range of keys, and its steps in the log.</summary>
     internal const int RangeDeletes = 34;
 
+    /// <summary>The meta group does not remember that it refused an operation, so a retry is judged again.</summary>
+    internal const int Resubmissions = 35;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = RangeDeletes;
+    public const int Known = Resubmissions;
 #pragma warning restore RS0016
 }

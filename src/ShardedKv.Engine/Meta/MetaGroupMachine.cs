@@ -14,10 +14,6 @@ namespace ShardedKv.Core.Meta;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class MetaGroupMachine : IGroupMachine
 {
-    /// <summary>The level from which refused submissions are not remembered. It shares its number with the request
-    /// that was added in the same release.</summary>
-    internal const int ResubmissionsLevel = FeatureLevels.GetAndDelete;
-
     private readonly IOrderedStore store;
     private readonly RememberedRequests remembered;
     private readonly StateHashes hashes;
@@ -144,7 +140,7 @@ public sealed class MetaGroupMachine : IGroupMachine
     /// cause had passed, the node would find no fault and no operation, and could never give its caller an answer.
     /// </summary>
     private static bool MayBeResubmitted(MetaState current, MetaCommand command, MetaReply reply) =>
-        command is SubmitOperation && reply is MetaRefused && current.FeatureLevel >= ResubmissionsLevel;
+        command is SubmitOperation && reply is MetaRefused && current.FeatureLevel >= FeatureLevels.Resubmissions;
 
     private void WriteState(MetaState next, StoreBatch batch)
     {

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Engine.Tests.Meta;
@@ -6,7 +7,7 @@ namespace ShardedKv.Engine.Tests.Meta;
 public sealed class ResubmissionTests
 {
     [Theory]
-    [InlineData(MetaGroupMachine.ResubmissionsLevel, true), InlineData(MetaGroupMachine.ResubmissionsLevel - 1, false)]
+    [InlineData(FeatureLevels.Resubmissions, true), InlineData(FeatureLevels.Resubmissions - 1, false)]
     public void It_is_accepted_once_the_cause_has_passed_but_not_at_an_older_level(int level, bool isAccepted)
     {
         var meta = MetaUnderTest.Initialized(level: level, shards: 4);
