@@ -4,6 +4,7 @@ using Google.Protobuf;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Integrity;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;

@@ -10,7 +10,7 @@ namespace ShardedKv.Engine.Routing;
 /// <param name="newId">Gives identifiers that are unique in the cluster.</param>
 internal sealed class CoordinatorRunner<TClient>(
     RouterOptions options,
-    ClusterRoutes routes,
+    RoutingView routes,
     RequestTable<TClient> table,
     RouterOutbox<TClient> outbox,
     ShardCaller<TClient> caller,

@@ -25,7 +25,7 @@ internal static class RequestPlans
     };
 
     /// <summary>The checks that need to know which shard has which keys.</summary>
-    public static Rejected? Refusal(KvRequest request, ClusterRoutes routes) => request is Batch batch
+    public static Rejected? Refusal(KvRequest request, RoutingView routes) => request is Batch batch
         ? BatchRules.Refusal(batch, routes.Configuration, routes.ShardOf(batch), routes.Meta.Limits.Hashing)
         : null;
 

@@ -18,7 +18,7 @@ internal static class RequestRules
         ?? (limits is null ? null : Bounds(request, limits));
 
     /// <summary>Once the cluster is known.</summary>
-    public static Rejected? Refusal(KvRequest request, ClusterRoutes routes) =>
+    public static Rejected? Refusal(KvRequest request, RoutingView routes) =>
         Refusal(request, routes.Meta) is { } reason ? Rejections.Of(reason) : RequestPlans.Refusal(request, routes);
 
     /// <summary>The checks that also apply to the requests which a router makes itself.</summary>

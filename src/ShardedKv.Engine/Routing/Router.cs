@@ -18,7 +18,7 @@ public sealed class Router<TClient>
 {
     private const string NoWallClock = "Leave out the wall clock: the router learns the time from the replies.";
 
-    private readonly ClusterRoutes _routes = new();
+    private readonly RoutingView _routes = new();
     private readonly RequestTable<TClient> _table;
     private readonly RouterOutbox<TClient> _outbox;
     private readonly ShardCaller<TClient> _caller;

@@ -9,7 +9,7 @@ namespace ShardedKv.Engine.Routing;
 /// <remarks>A request stays here while the cluster is not known, or while too many scans are running.</remarks>
 internal sealed class RouterAdmission<TClient>(
     RouterOptions options,
-    ClusterRoutes routes,
+    RoutingView routes,
     RequestTable<TClient> table,
     RouterOutbox<TClient> outbox,
     ShardCaller<TClient> caller,

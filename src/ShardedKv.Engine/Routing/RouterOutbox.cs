@@ -8,7 +8,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Routing;
 
 /// <summary>Ends a router's requests, and queues what its shell has to send.</summary>
-internal sealed class RouterOutbox<TClient>(RequestTable<TClient> table, ClusterRoutes routes)
+internal sealed class RouterOutbox<TClient>(RequestTable<TClient> table, RoutingView routes)
 {
     private readonly Queue<RoutingEffect<TClient>> _effects = new();
 

@@ -15,7 +15,7 @@ namespace ShardedKv.Engine.Routing;
 /// </remarks>
 internal sealed class ShardCaller<TClient>(
     RouterOptions options,
-    ClusterRoutes routes,
+    RoutingView routes,
     RequestTable<TClient> table,
     RouterOutbox<TClient> outbox,
     RegionSessions sessions,

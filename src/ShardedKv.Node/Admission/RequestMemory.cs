@@ -89,7 +89,7 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
     /// for that. Otherwise the request waits until all of it fits, so that half-read bodies cannot block each other.
     /// </summary>
     /// <param name="lengthMax">What the body can still grow to.</param>
-    /// <exception cref="NoRoomException">There was no room in time.</exception>
+    /// <exception cref="NoMemoryException">There was no room in time.</exception>
     public async ValueTask GrowBodyAsync(long bufferBytes, long lengthMax)
     {
         // While others wait, a body that is read now would likely be refused in the end, and only make garbage.
@@ -206,7 +206,7 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
             await limits.Refusals.WaitAsync(_patience - Waited).ConfigureAwait(false);
         }
 
-        _isBodyReserved = limits.Counted(isReserved) ? true : throw new NoRoomException();
+        _isBodyReserved = limits.Counted(isReserved) ? true : throw new NoMemoryException();
     }
 
     private async ValueTask<bool> WaitAsync(MemoryLease lease, long bytes)

@@ -18,7 +18,7 @@ internal static class RequestBody
     /// The whole body, or the beginning of a body that is longer than <paramref name="bytesMax"/>; the rest is left
     /// unread.
     /// </returns>
-    /// <exception cref="NoRoomException">The node has no memory for the body.</exception>
+    /// <exception cref="NoMemoryException">The node has no memory for the body.</exception>
     /// <exception cref="InvalidOperationException">The application's middleware has consumed the body.</exception>
     public static async ValueTask<(byte[] Bytes, bool IsWhole)> BeginAsync(Exchange exchange, int bytesMax)
     {
@@ -49,7 +49,7 @@ internal static class RequestBody
                     var lengthMax = result.IsCompleted ? needed : announced >= needed ? announced.Value : bytesMax;
                     await exchange.Memory.GrowBodyAsync(room, lengthMax).ConfigureAwait(false);
                 }
-                catch (NoRoomException)
+                catch (NoMemoryException)
                 {
                     reader.AdvanceTo(result.Buffer.End);
                     throw;

@@ -62,7 +62,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             await (hasRoom ? CheckAsync(context, target, fault) : context.ProblemAsync(BusyProblems.TooManyClients).AsTask())
                 .ConfigureAwait(false);
         }
-        catch (NoRoomException)
+        catch (NoMemoryException)
         {
             hasRoom = false;
             await context.ProblemAsync(BusyProblems.NoMemoryForBody).ConfigureAwait(false);

@@ -59,65 +59,6 @@ internal static class KeyRoutes
         ],
     };
 
-    public static readonly HttpRoute Put64 = new("PUT", "/v1/kv", Resource.Kv, "putKey64")
-    {
-        Tag = RouteTags.Keys,
-        Summary = "Store a value, with the key in base64url",
-        Description = "Does the same as `PUT /v1/kv/{key}`.",
-        Parameters =
-        [
-            Parameters.Key64, Parameters.ExpiresAfter, Parameters.IfValue, Parameters.Offset, Parameters.Timeout,
-            Parameters.WriteIfMatch, Parameters.WriteIfNoneMatch, Parameters.ReprDigest, Parameters.ContentDigest,
-            Parameters.IdempotencyKey, Parameters.WriteNumber, Parameters.LockToken, Parameters.SessionToken,
-        ],
-        Body = ValueBody,
-        Responses = () =>
-        [
-            Responses.Written, Responses.Malformed, Responses.BodyStalled, Responses.WriteRefused,
-            Responses.AnswerForgotten, Responses.ConditionFailed, Responses.TooLarge, Responses.BodyNotTaken,
-            Responses.IdempotencyKeyReused, Responses.NotKnownYet, Responses.NothingDone, Responses.OutcomeUnknown,
-            Responses.ReadOnly,
-        ],
-    };
-
-    public static readonly HttpRoute Change64 = new("POST", "/v1/kv", Resource.Kv, "changeKey64")
-    {
-        Tag = RouteTags.Keys,
-        Summary = "Change a value, with the key in base64url",
-        Description = "Does the same as `POST /v1/kv/{key}`.",
-        Parameters =
-        [
-            Parameters.Key64, Parameters.Op, Parameters.ExpiresAfter, Parameters.Timeout, Parameters.IdempotencyKey,
-            Parameters.WriteNumber, Parameters.LockToken, Parameters.SessionToken,
-        ],
-        Body = OperandBody,
-        Responses = () =>
-        [
-            Responses.OperationResult, Responses.Written, Responses.Malformed, Responses.KeyAbsent,
-            Responses.BodyStalled, Responses.WriteRefused, Responses.AnswerForgotten, Responses.TooLarge,
-            Responses.BodyNotTaken, Responses.IdempotencyKeyReused, Responses.NotKnownYet, Responses.NothingDone,
-            Responses.OutcomeUnknown, Responses.ReadOnly,
-        ],
-    };
-
-    public static readonly HttpRoute Delete64 = new("DELETE", "/v1/kv", Resource.Kv, "deleteKey64")
-    {
-        Tag = RouteTags.Keys,
-        Summary = "Delete a key given in base64url",
-        Description = "Does the same as `DELETE /v1/kv/{key}`.",
-        Parameters =
-        [
-            Parameters.Key64, Parameters.IfValue, Parameters.Timeout, Parameters.WriteIfMatch,
-            Parameters.IdempotencyKey, Parameters.WriteNumber, Parameters.LockToken, Parameters.SessionToken,
-        ],
-        Responses = () =>
-        [
-            Responses.Written, Responses.Malformed, Responses.KeyAbsent, Responses.WriteRefused,
-            Responses.AnswerForgotten, Responses.ConditionFailed, Responses.TooLarge, Responses.IdempotencyKeyReused,
-            Responses.NotKnownYet, Responses.NothingDone, Responses.OutcomeUnknown, Responses.ReadOnly,
-        ],
-    };
-
     public static readonly HttpRoute Get = new("GET", "/v1/kv/{key}", Resource.Kv, "getKey")
     {
         Tag = RouteTags.Keys,
@@ -205,6 +146,12 @@ internal static class KeyRoutes
         ],
     };
 
+    public static readonly HttpRoute Put64 = WithKey64(Put, "Store a value, with the key in base64url");
+
+    public static readonly HttpRoute Change64 = WithKey64(Change, "Change a value, with the key in base64url");
+
+    public static readonly HttpRoute Delete64 = WithKey64(Delete, "Delete a key given in base64url");
+
     public static readonly HttpRoute Watch = new("GET", "/v1/watch", Resource.Watch, "watchKeys")
     {
         Tag = RouteTags.Changes,
@@ -250,4 +197,14 @@ internal static class KeyRoutes
     [
         List, Put64, Change64, Delete64, Get, Put, Change, Delete, Watch,
     ];
+
+    /// <summary>The same route with the key in the query, for keys that a path cannot hold.</summary>
+    private static HttpRoute WithKey64(HttpRoute route, string summary) => route with
+    {
+        Path = "/v1/kv",
+        Id = route.Id + "64",
+        Summary = summary,
+        Description = $"Does the same as `{route.Method} {route.Path}`.",
+        Parameters = route.Parameters.Replace(Parameters.KeyInPath, Parameters.Key64),
+    };
 }

@@ -5,7 +5,7 @@ using static ShardedKv.Engine.Tests.Groups.GroupUnderTest;
 
 namespace ShardedKv.Engine.Tests.Groups;
 
-public sealed class ShardWritesTests
+public sealed class ShardRulesTests
 {
     [Fact]
     public void Put_append_and_delete_do_what_they_say_and_answer_the_new_revision()

@@ -6,7 +6,7 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Engine.Routing;
 
 /// <summary>What a router knows of the cluster: its limits, its feature level and which group has which keys.</summary>
-internal sealed class ClusterRoutes
+internal sealed class RoutingView
 {
     private MetaState? _meta;
 
