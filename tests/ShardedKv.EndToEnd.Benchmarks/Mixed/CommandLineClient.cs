@@ -2,6 +2,7 @@ using System.Buffers.Text;
 using System.Diagnostics;
 using ShardedKv.Cli;
 using ShardedKv.Client;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.MixedWorkload.Clients;
 
@@ -50,6 +51,10 @@ internal sealed class CommandLineClient(IReadOnlyList<Uri> nodes) : IWorkloadCli
                 (["cas", key, .. condition, .. ExpiryOf(set.ExpiresAfter)], set.Value),
             Delete => (["delete", key], default),
             GetAndDelete => (["get-and-delete", key], default),
+
+            // skv tells the count of a range delete that lost its lock only in a sentence for people.
+            DeleteRange { Holding: null, Range: { From: { } from, To: { } to } } =>
+                (["delete", "--key64", $"--from={Base64Of(from)}", $"--to={Base64Of(to)}"], default),
             Append append => (["append", key], append.Value),
             PutHash hash => (["puthash", key], hash.Value),
             Increment increment => (["increment", "--", key, FormattableString.Invariant($"{increment.By}")], default),
@@ -83,6 +88,8 @@ internal sealed class CommandLineClient(IReadOnlyList<Uri> nodes) : IWorkloadCli
         Option("--expires-after", after is { } time ? TextOf(time) : null);
 
     private static string[] Option(string name, string? value) => value is null ? [] : [name, value];
+
+    private static string Base64Of(Key key) => Base64Url.EncodeToString(key.Span);
 
     private static string TextOf(TimeSpan time) => FormattableString.Invariant($"{(long)time.TotalMilliseconds}ms");
 

@@ -30,6 +30,7 @@ internal static partial class CommandLineReplies
         (ExitCode.Ok, Get) => ReadFound(output),
         (ExitCode.Ok, PutHash or GetAndDelete) => new Replaced(default, output),
         (ExitCode.Ok, Increment) => new Counted(default, Number(Encoding.ASCII.GetString(output))),
+        (ExitCode.Ok, DeleteRange) => new RangeDeleted(Number(Encoding.ASCII.GetString(output))),
         (ExitCode.Ok, _) => new Done(new Revision(Number(Encoding.ASCII.GetString(output)))),
         (ExitCode.Failed, _) when error.Contains("absent", StringComparison.Ordinal) => new NotFound(),
         (ExitCode.ConditionFailed, _) => new ConditionFailed(AtRevision().Match(error) is { Success: true } at
