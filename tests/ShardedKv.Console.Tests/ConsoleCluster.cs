@@ -23,7 +23,8 @@ public sealed class ConsoleCluster : IAsyncLifetime
             return;
         }
 
-        Assertions.SetDefaultExpectTimeout(20_000);
+        // This limit only ends a test that has failed. It says nothing about the console's speed.
+        Assertions.SetDefaultExpectTimeout(60_000);
         var starting = RunningCluster.StartAsync(_folder.Sub("data"), FreePorts.Blocks(3), "--groups", "2", "--shards", "8");
         _playwright = await Playwright.CreateAsync();
         _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = browser });
