@@ -10,8 +10,8 @@ internal sealed class ReplyDocument
     public long Revision { get; set; }
 
     [Field(
-        "What was read, the sum of an `increment`, or the previous value of a `get-and-delete` or `puthash`, if it "
-        + "is UTF-8.")]
+        "What was read, the sum of an `increment`, or the previous value if the operation returns it. It is given "
+        + "here if it is UTF-8.")]
     public Utf8Text? Value { get; set; }
 
     [Field("`value` in base64url.")]

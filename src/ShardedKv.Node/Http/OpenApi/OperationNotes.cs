@@ -16,8 +16,6 @@ internal static class OperationNotes
             "Adds a number to a value and returns the sum. An absent key counts as 0.", "adds the number in the body."),
         [RequestTypes.Expire] = new(
             "Sets a key's TTL without changing its value.", "sets the key's time to live (TTL)."),
-        [RequestTypes.GetAndDelete] = new(
-            "Removes a key and returns its value.", "deletes the key and returns its value."),
         [RequestTypes.PutHash] = new(
             "Stores the decimal FNV-1a hash (32 bits) of the previous value and these bytes, "
             + "and returns the previous value.",
@@ -44,8 +42,9 @@ internal static class OperationNotes
             ReplyShape.Number => "a number",
             _ => throw new ArgumentException($"A {type.Name} request is not an operation on one key.", nameof(type)),
         };
-        var effect = $"{(type.Access == Access.Read ? "reads" : "changes")} the key and returns {result}.";
-        return new Note(type.VerbHelp ?? $"`{type.Name}` {effect}", effect);
+        var verb = type.Access == Access.Read ? "reads" : type.Has(RequestTraits.StoresNothing) ? "deletes" : "changes";
+        var effect = $"{verb} the key and returns {result}.";
+        return new Note(char.ToUpperInvariant(effect[0]) + effect[1..], effect);
     }
 
     /// <param name="InList">What it does in a batch or transaction.</param>
