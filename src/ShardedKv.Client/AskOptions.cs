@@ -16,4 +16,7 @@ public sealed record AskOptions
     /// new session.
     /// </summary>
     public string? SessionToken { get; init; }
+
+    /// <summary>Is told the idempotency key that the client has made for a write without one.</summary>
+    internal Action<string>? KeyGenerated { get; init; }
 }

@@ -24,17 +24,17 @@ namespace ShardedKv.Client;
 /// <exception cref="ArgumentException">
 /// A header or the handler in <paramref name="options"/> cannot be used.
 /// </exception>
-public sealed class KvClient(KvClientOptions options) : IDisposable
+public sealed class KvClient(KvClientOptions options) : IKvStore, IHasDeadline, IDisposable
 {
     private readonly ClusterHttp _cluster = new(options);
     private readonly WriteNumbers _numbers = new(TimeProvider.System);
 
-    internal TimeSpan Timeout => options.Timeout;
+    TimeSpan IHasDeadline.Deadline => options.Timeout;
 
     /// <summary>
-    /// This client as an <see cref="IKvStore"/>, for code that works with both embedded and remote stores.
+    /// This client as an <see cref="IKvStore"/>, whose <see cref="IKvStore.AskAsync"/> returns only the reply.
     /// </summary>
-    public IKvStore Store => new StoreOf(this);
+    public IKvStore Store => this;
 
     /// <summary>Sends a request and returns its result within <see cref="KvClientOptions.Timeout"/>.</summary>
     /// <param name="request">The request. Each request type documents its replies.</param>
@@ -45,6 +45,9 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
     /// </exception>
     /// <exception cref="OperationCanceledException">A read was cancelled.</exception>
     public Task<KvAnswer> AskAsync(KvRequest request, AskOptions? with = null, CancellationToken cancellation = default) => WithinAsync(options.Timeout, request, with, cancellation);
+
+    async Task<KvReply> IKvStore.AskAsync(KvRequest request, TimeSpan? deadline, CancellationToken cancellation) =>
+        (await WithinAsync(deadline ?? options.Timeout, request, null, cancellation).ConfigureAwait(false)).Reply;
 
     /// <summary>
     /// Yields every row of a scan, in order. At most two pages are in memory, and each can come from a different node.
@@ -137,7 +140,15 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
     /// </summary>
     public void Dispose() => _cluster.Dispose();
 
-    private async Task<KvAnswer> WithinAsync(TimeSpan timeout, KvRequest request, AskOptions? with, CancellationToken cancellation)
+    private Task<KvAnswer> WithinAsync(
+        TimeSpan timeout, KvRequest request, AskOptions? with, CancellationToken cancellation)
+    {
+        ArgumentNullException.ThrowIfNull(request);
+        return ClientTelemetry.ObserveAsync(request, () => ExchangeAsync(timeout, request, with, cancellation));
+    }
+
+    private async Task<KvAnswer> ExchangeAsync(
+        TimeSpan timeout, KvRequest request, AskOptions? with, CancellationToken cancellation)
     {
         var sent = KvExchange.Of(request)
             .With(StoreHeaders.SessionToken, with?.SessionToken ?? KvExchange.TokenOf(request))
@@ -154,11 +165,13 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
             var named = sent.With(StoreHeaders.IdempotencyKey, key) with { IsRepeatable = true };
             if (given is not null)
             {
+                named = named.With(StoreHeaders.WriteNumber, HeaderOf(write.Number));
                 return KvExchange.Read(request, await _cluster.SendAsync(named, timeout, cancellation).ConfigureAwait(false)) with { IdempotencyKey = given };
             }
 
+            with?.KeyGenerated?.Invoke(key);
             using var number = _numbers.Take();
-            var numbered = named.With(StoreHeaders.WriteNumber, number.ToString());
+            var numbered = named.With(StoreHeaders.WriteNumber, HeaderOf(number.Number));
             var answer = await _cluster.SendAsync(numbered, timeout, cancellation).ConfigureAwait(false);
             if (answer is NodeAnswer.Answered { Status: 501 })
             {
@@ -186,10 +199,6 @@ public sealed class KvClient(KvClientOptions options) : IDisposable
 
     private static bool IsOpen(KvReply reply) => reply is OutcomeUnknown || (reply is ManyAnswered many && many.Replies.Any(IsOpen));
 
-    /// <summary>For what the contract's own extensions do with any store.</summary>
-    private sealed class StoreOf(KvClient client) : IKvStore
-    {
-        public async Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
-            (await client.WithinAsync(deadline ?? client.Timeout, request, null, cancellation).ConfigureAwait(false)).Reply;
-    }
+    private static string? HeaderOf(WriteNumber? number) =>
+        number is null ? null : FormattableString.Invariant($"{number.Client:n};{number.Value};{number.Done}");
 }

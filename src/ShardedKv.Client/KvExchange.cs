@@ -82,7 +82,8 @@ internal static class KvExchange
     {
         if (answer.Received is { } problem)
         {
-            return (problem with { RetryAfter = answer.RetryAfter }).ReplyTo(request);
+            var reply = (problem with { RetryAfter = answer.RetryAfter }).ReplyTo(request);
+            return reply is RangePartlyDeleted partly ? partly with { Seen = SeenOf(answer) } : reply;
         }
 
         return ForeignAnswers.IsRefusal(answer.Status)

@@ -5,12 +5,12 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Hosting;
 
 /// <summary>The store for services that are made before the actor system starts: requests wait for the region until their deadline.</summary>
-internal sealed class HostedStore(IServiceProvider services) : IKvStore
+internal sealed class HostedStore(IServiceProvider services) : IKvStore, IHasDeadline
 {
-    // The store's own is known once it has started.
-    private static readonly TimeSpan StartMax = TimeSpan.FromSeconds(10);
-
     private IKvStore? _store;
+
+    /// <summary>The store's own is known once it has started.</summary>
+    public TimeSpan Deadline => IHasDeadline.Of(_store);
 
     public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
         _store is { } store ? store.AskAsync(request, deadline, cancellation) : AskFirstAsync(request, deadline, cancellation);
@@ -18,7 +18,7 @@ internal sealed class HostedStore(IServiceProvider services) : IKvStore
     private async Task<KvReply> AskFirstAsync(KvRequest request, TimeSpan? deadline, CancellationToken cancellation)
     {
         var began = Stopwatch.GetTimestamp();
-        if (await StartedStore.WithinAsync(services, deadline ?? StartMax, cancellation).ConfigureAwait(false) is not { } system)
+        if (await StartedStore.WithinAsync(services, deadline ?? Deadline, cancellation).ConfigureAwait(false) is not { } system)
         {
             return new Unavailable(
                 "the application's actor system has not started the store yet; "

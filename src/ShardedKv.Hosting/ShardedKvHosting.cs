@@ -15,9 +15,9 @@ public static class ShardedKvHosting
     private const string StopTimeout = "akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout";
 
     /// <summary>
-    /// Registers an <see cref="IKvStore"/> and an <see cref="IClusterOperator"/> for dependency injection. Call it in
-    /// addition to <see cref="WithShardedKv(AkkaConfigurationBuilder,ShardedKvOptions)"/> or
-    /// <see cref="WithShardedKvClient"/>.
+    /// Registers an <see cref="IKvStore"/>, a <see cref="KvStore"/> and an <see cref="IClusterOperator"/> for
+    /// dependency injection. Call it in addition to
+    /// <see cref="WithShardedKv(AkkaConfigurationBuilder,ShardedKvOptions)"/> or <see cref="WithShardedKvClient"/>.
     /// </summary>
     /// <remarks>
     /// A call that is made before the store has started waits for it. In an application that is only a client, the
@@ -26,6 +26,7 @@ public static class ShardedKvHosting
     public static IServiceCollection AddShardedKvStore(this IServiceCollection services)
     {
         services.TryAddSingleton<IKvStore>(provider => new HostedStore(provider));
+        services.TryAddSingleton(provider => KvStore.Of(provider.GetRequiredService<IKvStore>()));
         services.TryAddSingleton<IClusterOperator>(provider => new HostedOperator(provider));
         return services;
     }

@@ -25,7 +25,7 @@ public sealed class DeleteRangeTests
         var first = await client.AskAsync(once);
         await client.AskAsync(PutOf("cart/3"));
         var retry = await client.AskAsync(once);
-        var rest = await client.AskAsync(new DeleteRange(KeyRange.All));
+        var rest = await client.AskAsync(DeleteRange.All);
 
         Assert.Equal(RejectReason.LockLost, Assert.IsType<Rejected>(fenced.Reply).Reason);
         Assert.Equal([new RangeDeleted(2), new RangeDeleted(2)], [first.Reply, retry.Reply]);

@@ -21,8 +21,9 @@ public sealed partial class SupportedApiTests
         from type in row.Groups["type"].Captures
         select $"{row.Groups["namespace"].Value}.{type.Value}"];
 
-    private static IEnumerable<string> Visible =>
-        PublicTypes.Where(type => !type.IsNested && !IsHidden(type)).Select(type => type.FullName!);
+    private static IEnumerable<string> Visible => PublicTypes
+        .Where(type => !type.IsNested && !IsHidden(type))
+        .Select(type => type.FullName!.Replace("`1", "<T>"));
 
     [Fact]
     public void Every_public_type_is_listed_or_hidden() => AssertNone(
@@ -115,6 +116,6 @@ public sealed partial class SupportedApiTests
     };
 
     /// <summary>A table row that begins with a namespace and a list of types.</summary>
-    [GeneratedRegex(@"^\| `(?<namespace>ShardedKv[\w.]*)` \|(?: `(?<type>\w+)`,?)+ \|", RegexOptions.Multiline)]
+    [GeneratedRegex(@"^\| `(?<namespace>ShardedKv[\w.]*)` \|(?: `(?<type>\w+(?:<T>)?)`,?)+ \|", RegexOptions.Multiline)]
     private static partial Regex Row();
 }

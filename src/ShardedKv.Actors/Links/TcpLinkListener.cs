@@ -138,7 +138,12 @@ internal sealed class TcpLinkListener : IAsyncDisposable
         {
             // Mostly it has ended already. A thread that cannot start must not end the listener either.
             socket.Dispose();
-            _log.Warning($"A connection to the link port ended before it was set up: {failure.Message}");
+
+            // While the node stops, connections find its links disposed, and nothing is wrong.
+            if (failure is not ObjectDisposedException)
+            {
+                _log.Warning($"A connection to the link port ended before it was set up: {failure.Message}");
+            }
         }
     }
 }

@@ -6,9 +6,11 @@ namespace ShardedKv.Actors.Regions;
 
 /// <summary>A region as a typed door, for whoever uses the store in its process.</summary>
 /// <param name="usual">The deadline of requests that bring none.</param>
-internal sealed class RegionStore(IActorRef region, ActorSystem system, TimeSpan usual) : IKvStore
+internal sealed class RegionStore(IActorRef region, ActorSystem system, TimeSpan usual) : IKvStore, IHasDeadline
 {
     private static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);
+
+    public TimeSpan Deadline => usual;
 
     public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {

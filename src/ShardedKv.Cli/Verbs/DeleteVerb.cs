@@ -7,7 +7,7 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary><c>skv delete</c>: deletes one key and prints the revision, or a range and prints the count.</summary>
 internal sealed class DeleteVerb
 {
-    private readonly StoreVerb _verb = new(new WriteOptions(), hasKey: false);
+    private readonly StoreVerb _verb = new(new WriteOptions(), hasKey: false) { QuotesNodes = true };
     private readonly Argument<string> _key = SharedOptions.Key();
 
     private readonly Option<bool> _key64 = new("--key64")
@@ -51,8 +51,9 @@ internal sealed class DeleteVerb
         {
             ({ } key, false, false) => new Delete(SharedOptions.KeyOf(key, arguments.GetValue(_key64))),
             (null, true, false) => new DeleteRange(prefix is { } key ? range.Intersect(KeyRange.Prefix(key)) : range),
-            (null, false, true) => new DeleteRange(KeyRange.All),
-            _ => throw new UsageException("Give exactly one of a key, a range (--prefix, --from, --to) and --all."),
+            (null, false, true) => DeleteRange.All,
+            _ => throw new UsageException(
+                "Give a key, a range (--prefix, --from, --to) or --all, but only one of them."),
         };
     }
 

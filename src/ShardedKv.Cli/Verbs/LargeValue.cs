@@ -32,7 +32,7 @@ internal static class LargeValue
         write = write with
         {
             Upload = with.IdempotencyKey ?? (value.File is { } file ? UploadOf(file) : null),
-            Timeout = client.Timeout,
+            Timeout = IHasDeadline.Of(client),
             SendWrite = async last => (answer = await client.AskAsync(last, with, cancellation).ConfigureAwait(false)).Reply,
         };
         KvReply? reply = null;

@@ -56,8 +56,8 @@ internal sealed class PutManyVerb
                 if (code != ExitCode.Ok)
                 {
                     await ErrorOutput.LineAsync(
-                        $"The first {set} keys were set. To continue, run the same command with --idempotency-key "
-                        + $"{name}; within an hour, no key is set twice.").ConfigureAwait(false);
+                        $"The first {set} keys were set, and some later ones may be. To continue within an hour "
+                        + $"without setting a key twice, run the same command with --idempotency-key {name}").ConfigureAwait(false);
                     return (int)code;
                 }
 

@@ -30,6 +30,10 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
     private readonly ConnectionOptions _connection = new();
     private readonly SessionOptions _session = new();
 
+    /// <summary>For a write that can stay unconfirmed in a healthy cluster, so that only the nodes can say why.
+    /// </summary>
+    public bool QuotesNodes { get; init; }
+
     public void AddTo(Command command)
     {
         if (hasKey)
@@ -79,7 +83,13 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
         ParseResult arguments, Func<KvClient, AskOptions, LockToken?, Task<KvAnswer>> ask, Func<KvClient, KvReply, Task> succeed, CancellationToken cancellation)
     {
         var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
-        var with = new AskOptions { IdempotencyKey = write?.Key(arguments), SessionToken = _session.Read(arguments) };
+        var key = write?.Key(arguments);
+        var with = new AskOptions
+        {
+            IdempotencyKey = key,
+            SessionToken = _session.Read(arguments),
+            KeyGenerated = generated => key = generated,
+        };
         LockToken? holding = arguments.GetValue(_holding) is not { } text ? null
             : LockToken.TryParse(text, out var token) ? token
             : throw new UsageException($"--holding takes a lock token, such as 17@backup, not '{text}'.");
@@ -94,13 +104,19 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
                 return (int)ExitCode.Ok;
             }
 
-            await ErrorOutput.LineAsync(Words(answer, patience)).ConfigureAwait(false);
+            await ErrorOutput.LineAsync(Words(answer, patience, QuotesNodes)).ConfigureAwait(false);
             return (int)Code(answer.Reply);
         }
         catch (ObjectException broken)
         {
             await ErrorOutput.LineAsync(broken.Message).ConfigureAwait(false);
             return (int)(broken.Reply is OutcomeUnknown or { MaySendAgain: true } ? ExitCode.Unavailable : ExitCode.Refused);
+        }
+        catch (OutputException lost) when (key is not null)
+        {
+            // After get-and-delete, the store's memory of its answer is the only copy of the value.
+            throw new OutputException(
+                $"{lost.Message.TrimEnd('.')}. To get the result without writing again, {SameCommand(key)}");
         }
         catch (WriteCanceledException canceled)
         {
@@ -112,21 +128,23 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
     }
 
     /// <summary>The one thing to do when nobody knows whether a write is done.</summary>
-    private static string AskAgain(string key) =>
-        $"To retry safely, run the same command with --idempotency-key {key}; the write is applied only once.";
+    private static string AskAgain(string key) => $"To retry without the risk of writing twice, {SameCommand(key)}";
 
-    public static string Words(KvAnswer answer, TimeSpan patience) => answer.Reply switch
+    /// <summary>It ends a message, without a full stop that could be copied with the key.</summary>
+    private static string SameCommand(string key) => $"run the same command with --idempotency-key {key}";
+
+    public static string Words(KvAnswer answer, TimeSpan patience, bool quotesNodes = false) => answer.Reply switch
     {
         OutcomeUnknown unknown when answer is { IdempotencyKey: { } key, Problem.IsUnknown: true } =>
             $"The write may or may not have been applied: {unknown.Reason} {AskAgain(key)}",
         Unavailable unavailable when answer.Problem is { IsUnknown: true } => unavailable.Reason,
         OutcomeUnknown when answer is { IdempotencyKey: { } key, Problem: { Name: "" } foreign } =>
             $"The write may or may not have been applied: {foreign} {AskAgain(key)}",
-        OutcomeUnknown when answer.IdempotencyKey is { } key =>
+        OutcomeUnknown unknown when answer.IdempotencyKey is { } key =>
             string.Create(
                 CultureInfo.InvariantCulture,
                 $"The write may or may not have been applied: no node confirmed it within {patience.TotalSeconds} s. "
-                + $"{AskAgain(key)} 'skv health' shows what is wrong."),
+                + $"{(quotesNodes ? unknown.Reason : "'skv health' shows what is wrong.")} {AskAgain(key)}"),
         OutcomeUnknown unknown => $"The write may or may not have been applied: {unknown.Reason}",
         TransactionRefused refused when answer.Problem is { } problem => $"{refused.Key}: {problem}",
         _ when answer.Problem is { } problem => problem.ToString(),

@@ -7,6 +7,10 @@ internal static class NodeHandlers
 {
     public static readonly TimeSpan ConnectTimeMax = TimeSpan.FromSeconds(3);
 
+    /// <summary>A name is resolved only for a new connection, so a busy one would never follow a change in DNS.
+    /// </summary>
+    private static readonly TimeSpan ConnectionLifetime = TimeSpan.FromMinutes(1);
+
     /// <param name="options">Null: a plain one.</param>
     /// <exception cref="ArgumentException">A header or the handler cannot be used.</exception>
     public static HttpClient ClientOf(KvClientOptions? options)
@@ -39,6 +43,7 @@ internal static class NodeHandlers
     {
         AllowAutoRedirect = false,
         ConnectTimeout = ConnectTimeMax,
+        PooledConnectionLifetime = ConnectionLifetime,
         Proxy = options?.Proxy is { } proxy ? new WebProxy(proxy) : null,
         UseProxy = options?.Proxy is not null,
         UseCookies = false,

@@ -47,7 +47,9 @@ public static class KvStoreObjects
     /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public static async Task<KvReply> PutObjectAsync(this IKvStore store, Key key, Stream content, ObjectPut? with = null, CancellationToken cancellation = default)
     {
-        using var upload = new ObjectUpload(new ObjectRequests(store, with?.Timeout), key, with ?? new ObjectPut());
+        with ??= new ObjectPut();
+        with = with with { Holding = with.Holding ?? (store as IScopedStore)?.Fence };
+        using var upload = new ObjectUpload(new ObjectRequests(Whole(store), with.Timeout), Whole(store, key), with);
         return await upload.RunAsync(content, cancellation).ConfigureAwait(false);
     }
 
@@ -58,7 +60,7 @@ public static class KvStoreObjects
     /// <exception cref="ObjectException">The store did not answer.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public static Task<long> FindUploadAsync(this IKvStore store, Key key, string upload, CancellationToken cancellation = default) =>
-        FindOffsetAsync(new ObjectRequests(store), key, upload, cancellation);
+        FindOffsetAsync(new ObjectRequests(Whole(store)), Whole(store, key), upload, cancellation);
 
     /// <summary>Opens the value of a key, large or small, as a read-only, seekable stream.</summary>
     /// <remarks>
@@ -82,7 +84,7 @@ public static class KvStoreObjects
     /// <see cref="ObjectHead"/>, the stream fetches its content from the store.
     /// </summary>
     public static Stream Open(this IKvStore store, ReadOnlyMemory<byte> value) =>
-        OpenWith(new ObjectRequests(store), value);
+        OpenWith(new ObjectRequests(Whole(store)), value);
 
     internal static Stream OpenWith(ObjectRequests store, ReadOnlyMemory<byte> value) =>
         ObjectHead.Of(value) is { } head
@@ -101,4 +103,8 @@ public static class KvStoreObjects
 
     /// <summary>The last part may be shorter than what is to come in its place.</summary>
     internal static long ResumesAt(int parts) => Math.Max(0, parts - 1) * (long)PartBytes;
+
+    private static IKvStore Whole(IKvStore store) => (store as IScopedStore)?.Whole ?? store;
+
+    private static Key Whole(IKvStore store, Key key) => (store as IScopedStore)?.WholeKeyOf(key) ?? key;
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
 
@@ -52,6 +53,9 @@ public sealed record Batch(ImmutableArray<KvRequest> Operations) : KvWrite(Opera
     internal const int RewrittenBytesMax = 64 * 1024 * 1024;
 
     internal override RequestType Type => RequestTypes.Batch;
+
+    internal override KvRequest WithPrefix(KeyPrefix prefix) =>
+        this with { Key = prefix.Add(Key), Operations = WithPrefix(Operations, prefix) };
 
     internal override IEnumerable<KvRequest> Parts => Operations.IsDefault ? [] : Operations;
 }

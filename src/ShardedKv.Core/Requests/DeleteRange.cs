@@ -13,14 +13,19 @@ namespace ShardedKv.Core.Requests;
 /// <para>
 /// If the deadline passes after the first step, the reply is <see cref="OutcomeUnknown"/>. With a
 /// <see cref="KvWrite.Id"/>, sending the request again continues where it stopped and returns the total; once it has
-/// finished, a retry deletes nothing more. Without an id, a retry is a new deletion with a count of its own.
+/// finished, a retry deletes nothing more. Without an id, or with another range or fencing token, it is a new deletion
+/// with a count of its own.
 /// </para>
 /// <para>
 /// Each step checks the fencing token in <see cref="KvRequest.Holding"/>. If a step is rejected after keys have been
 /// deleted, the reply is <see cref="RangePartlyDeleted"/>. The request cannot be part of a batch or a transaction.
 /// </para>
 /// </remarks>
-/// <param name="Range">The keys to delete. <see cref="KeyRange.All"/> deletes every key in the store.</param>
+/// <param name="Range">
+/// The keys to delete. It needs at least one bound, and no empty one, so that an empty prefix or an unset variable
+/// cannot empty the store. Use <see cref="All"/> to delete every key.
+/// </param>
+/// <exception cref="ArgumentException">The range has no bound, or an empty one.</exception>
 public sealed record DeleteRange(KeyRange Range) : KvWrite(default(Key))
 {
     /// <summary>The most shards that delete at the same time.</summary>
@@ -29,12 +34,37 @@ public sealed record DeleteRange(KeyRange Range) : KvWrite(default(Key))
     /// <summary>The most bytes of keys in one step, apart from its last key.</summary>
     internal const int StepBytesMax = 128 * 1024;
 
+    private readonly KeyRange _range = Checked(Range);
+
+    private DeleteRange()
+        : this(KeyRange.Prefix("replaced below")) => _range = KeyRange.All;
+
+    /// <summary>The request that deletes every key in the store.</summary>
+    public static DeleteRange All { get; } = new();
+
+    /// <summary>The keys to delete.</summary>
+    /// <exception cref="ArgumentException">The range has no bound, or an empty one.</exception>
+    public KeyRange Range
+    {
+        get => _range;
+        init => _range = Checked(value);
+    }
+
     internal override RequestType Type => RequestTypes.DeleteRange;
+
+    internal override KvRequest WithPrefix(KeyPrefix prefix) => this with { Range = prefix.Add(Range) };
 
     internal override IEnumerable<Touch> OwnFootprint => [Touch.OfRange(Range, Access.Write)];
 
     // Each shard's keys are held twice: as they were listed, and in the step that deletes them.
     internal override long CollectedBytesMax => 2L * ShardsAtOnceMax * StepBytesMax;
+
+    private static KeyRange Checked(KeyRange range) =>
+        range is { From: null, To: null } or { From.Memory.IsEmpty: true } or { To.Memory.IsEmpty: true }
+            ? throw new ArgumentException(
+                "The range to delete has no bound, or an empty one. To delete every key, send DeleteRange.All.",
+                nameof(range))
+            : range;
 }
 
 /// <summary>The <see cref="DeleteRange"/> has finished in all shards.</summary>
@@ -51,20 +81,31 @@ public sealed record RangeDeleted(long Count) : KvReply
 
     internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
 
+    internal override SessionToken? SeenInShards => Seen;
+
     public bool Equals(RangeDeleted? other) => other is not null && Count == other.Count;
 
     public override int GetHashCode() => Count.GetHashCode();
 }
 
 /// <summary>
-/// A <see cref="DeleteRange"/> deleted some keys and was then rejected, usually because its lock was lost. Those keys
-/// stay deleted, and others of the range may remain.
+/// A <see cref="DeleteRange"/> deleted some keys and was then rejected, usually because a shard knew that its lock was
+/// lost. Those keys stay deleted, and others of the range may remain.
 /// </summary>
 /// <param name="Count">The number of keys that it deleted, at least 1.</param>
 /// <param name="Why">Why a shard rejected the rest.</param>
 public sealed record RangePartlyDeleted(long Count, Rejected Why) : KvReply
 {
+    /// <inheritdoc cref="RangeDeleted.Seen"/>
+    public SessionToken Seen { get; init; } = SessionToken.Empty;
+
     public override bool MaySendAgain => false;
 
+    public bool Equals(RangePartlyDeleted? other) => other is not null && Count == other.Count && Why == other.Why;
+
+    public override int GetHashCode() => Count.GetHashCode();
+
     internal override ReplyOutcome Outcome => ReplyOutcome.Rejected;
+
+    internal override SessionToken? SeenInShards => Seen;
 }

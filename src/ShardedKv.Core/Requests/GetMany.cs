@@ -53,6 +53,9 @@ public sealed record GetMany(ImmutableArray<Key> Keys) : KvRequest(Keys.IsDefaul
 
     internal override RequestType Type => RequestTypes.GetMany;
 
+    internal override KvRequest WithPrefix(KeyPrefix prefix) =>
+        Keys.IsDefault ? this : this with { Key = prefix.Add(Key), Keys = [.. Keys.Select(key => prefix.Add(key))] };
+
     internal override IEnumerable<Touch> OwnFootprint => Keys.Select(key => Touch.OfKey(key, Access.Read));
 
     internal override long OtherBytes => PayloadSize.OfItems(Keys, static key => key.Memory.Length);

@@ -46,8 +46,8 @@ public abstract record KvReply : GroupReply
     }
 
     /// <summary>
-    /// The shard and revision that this reply reflects. Pass it to <see cref="SessionToken.With"/> to read your own
-    /// writes at <see cref="ReadTier.Session"/>.
+    /// The shard and revision that this reply reflects. To read your own writes at <see cref="ReadTier.Session"/>, use
+    /// <see cref="SessionToken.After"/>, which also covers replies from several shards.
     /// </summary>
     /// <remarks>
     /// It is null if the reply did not come from one shard's data, if that shard has never been written to, and in
@@ -55,6 +55,9 @@ public abstract record KvReply : GroupReply
     /// mark.
     /// </remarks>
     public ShardMark? Mark { get; init; }
+
+    /// <summary>What a reply from several shards has in place of a <see cref="Mark"/>.</summary>
+    internal virtual SessionToken? SeenInShards => null;
 
     /// <summary>To a write: the shard's time when it was judged, by which the asking region opens its sessions. Null when no shard has judged it.</summary>
     internal LogTime? ShardTime { get; init; }
@@ -79,6 +82,9 @@ public abstract record KvReply : GroupReply
             many with { Replies = [.. many.Replies.Select(reply => reply.FinalFor(request))] },
         _ => this,
     };
+
+    /// <summary>The reply to a request with a prefix, as the sender of the request without it expects it.</summary>
+    internal virtual KvReply WithoutPrefix(KeyPrefix prefix) => this;
 
     internal static ShardMark? MarkOf(ShardId shard, Revision revision) => revision.Value == 0 ? null : new ShardMark(shard, revision);
 

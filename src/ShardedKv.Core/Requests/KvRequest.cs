@@ -69,6 +69,10 @@ public abstract record KvRequest
     /// <summary>The same read without the parts of its session token that concern other shards.</summary>
     internal virtual KvRequest ForShard(ShardId shard) => this;
 
+    /// <summary>The same request with a prefix before all of its keys. It need not be valid.</summary>
+    /// <exception cref="KeyBoundsException">A key would be too long.</exception>
+    internal virtual KvRequest WithPrefix(KeyPrefix prefix) => this with { Key = prefix.Add(Key) };
+
     /// <summary>Decides the shard.</summary>
     internal virtual RoutingKey PlaceBy(KeyHashing hashing) => RoutingKey.Of(Key.Span, hashing);
 
@@ -102,6 +106,10 @@ public abstract record KvRequest
 
     /// <summary>A feature level that this very request needs beyond that of its type; 0 if there is none.</summary>
     internal virtual int NeededLevel => 0;
+
+    private protected static ImmutableArray<T> WithPrefix<T>(ImmutableArray<T> parts, KeyPrefix prefix)
+        where T : KvRequest =>
+        parts.IsDefault ? parts : [.. parts.Select(part => (T)part?.WithPrefix(prefix)!)];
 }
 
 /// <summary>Reads one key. The reply is <see cref="Found"/> or <see cref="NotFound"/>.</summary>

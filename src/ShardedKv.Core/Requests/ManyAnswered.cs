@@ -17,6 +17,8 @@ public sealed record ManyAnswered(ImmutableArray<KvReply> Replies) : KvReply
     /// </summary>
     public SessionToken Seen { get; init; } = SessionToken.Empty;
 
+    internal override SessionToken? SeenInShards => Seen;
+
     public override bool MaySendAgain => false;
 
     public bool Equals(ManyAnswered? other) => other is not null && Replies.SequenceEqual(other.Replies, BatchDone.Same) && Seen.Equals(other.Seen) && base.Equals(other);

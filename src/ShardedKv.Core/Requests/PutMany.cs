@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
 
@@ -32,6 +33,9 @@ public sealed record PutMany(ImmutableArray<Put> Puts) : KvWrite(Puts.IsDefaultO
     public const int BytesMax = 8 * 1024 * 1024;
 
     internal override RequestType Type => RequestTypes.PutMany;
+
+    internal override KvRequest WithPrefix(KeyPrefix prefix) =>
+        this with { Key = prefix.Add(Key), Puts = WithPrefix(Puts, prefix) };
 
     internal override IEnumerable<KvRequest> Parts => Puts.IsDefault ? [] : Puts;
 }

@@ -93,7 +93,8 @@ internal static class RequestTypes
     public static readonly RequestType GetAndDelete = Operation(
         "get-and-delete", RequestKind.GetAndDelete, FeatureLevels.GetAndDelete, Access.ReadWrite, Has.None,
         ReplyShape.PreviousValue, (key, _) => new GetAndDelete(key), StoresNothing,
-        verbHelp: "Delete a key and print its value, in one step. Exit code 1 if the key is absent.");
+        verbHelp: "Delete a key and print its value, in one step. Exit code 1 if the key is absent. "
+            + "A large value that is stored in parts is refused, and stays.");
 
     public static readonly RequestType Batch = Declare(
         new("batch", RequestKind.Batch, FeatureLevels.Batches, Subject.Operations, Access.ReadWrite), Logged);

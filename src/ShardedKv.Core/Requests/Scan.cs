@@ -80,6 +80,9 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
 
     internal override RequestType Type => RequestTypes.Scan;
 
+    internal override KvRequest WithPrefix(KeyPrefix prefix) =>
+        this with { Range = prefix.Add(Range), After = prefix.Add(After) };
+
     internal override IEnumerable<Touch> OwnFootprint => [Touch.OfRange(Range, Access.Read)];
 
     internal override long CollectedBytesMax => Content switch
@@ -123,6 +126,8 @@ public sealed record Scanned(ImmutableArray<ScannedRow> Rows, long Count, Key? N
     /// </remarks>
     public SessionToken Seen { get; init; } = SessionToken.Empty;
 
+    internal override SessionToken? SeenInShards => Seen;
+
     public override bool MaySendAgain => false;
 
     public bool Equals(Scanned? other) =>
@@ -131,6 +136,12 @@ public sealed record Scanned(ImmutableArray<ScannedRow> Rows, long Count, Key? N
     public override int GetHashCode() => HashCode.Combine(Count, Next, Rows.Length);
 
     internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
+
+    internal override KvReply WithoutPrefix(KeyPrefix prefix) => this with
+    {
+        Rows = [.. Rows.Select(row => row with { Key = prefix.Remove(row.Key) })],
+        Next = prefix.Remove(Next),
+    };
 }
 
 /// <summary>One key in a <see cref="Scanned"/> page.</summary>

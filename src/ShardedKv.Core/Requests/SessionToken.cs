@@ -66,6 +66,15 @@ public sealed class SessionToken : IEquatable<SessionToken>
     public SessionToken Only(ShardId shard) =>
         PlaceOf(shard) is var place and >= 0 ? (marks.Length == 1 && Cluster is null ? this : new SessionToken(null, [marks[place]])) : Empty;
 
+    /// <summary>Returns a token that also covers what a reply has read or written, in one shard or in several.</summary>
+    public SessionToken After(KvReply reply)
+    {
+        ArgumentNullException.ThrowIfNull(reply);
+        return reply.SeenInShards is { } shards
+            ? shards.Marks.Aggregate(this, (token, mark) => token.With(mark with { Cluster = shards.Cluster }))
+            : With(reply.Mark);
+    }
+
     /// <summary>Returns a token that also covers <paramref name="mark"/>.</summary>
     /// <param name="mark">
     /// Usually a reply's <see cref="KvReply.Mark"/>. The token is returned unchanged if the mark is null, is not newer,

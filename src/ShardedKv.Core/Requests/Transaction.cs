@@ -69,6 +69,14 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
 
     internal override RequestType Type => RequestTypes.Transaction;
 
+    internal override KvRequest WithPrefix(KeyPrefix prefix) => this with
+    {
+        Key = prefix.Add(Key),
+        If = If.IsDefault ? If : [.. If.Select(compare => compare with { Key = prefix.Add(compare.Key) })],
+        Then = WithPrefix(Then, prefix),
+        Else = WithPrefix(Else, prefix),
+    };
+
     internal override ImmutableArray<Compare> Comparisons => If;
 
     internal override IEnumerable<KvRequest> Parts => [.. Then.AsSpan(), .. Else.AsSpan()];
@@ -99,6 +107,8 @@ public sealed record TransactionDone(Key? Conflict, ImmutableArray<KvReply> Repl
     /// </summary>
     public SessionToken Seen { get; init; } = SessionToken.Empty;
 
+    internal override SessionToken? SeenInShards => Seen;
+
     public override bool MaySendAgain => false;
 
     public bool Equals(TransactionDone? other) => other is not null && Conflict == other.Conflict && new BatchDone(Replies).Equals(new BatchDone(other.Replies));
@@ -106,6 +116,8 @@ public sealed record TransactionDone(Key? Conflict, ImmutableArray<KvReply> Repl
     public override int GetHashCode() => HashCode.Combine(Conflict, Replies.Length);
 
     internal override ReplyOutcome Outcome => Conflict is null ? ReplyOutcome.Ok : ReplyOutcome.ConditionFailed;
+
+    internal override KvReply WithoutPrefix(KeyPrefix prefix) => this with { Conflict = prefix.Remove(Conflict) };
 }
 
 /// <summary>
@@ -118,4 +130,6 @@ public sealed record TransactionRefused(Key Key, Rejected Why) : KvReply
     public override bool MaySendAgain => false;
 
     internal override ReplyOutcome Outcome => ReplyOutcome.Rejected;
+
+    internal override KvReply WithoutPrefix(KeyPrefix prefix) => this with { Key = prefix.Remove(Key) };
 }

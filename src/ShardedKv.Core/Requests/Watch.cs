@@ -67,6 +67,8 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
 
     internal override RequestType Type => RequestTypes.Watch;
 
+    internal override KvRequest WithPrefix(KeyPrefix prefix) => this with { Range = prefix.Add(Range) };
+
     internal override IEnumerable<Touch> OwnFootprint => [Touch.OfRange(Range, Access.Read)];
 }
 
@@ -88,6 +90,9 @@ public sealed record Watched(ImmutableArray<KeyChange> Changes, SessionToken Nex
     public override int GetHashCode() => HashCode.Combine(Changes.Length, Next);
 
     internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
+
+    internal override KvReply WithoutPrefix(KeyPrefix prefix) =>
+        this with { Changes = [.. Changes.Select(change => change with { Key = prefix.Remove(change.Key) })] };
 }
 
 /// <summary>One change that a <see cref="Watch"/> reports: a key was written, was deleted or expired.</summary>

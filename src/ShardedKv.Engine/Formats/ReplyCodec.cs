@@ -78,6 +78,7 @@ public static class ReplyCodec
             ManyAnswered { Seen: { IsEmpty: false } token } => token.Encode(),
             TransactionDone { Seen: { IsEmpty: false } token } => token.Encode(),
             RangeDeleted { Seen: { IsEmpty: false } token } => token.Encode(),
+            RangePartlyDeleted { Seen: { IsEmpty: false } token } => token.Encode(),
             Watched { Next: { IsEmpty: false } token } => token.Encode(),
             _ => [],
         };
@@ -197,7 +198,8 @@ public static class ReplyCodec
             ReplyKind.LockReleased => new LockReleased(),
             ReplyKind.TokenUnknown => new TokenUnknown(),
             ReplyKind.RangeDeleted => new RangeDeleted(number) { Seen = SeenOf(seen) },
-            ReplyKind.RangePartlyDeleted when Decode(value) is Rejected why => new RangePartlyDeleted(number, why),
+            ReplyKind.RangePartlyDeleted when Decode(value) is Rejected why =>
+                new RangePartlyDeleted(number, why) { Seen = SeenOf(seen) },
             ReplyKind.KeysDeleted => new KeysDeleted(number, ScanCodec.KeyOf(value)),
             _ => throw new CoreFormatException($"a reply is invalid: kind {kind}, number {number}"),
         };

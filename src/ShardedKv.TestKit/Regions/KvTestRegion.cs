@@ -57,7 +57,8 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
     /// <param name="reply">
     /// <see cref="Busy"/>, <see cref="Unavailable"/> or <see cref="Rejected"/>, which match any request;
     /// <see cref="OutcomeUnknown"/> or <see cref="ReadOnly"/>, which match only writes; <see cref="TooStale"/>, which
-    /// matches only reads; or <see cref="Compacted"/>, which matches only a watch that has a <see cref="Watch.From"/>.
+    /// matches only reads; <see cref="RangePartlyDeleted"/>, which matches only a <see cref="DeleteRange"/>; or
+    /// <see cref="Compacted"/>, which matches only a watch that has a <see cref="Watch.From"/>.
     /// </param>
     /// <param name="to">A further condition that the request must meet. Null adds none.</param>
     /// <exception cref="ArgumentException"><paramref name="reply"/> is not one of these failures.</exception>
@@ -68,6 +69,7 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
             Busy or Unavailable or Rejected => static _ => true,
             OutcomeUnknown or ReadOnly => static request => request.IsWrite,
             TooStale => static request => !request.IsWrite,
+            RangePartlyDeleted => static request => request is { IsWrite: true, Type.Subject: Subject.Range },
             Compacted => static request => request.ResumesFrom is not null,
             _ => throw new ArgumentException(
                 $"{reply} is not a failure that can be injected. To control what a request finds, "

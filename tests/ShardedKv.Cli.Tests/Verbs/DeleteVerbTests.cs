@@ -33,6 +33,18 @@ public sealed class DeleteVerbTests : IAsyncLifetime
         Assert.Equal((0, "2\n", ""), await _skv.RunAsync("delete", "--all"));
     }
 
+    [SkippableFact]
+    public async Task A_deleted_value_that_could_not_be_printed_can_be_fetched_again()
+    {
+        Skip.IfNot(File.Exists("/dev/full"), "this system has no device that is always full");
+
+        var lost = await _skv.BashAsync("skv get-and-delete cart/1 > /dev/full");
+        var again = await _skv.RunAsync(["get-and-delete", "cart/1", .. lost.Error.TrimEnd().Split(' ')[^2..]]);
+
+        Assert.Equal((11, "absent"), (lost.Code, _store.Text("cart/1")));
+        Assert.Equal((0, "v", ""), again);
+    }
+
     [Fact]
     public async Task A_missing_or_empty_prefix_deletes_nothing()
     {

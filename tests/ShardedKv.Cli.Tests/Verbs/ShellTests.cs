@@ -231,8 +231,8 @@ public sealed class ShellTests : IAsyncLifetime
         Assert.True(TimeProvider.System.GetElapsedTime(began) < TimeSpan.FromSeconds(8), "--timeout 2s took more than 8 s");
         Assert.Equal(
             (5, "", "skv: The write may or may not have been applied: no node confirmed it within 2 s. "
-                + "To retry safely, run the same command with --idempotency-key once; "
-                + "the write is applied only once. 'skv health' shows what is wrong.\n"),
+                + "'skv health' shows what is wrong. "
+                + "To retry without the risk of writing twice, run the same command with --idempotency-key once\n"),
             ended);
     }
 
@@ -258,7 +258,7 @@ public sealed class ShellTests : IAsyncLifetime
         var key = request.Split("Idempotency-Key: ")[1].Split("\r\n")[0];
         Assert.Equal(
             "skv: Interrupted: the write may or may not have been applied. "
-            + $"To retry safely, run the same command with --idempotency-key {key}; the write is applied only once.\n",
+            + $"To retry without the risk of writing twice, run the same command with --idempotency-key {key}\n",
             await process.StandardError.ReadToEndAsync());
     }
 

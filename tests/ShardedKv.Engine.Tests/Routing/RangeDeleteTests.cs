@@ -63,7 +63,7 @@ public sealed class RangeDeleteTests
         Fill(3);
 
         Assert.Equal(new RangeDeleted(0), _bench.Do(new DeleteRange(ReservedKeys.Range)));
-        Assert.Equal(new RangeDeleted(3), _bench.Do(new DeleteRange(KeyRange.All)));
+        Assert.Equal(new RangeDeleted(3), _bench.Do(DeleteRange.All));
 
         Assert.IsType<Found>(_bench.Do(new Get(part)));
         Assert.IsType<LockTaken>(_bench.Do(new GetLock(name)));
@@ -118,15 +118,40 @@ public sealed class RangeDeleteTests
     }
 
     [Fact]
-    public void Another_range_under_the_same_id_is_rejected()
+    public void Another_range_under_the_same_id_is_a_new_request()
     {
         _bench.Do(CartsWithId);
         Put("order/1");
 
         var reply = _bench.Do(CartsWithId with { Range = KeyRange.Prefix("order/") });
 
-        Assert.Equal(RejectReason.RequestIdReused, Assert.IsType<Rejected>(reply).Reason);
-        Assert.Equal(["order/1"], Keys());
+        Assert.Equal(new RangeDeleted(1), reply);
+        Assert.Empty(Keys());
+    }
+
+    [Fact]
+    public void Only_an_explicit_request_deletes_every_key()
+    {
+        KeyRange[] mistakes = [default, KeyRange.Prefix(""), KeyRange.Prefix(default(Key)), new(null, default(Key))];
+
+        Assert.All(mistakes, range => Assert.Throws<ArgumentException>(() => new DeleteRange(range)));
+        Assert.All(mistakes, range => Assert.Throws<ArgumentException>(() => Carts with { Range = range }));
+        Assert.Equal(DeleteRange.All, RequestCodec.Decode(RequestCodec.Encode(DeleteRange.All)));
+    }
+
+    [Fact]
+    public void A_shard_that_remembers_too_many_values_is_named_as_the_cause()
+    {
+        for (var job = 0; job < 16; job++)
+        {
+            var key = Key.FromText($"{{jobs}}{job}");
+            _bench.Do(new Put(key, new byte[1 << 20]));
+            Assert.IsType<Replaced>(_bench.Do(new GetAndDelete(key) { Id = RequestId.FromText($"{job}") }));
+        }
+
+        var unknown = Assert.IsType<OutcomeUnknown>(_bench.Do(CartsWithId));
+
+        Assert.EndsWith("too many writes with request ids. Send the request again in 60 s", unknown.Reason);
     }
 
     [Fact]
@@ -169,7 +194,10 @@ public sealed class RangeDeleteTests
 
         var partly = Assert.IsType<RangePartlyDeleted>(_bench.AnswerTo("late"));
         Assert.Equal((1_000, RejectReason.LockLost), (partly.Count, partly.Why.Reason));
-        Assert.Equal(partly, ReplyCodec.Decode(ReplyCodec.Encode(partly)));
+        Assert.DoesNotContain("nothing was done", partly.Why.Detail);
+        var decoded = ReplyCodec.Decode(ReplyCodec.Encode(partly));
+        Assert.Equal(partly, decoded);
+        Assert.InRange(Assert.Single(SessionToken.Empty.After(decoded).Marks).Revision.Value, 2_500, long.MaxValue);
         Assert.Equal(RejectReason.LockLost, Assert.IsType<Rejected>(_bench.Do(fenced)).Reason);
         Assert.Equal(500, Keys().Count);
     }

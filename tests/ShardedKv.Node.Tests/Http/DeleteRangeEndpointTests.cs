@@ -57,6 +57,17 @@ public sealed class DeleteRangeEndpointTests
             StringComparison.Ordinal);
     }
 
-    private static Task<RawResponse> AskAsync(ServedDoor served, string body) =>
-        served.AskAsync($"POST /v1/delete-range HTTP/1.1\r\nHost: x\r\nContent-Length: {body.Length}\r\n\r\n{body}");
+    [Fact]
+    public async Task A_condition_is_refused_instead_of_ignored()
+    {
+        await using var served = await ServedDoor.StartAsync();
+
+        var answer = await AskAsync(served, """{"prefix":"a"}""", "If-Match: \"7\"\r\n");
+
+        Assert.Equal(400, answer.Status);
+        Assert.Empty(served.Door.Requests);
+    }
+
+    private static Task<RawResponse> AskAsync(ServedDoor served, string body, string headers = "") => served.AskAsync(
+        $"POST /v1/delete-range HTTP/1.1\r\nHost: x\r\n{headers}Content-Length: {body.Length}\r\n\r\n{body}");
 }

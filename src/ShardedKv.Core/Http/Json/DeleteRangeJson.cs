@@ -20,7 +20,7 @@ internal static class DeleteRangeJson
     /// <exception cref="FormatException">The text is not a valid range. The message says why.</exception>
     public static DeleteRange Read(ReadOnlyMemory<byte> text) => JsonFields.Read(text, Form, static root =>
     {
-        var fields = new JsonFields(root, "Request", 1);
+        var fields = new JsonFields(root, "The range", place: null);
         var document = Reader.Read(fields);
         var prefix = BoundOf(fields, "prefix", document.Prefix, document.Prefix64);
         var range = new KeyRange(
@@ -29,7 +29,8 @@ internal static class DeleteRangeJson
         {
             (false, false) => throw fields.Wrong($"has no prefix, from or to; {Everything}"),
             (true, true) => throw fields.Wrong("cannot combine all with prefix, from or to"),
-            _ => new DeleteRange(prefix is { } start ? range.Intersect(KeyRange.Prefix(start)) : range),
+            (false, true) => DeleteRange.All,
+            (true, false) => new DeleteRange(prefix is { } start ? range.Intersect(KeyRange.Prefix(start)) : range),
         };
     });
 

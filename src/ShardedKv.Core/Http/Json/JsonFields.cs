@@ -10,8 +10,8 @@ namespace ShardedKv.Core.Http;
 
 /// <summary>An object in a list of JSON. What is wrong with it is said with its place.</summary>
 /// <param name="what">What the list has: "Operation".</param>
-/// <param name="place">From 1, for whoever has to find it.</param>
-internal readonly struct JsonFields(JsonElement element, string what, int place)
+/// <param name="place">From 1, for whoever has to find it; null if the object is in no list.</param>
+internal readonly struct JsonFields(JsonElement element, string what, int? place)
 {
     private static readonly JsonDocumentOptions Strict = new() { MaxDepth = 8, AllowDuplicateProperties = false, CommentHandling = JsonCommentHandling.Skip, AllowTrailingCommas = true };
 
@@ -153,7 +153,7 @@ internal readonly struct JsonFields(JsonElement element, string what, int place)
         : flag.ValueKind is JsonValueKind.True or JsonValueKind.False ? flag.GetBoolean()
         : throw Wrong($"has an invalid {name}: it must be true or false, not {Excerpt(flag.GetRawText())}");
 
-    public FormatException Wrong(string fault) => new($"{what} {place} {fault}.");
+    public FormatException Wrong(string fault) => new(place is null ? $"{what} {fault}." : $"{what} {place} {fault}.");
 
     private string Text(string name, JsonElement text) =>
         text.ValueKind == JsonValueKind.String

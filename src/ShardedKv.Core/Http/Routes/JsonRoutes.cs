@@ -126,8 +126,8 @@ internal static class JsonRoutes
             },
             Responses.Malformed, Responses.BodyStalled,
             new([ProblemTypes.LockLost, ProblemTypes.UploadRefused]) { Headers = [ResponseHeaders.SessionToken] },
-            Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused, Responses.NotKnownYet,
-            Responses.NothingDone, Responses.OutcomeUnknown, Responses.ReadOnly,
+            Responses.TooLarge, Responses.BodyNotTaken, Responses.NotKnownYet, Responses.NothingDone,
+            Responses.OutcomeUnknown, Responses.ReadOnly,
         ],
     };
 

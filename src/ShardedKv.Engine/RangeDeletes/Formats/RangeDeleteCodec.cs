@@ -24,8 +24,9 @@ internal static class RangeDeleteCodec
         try
         {
             var message = RequestMessage.Parser.ParseFrom(request.Span);
-            var range = KeyRangeMessage.Parser.ParseFrom(message.Value);
-            return new DeleteRange(new KeyRange(ScanCodec.KeyOf(range.From.Memory), ScanCodec.KeyOf(range.To.Memory)))
+            var bounds = KeyRangeMessage.Parser.ParseFrom(message.Value);
+            var range = new KeyRange(ScanCodec.KeyOf(bounds.From.Memory), ScanCodec.KeyOf(bounds.To.Memory));
+            return (range == KeyRange.All ? DeleteRange.All : new DeleteRange(range)) with
             {
                 Holding = LockCodec.ReadToken(message.Holding?.ToByteArray()),
             };

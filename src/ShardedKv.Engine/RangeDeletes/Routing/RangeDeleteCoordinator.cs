@@ -13,7 +13,8 @@ namespace ShardedKv.Engine.RangeDeletes;
 /// <remarks>
 /// If the request has an id, a shard's steps get ids by their numbers, and the shard keeps each step's count and end.
 /// A retry, or a first attempt that is still running at another node, therefore follows the recorded steps. It counts
-/// the same keys, and deletes nothing once the shard's last step is recorded.
+/// the same keys, and deletes nothing once the shard's last step is recorded. The ids also depend on the range and the
+/// token. Otherwise only some shards would notice that an id was used again, after the others had deleted their keys.
 /// </remarks>
 internal sealed class RangeDeleteCoordinator(DeleteRange whole) : Coordinator
 {
@@ -97,7 +98,7 @@ internal sealed class RangeDeleteCoordinator(DeleteRange whole) : Coordinator
     private DeleteKeys Delete(ShardProgress shard, Scanned page) =>
         new(shard.RoutingKey, [.. page.Rows.Select(row => row.Key)], page.Next)
         {
-            Id = whole.Id is { } id ? RequestId.FromText($"{id}/delete/{++shard.Steps}") : null,
+            Id = whole.Id is { } id ? RequestId.FromText($"{id}/{_digest}/{++shard.Steps}") : null,
             RangeDigest = _digest,
             Holding = whole.Holding,
         };
@@ -107,9 +108,7 @@ internal sealed class RangeDeleteCoordinator(DeleteRange whole) : Coordinator
         if (_failure is not null)
         {
             return _mayHaveWritten
-                ? new OutcomeUnknown(
-                    $"the deletion did not finish in all shards; {_count} or more keys are deleted. "
-                    + "Send the request again, with a longer deadline if the range is large")
+                ? new OutcomeUnknown($"not all shards have confirmed the deletion, so some keys may remain. {Advice()}")
                 : _failure;
         }
 
@@ -117,9 +116,18 @@ internal sealed class RangeDeleteCoordinator(DeleteRange whole) : Coordinator
         {
             null => new RangeDeleted(_count) { Seen = _seen },
             var why when _count == 0 => why with { Mark = null },
-            var why => new RangePartlyDeleted(_count, why with { Mark = null }),
+            var why => new RangePartlyDeleted(
+                _count, new(why.Reason, why.Detail.Replace("nothing was done", "the other keys remain")))
+            {
+                Seen = _seen,
+            },
         };
     }
+
+    private string Advice() => _failure is Busy busy
+        ? "A shard is overloaded, or remembers too many writes with request ids. Send the request again "
+            + $"in {Math.Ceiling(busy.RetryAfter.TotalSeconds)} s"
+        : "Send the request again, with a longer deadline if the range is large";
 
     private sealed record ShardProgress(RoutingRange Range, Key RoutingKey)
     {

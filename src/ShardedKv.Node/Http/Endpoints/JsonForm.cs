@@ -1,6 +1,7 @@
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
 
 namespace ShardedKv.Node.Http.Endpoints;
@@ -19,6 +20,9 @@ internal sealed record JsonForm(
     Func<ReadOnlyMemory<byte>, ReadTier, KvRequest> Read,
     Func<KvReply, bool, ReadOnlyMemory<byte>?> Write)
 {
+    /// <summary>Released routes ignore If-Match and If-None-Match, and must go on doing so.</summary>
+    public bool RefusesConditions { get; init; }
+
     public async Task HandleAsync(Exchange exchange, RequestTarget target, KvEndpoint keys)
     {
         RequestId? id = null;
@@ -27,6 +31,12 @@ internal sealed record JsonForm(
             ?? WriteNumberHeader.Read(exchange.WriteNumber, id is not null, out number)) is { } fault)
         {
             await exchange.ProblemAsync(fault).ConfigureAwait(false);
+            return;
+        }
+
+        if (RefusesConditions && exchange.IfMatch.Count + exchange.IfNoneMatch.Count > 0)
+        {
+            await exchange.ProblemAsync(RequestProblems.ConditionNotTaken).ConfigureAwait(false);
             return;
         }
 

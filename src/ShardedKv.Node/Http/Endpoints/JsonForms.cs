@@ -28,7 +28,10 @@ internal static class JsonForms
         [Resource.DeleteRange] = new(
             "range", ProblemTypes.MalformedRange, DeleteRangeJson.TextBytesMax,
             (text, _) => DeleteRangeJson.Read(text),
-            (reply, _) => reply is RangeDeleted deleted ? DeleteRangeJson.Write(deleted) : Failure),
+            (reply, _) => reply is RangeDeleted deleted ? DeleteRangeJson.Write(deleted) : Failure)
+        {
+            RefusesConditions = true,
+        },
         [Resource.Lock] = new(
             "lock request", ProblemTypes.MalformedLock, LockJson.TextBytesMax,
             (text, _) => LockJson.Read(text),

@@ -179,7 +179,7 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
 
         var reply = await new MeteredStore(store, exchange.Memory, settings.Deadline)
             .AskAsync(holding is null ? request : request with { Holding = holding }, target.Timeout).ConfigureAwait(false);
-        if (SeenStates.With(seen, reply) is { IsEmpty: false } sees)
+        if (seen.After(reply) is { IsEmpty: false } sees)
         {
             exchange.SessionToken = sees.ToText();
         }

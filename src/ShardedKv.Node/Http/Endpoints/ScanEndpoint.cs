@@ -40,7 +40,7 @@ internal sealed class ScanEndpoint(IKvStore store, HttpSettings settings)
 
         var reply = await new MeteredStore(store, exchange.Memory, settings.Deadline)
             .AskAsync(query.Scan with { Tier = tier }, query.Timeout).ConfigureAwait(false);
-        seen = SeenStates.With(seen, reply);
+        seen = seen.After(reply);
         if (!seen.IsEmpty)
         {
             exchange.SessionToken = seen.ToText();

@@ -45,7 +45,7 @@ public sealed class OpenApiApprovalTests
 
         var note = OperationNotes.Of(swap);
 
-        Assert.Equal("`swap` changes the key and returns its previous value.", note.InList);
+        Assert.Equal("Changes the key and returns its previous value.", note.InList);
         Assert.Equal("changes the key and returns its previous value.", note.Posted);
     }
 

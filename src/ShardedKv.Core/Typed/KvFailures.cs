@@ -1,0 +1,47 @@
+using ShardedKv.Core.Objects;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv;
+
+/// <summary>Turns failure replies into exceptions.</summary>
+internal static class KvFailures
+{
+    /// <summary>Whether the store carried the request out, even if the key was absent or a condition failed.</summary>
+    public static bool IsResult(KvReply reply) =>
+        reply.Outcome is ReplyOutcome.Ok or ReplyOutcome.Absent or ReplyOutcome.ConditionFailed;
+
+    /// <param name="what">Names the request, and begins the message.</param>
+    public static KvException Of(string what, KvReply reply) => reply switch
+    {
+        OutcomeUnknown unknown => new KvOutcomeUnknownException(
+            $"{what} may or may not have been applied: {unknown.Reason}", unknown),
+        Rejected why => new KvRejectedException($"{what} was rejected: {why.Detail}", reply, why.Reason),
+        TransactionRefused { Why: var why } refused => new KvRejectedException(
+            $"{what} was rejected because of the key '{refused.Key}': {why.Detail}", reply, why.Reason),
+        RangePartlyDeleted { Why: var why } partly => new KvRejectedException(
+            $"{what} deleted {partly.Count} keys and was then rejected: {why.Detail}", reply, why.Reason),
+        Compacted compacted => new KvCompactedException(
+            $"{what} has missed changes that the store no longer keeps. Start a new watch, and read the keys again.",
+            compacted),
+        Unavailable { Reason: var why } => Unserved(what, why, reply),
+        ReadOnly { Reason: var why } => Unserved(what, why, reply),
+        Busy => Unserved(what, "the store is overloaded", reply),
+        TooStale => Unserved(what, "no replica is recent enough", reply),
+        _ => throw new InvalidOperationException($"{what} got the unexpected reply {reply}."),
+    };
+
+    /// <summary>A step of an upload or a download has failed, so the key is unchanged.</summary>
+    public static KvException Of(string what, ObjectException failure) => failure.Reply switch
+    {
+        OutcomeUnknown { Reason: var why } => Of(what, new Unavailable(why)),
+        { } reply when !IsResult(reply) => Of(what, reply),
+        _ => new KvValueException($"{what} failed: {failure.Message}", failure),
+    };
+
+    public static string Describe(KvRequest request) => request.Type.Subject is Subject.Key or Subject.Lock
+        ? $"The {request.Type.Name} request for '{request.Key}'"
+        : $"The {request.Type.Name} request";
+
+    private static KvUnavailableException Unserved(string what, string why, KvReply reply) =>
+        new($"{what} was not carried out: {why}", reply);
+}

@@ -1,0 +1,151 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv;
+
+/// <summary>
+/// One attempt of <see cref="KvUpdates.TransactAsync{T}"/>. It remembers what it reads, and keeps its writes until the
+/// callback has returned. It is thread-safe, so reads can run in parallel.
+/// </summary>
+/// <remarks>
+/// The keys that it reads and the keys that it writes count together, up to <see cref="Transaction.OperationsMax"/>.
+/// It can write values of up to 1 MiB, and <see cref="Transaction.BytesMax"/> in all.
+/// </remarks>
+public sealed class KvTransaction
+{
+    private readonly Lock _lock = new();
+    private readonly KvStore _store;
+    private readonly CancellationToken _cancellation;
+
+    /// <summary>Null stands for an absent key.</summary>
+    private readonly SortedDictionary<Key, Found?> _read = [];
+
+    private readonly SortedDictionary<Key, (ReadOnlyMemory<byte>? Value, KvWrite Request)> _written = [];
+    private bool _hasEnded;
+
+    internal KvTransaction(KvStore store, CancellationToken cancellation) =>
+        (_store, _cancellation) = (store, cancellation);
+
+    /// <summary>Reads a key. It sees this transaction's own writes, and gives the same result when repeated.</summary>
+    /// <returns>The value, or the type's default if the key is absent.</returns>
+    public async Task<T?> GetAsync<T>(string key)
+    {
+        var name = TextKeys.Of(key);
+        if (!TryRecall(name, out var bytes))
+        {
+            var found = await _store.ReadAsync(name, _cancellation).ConfigureAwait(false);
+            lock (_lock)
+            {
+                CheckOpen();
+                _read.TryAdd(name, found);
+                bytes = _read[name]?.Value;
+            }
+        }
+
+        return bytes is { } value ? _store.Options.Serializer.Decode<T>(name, value) : default;
+    }
+
+    /// <summary>Stores a value when the transaction commits.</summary>
+    /// <param name="expiresAfter">The key's time to live, or null for none.</param>
+    public void Put<T>(string key, T value, TimeSpan? expiresAfter = null)
+    {
+        var name = TextKeys.Of(key);
+        var bytes = _store.Options.Serializer.Encode(name, value);
+        Keep(bytes, new Put(name, bytes) { ExpiresAfter = expiresAfter });
+    }
+
+    /// <summary>Deletes a key when the transaction commits. The key may be absent.</summary>
+    public void Delete(string key) => Keep(null, new Delete(TextKeys.Of(key)));
+
+    /// <returns>False if something that was read has changed, and nothing was written.</returns>
+    internal async Task<bool> CommitAsync()
+    {
+        var (comparisons, writes) = End();
+
+        // A single read is already linearizable.
+        if (writes.IsEmpty && comparisons.Length <= 1)
+        {
+            return true;
+        }
+
+        var request = new Transaction(comparisons, writes, []);
+        return await _store.SendAsync(request, _cancellation).ConfigureAwait(false)
+            is TransactionDone { Conflict: null };
+    }
+
+    /// <summary>Drops the writes.</summary>
+    /// <returns>False if the reads may never have held together.</returns>
+    internal async Task<bool> AbortAsync()
+    {
+        lock (_lock)
+        {
+            _hasEnded = true;
+            _written.Clear();
+        }
+
+        try
+        {
+            return await CommitAsync().ConfigureAwait(false);
+        }
+        catch (KvException)
+        {
+            // The callback's own exception tells the caller more than this one.
+            return true;
+        }
+    }
+
+    private (ImmutableArray<Compare> Comparisons, ImmutableArray<KvRequest> Writes) End()
+    {
+        lock (_lock)
+        {
+            _hasEnded = true;
+            var comparisons = _read.Select(read =>
+                new Compare(read.Key, read.Value is { } found ? new IfRevision(found.Revision) : new IfAbsent()));
+            return ([.. comparisons], [.. _written.Values.Select(write => write.Request)]);
+        }
+    }
+
+    private bool TryRecall(Key key, out ReadOnlyMemory<byte>? value)
+    {
+        lock (_lock)
+        {
+            CheckOpen();
+            if (_written.TryGetValue(key, out var written))
+            {
+                value = written.Value;
+                return true;
+            }
+
+            var isKnown = _read.TryGetValue(key, out var found);
+            value = found?.Value;
+            return isKnown;
+        }
+    }
+
+    private void Keep(ReadOnlyMemory<byte>? value, KvWrite write)
+    {
+        lock (_lock)
+        {
+            CheckOpen();
+            _written[write.Key] = (value, write);
+        }
+    }
+
+    private void CheckOpen()
+    {
+        if (_hasEnded)
+        {
+            throw new InvalidOperationException(
+                "The transaction has ended. Use it only inside its callback, and await all of its reads there.");
+        }
+
+        if (_read.Count + _written.Count > Transaction.OperationsMax)
+        {
+            throw KvFailures.Of(
+                "The transaction",
+                new Rejected(
+                    RejectReason.BatchBounds, $"it reads and writes more than {Transaction.OperationsMax} keys"));
+        }
+    }
+}

@@ -1,0 +1,131 @@
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv;
+
+/// <summary>Reads keys, and writes only if they have not changed since.</summary>
+/// <remarks>
+/// After a conflict these methods start again, so their callbacks can run several times and should have no other
+/// effects. They throw a <see cref="KvConflictException"/> if the conflicts last until the store's deadline. Their
+/// writes are retried as <see cref="KvWrites"/> describes.
+/// </remarks>
+public static class KvUpdates
+{
+    /// <summary>Replaces the value of a key with a function of it, atomically. The key keeps its time to live.</summary>
+    /// <param name="update">
+    /// Gets the current value, or the type's default if the key is absent. If it throws, nothing is changed.
+    /// </param>
+    /// <returns>The value that was stored.</returns>
+    public static Task<T> UpdateAsync<T>(
+        this IKvStore store, string key, Func<T?, T> update, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(update);
+        var (view, name) = (KvStore.Of(store), TextKeys.Of(key));
+        return RepeatAsync(view, $"The update of '{name}'", TryAsync, cancellation);
+
+        async Task<(bool, T)> TryAsync()
+        {
+            var entry = await view.GetEntryAsync<T>(key, cancellation).ConfigureAwait(true);
+            var value = update(entry is null ? default : entry.Value);
+            var bytes = view.Options.Serializer.Encode(name, value);
+            Condition unchanged = entry is null ? new IfAbsent() : new IfRevision(entry.Revision);
+            var written = view.WriteAsync(name, bytes, unchanged, entry?.ExpiresIn, cancellation);
+            return (await written.ConfigureAwait(false) is not null, value);
+        }
+    }
+
+    /// <summary>
+    /// Deletes a key and returns its value. Of several callers, exactly one gets it. A value that is not a
+    /// <typeparamref name="T"/> stays in the store.
+    /// </summary>
+    /// <returns>The value, or the type's default if the key was absent.</returns>
+    public static Task<T?> GetAndDeleteAsync<T>(
+        this IKvStore store, string key, CancellationToken cancellation = default)
+    {
+        var (view, name) = (KvStore.Of(store), TextKeys.Of(key));
+        return RepeatAsync(view, $"The deletion of '{name}'", TryAsync, cancellation);
+
+        // The request GetAndDelete would save a round trip, but it would lose a value that cannot be converted.
+        async Task<(bool, T?)> TryAsync()
+        {
+            if (await view.GetEntryAsync<T>(key, cancellation).ConfigureAwait(false) is not { } entry)
+            {
+                return (true, default);
+            }
+
+            var deletion = new CompareAndDelete(name, new IfRevision(entry.Revision));
+            var reply = await view.SendAsync(deletion, cancellation).ConfigureAwait(false);
+            return (reply is not ConditionFailed, reply is Done ? entry.Value : default);
+        }
+    }
+
+#pragma warning disable RS0026 // As with Task.Run, the overloads differ in the type of the callback.
+    /// <summary>
+    /// Runs a serializable transaction over any keys. All of its writes are applied at one instant, at which nothing
+    /// that it has read has changed. Otherwise none of them is applied.
+    /// </summary>
+    /// <param name="body">Reads and writes through the transaction. If it throws, nothing is changed.</param>
+    public static Task TransactAsync(
+        this IKvStore store, Func<KvTransaction, Task> body, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(body);
+        return store.TransactAsync(
+            async transaction =>
+            {
+                await body(transaction).ConfigureAwait(false);
+                return true;
+            },
+            cancellation);
+    }
+
+    /// <inheritdoc cref="TransactAsync(IKvStore, Func{KvTransaction, Task}, CancellationToken)"/>
+    /// <returns>What <paramref name="body"/> returned in the attempt that was committed.</returns>
+    public static Task<T> TransactAsync<T>(
+        this IKvStore store, Func<KvTransaction, Task<T>> body, CancellationToken cancellation = default)
+    {
+        ArgumentNullException.ThrowIfNull(body);
+        var view = KvStore.Of(store);
+        return RepeatAsync(view, "The transaction", TryAsync, cancellation);
+
+        async Task<(bool, T)> TryAsync()
+        {
+            var transaction = new KvTransaction(view, cancellation);
+            T result;
+            try
+            {
+                result = await body(transaction).ConfigureAwait(false);
+            }
+            catch (Exception failure) when (failure is not (KvUnavailableException or OperationCanceledException))
+            {
+                // The body may have failed only because it saw its keys at different instants.
+                if (await transaction.AbortAsync().ConfigureAwait(false))
+                {
+                    throw;
+                }
+
+                return (false, default!);
+            }
+
+            return (await transaction.CommitAsync().ConfigureAwait(false), result);
+        }
+    }
+#pragma warning restore RS0026
+
+    private static async Task<T> RepeatAsync<T>(
+        KvStore store, string what, Func<Task<(bool IsDone, T Result)>> attempt, CancellationToken cancellation)
+    {
+        var backoff = new Backoff(store.Timeout);
+        for (var attempts = 1; ; attempts++)
+        {
+            // The caller's context is kept, because the callback may use the state of an actor or a window.
+            if (await attempt().ConfigureAwait(true) is (true, var result))
+            {
+                return result;
+            }
+
+            var pause = backoff.NextPause() ?? throw new KvConflictException(
+                $"{what} was not applied, because other writers interfered with all of its {attempts} attempts. "
+                + "Try again, or have the writers take a lock.");
+            await Task.Delay(pause, cancellation).ConfigureAwait(true);
+        }
+    }
+}

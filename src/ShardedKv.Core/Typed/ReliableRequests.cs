@@ -1,0 +1,74 @@
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv;
+
+/// <summary>Sends a request until it has a result or its time is over. A write is applied at most once.</summary>
+internal static class ReliableRequests
+{
+    /// <summary>One for the process, because the typed methods have no object of their own to keep it in.</summary>
+    private static readonly WriteNumbers Numbers = new(TimeProvider.System);
+
+    /// <returns>A reply for which <see cref="KvFailures.IsResult"/> holds.</returns>
+    /// <exception cref="KvException">The request failed.</exception>
+    public static async Task<KvReply> SendAsync(this KvStore store, KvRequest request, CancellationToken cancellation)
+    {
+        cancellation.ThrowIfCancellationRequested();
+        var reply = await (request is KvWrite write
+            ? WriteAsync(store, write, cancellation).WaitAsync(cancellation)
+            : RetryAsync(store, request, cancellation)).ConfigureAwait(false);
+        if (KvFailures.IsResult(reply))
+        {
+            return reply;
+        }
+
+        cancellation.ThrowIfCancellationRequested();
+        throw KvFailures.Of(KvFailures.Describe(request), reply);
+    }
+
+    private static async Task<KvReply> WriteAsync(KvStore store, KvWrite write, CancellationToken cancellation)
+    {
+        using var taken = Numbers.Take();
+        var identified = write with { Id = new RequestId(Guid.NewGuid()), Number = taken.Number };
+        var reply = await RetryAsync(store, identified, cancellation).ConfigureAwait(false);
+        taken.IsAnswered = reply is not OutcomeUnknown;
+
+        // A cluster with nodes of the first release has no request ids.
+        return reply is Rejected { Reason: RejectReason.FeatureLevel }
+            ? await RetryAsync(store, write, cancellation).ConfigureAwait(false)
+            : reply;
+    }
+
+    /// <remarks>A cancelled write still awaits the answer to its attempt, though its caller does not. Otherwise each
+    /// cancellation would leave a number unanswered, and so use up a session in the shards.</remarks>
+    private static async Task<KvReply> RetryAsync(KvStore store, KvRequest request, CancellationToken cancellation)
+    {
+        var (backoff, deadline) = (new Backoff(store.Timeout), store.Timeout);
+        OutcomeUnknown? unknown = null;
+        while (true)
+        {
+            var reply = await store.AskAsync(request, deadline, request.IsWrite ? default : cancellation)
+                .ConfigureAwait(false);
+            if (KvFailures.IsResult(reply))
+            {
+                return reply;
+            }
+
+            // A failure of this attempt says nothing about an earlier one.
+            unknown = reply as OutcomeUnknown ?? unknown;
+            if (!reply.MaySendAgain || reply is ReadOnly
+                || backoff.NextPause((reply as Busy)?.RetryAfter ?? default) is not { } pause)
+            {
+                return unknown ?? reply;
+            }
+
+            await Task.Delay(pause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            if (cancellation.IsCancellationRequested)
+            {
+                return unknown ?? reply;
+            }
+
+            deadline = backoff.Left;
+        }
+    }
+}

@@ -1,0 +1,100 @@
+using System.Runtime.InteropServices;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv;
+
+/// <summary>Reads and writes the bytes of a value, whether it is small or stored in parts.</summary>
+internal static class StoredValues
+{
+    /// <returns>Null if the key is absent.</returns>
+    public static async Task<Found?> ReadAsync(this KvStore store, Key key, CancellationToken cancellation)
+    {
+        if (store.Options.Fence is not null)
+        {
+            // This shuts out earlier holders. A get with the token would too, but it cannot return long values or TTLs.
+            var fenced = new Transaction([new Compare(key, new IfPresent())], [], []);
+            await store.SendAsync(fenced, cancellation).ConfigureAwait(false);
+            store = new KvStore(store.Whole, store.Options with { Fence = null });
+        }
+
+        return await store.SendAsync(new Get(key), cancellation).ConfigureAwait(false) is Found found
+            ? found with { Value = await store.ContentOfAsync(key, found.Value, cancellation).ConfigureAwait(false) }
+            : null;
+    }
+
+    /// <param name="value">What a get, a scan or a watch returned.</param>
+    public static async ValueTask<ReadOnlyMemory<byte>> ContentOfAsync(
+        this KvStore store, Key key, ReadOnlyMemory<byte> value, CancellationToken cancellation)
+    {
+        if (ObjectHead.Of(value) is not { } head)
+        {
+            return value;
+        }
+
+        var content = new byte[CheckedLength(key, head.Length)];
+        try
+        {
+            using var stream = KvStoreObjects.OpenWith(new ObjectRequests(store.Whole, store.Timeout), value);
+            await stream.ReadExactlyAsync(content, cancellation).ConfigureAwait(false);
+            return content;
+        }
+        catch (ObjectException failure)
+        {
+            throw KvFailures.Of($"The read of the large value of '{key}'", failure);
+        }
+    }
+
+    /// <returns>The new revision, or null if the condition did not hold.</returns>
+    public static async Task<Revision?> WriteAsync(
+        this KvStore store,
+        Key key,
+        ReadOnlyMemory<byte> value,
+        Condition? condition,
+        TimeSpan? expiresAfter,
+        CancellationToken cancellation)
+    {
+        if (CheckedLength(key, value.Length) <= StoreLimits.ValueBytesCeiling)
+        {
+            KvWrite write = condition is null
+                ? new Put(key, value) { ExpiresAfter = expiresAfter }
+                : new CompareAndSet(key, condition, value) { ExpiresAfter = expiresAfter };
+            try
+            {
+                return (await store.SendAsync(write, cancellation).ConfigureAwait(false) as Done)?.Revision;
+            }
+            catch (KvRejectedException refusal)
+                when (refusal.Reason == RejectReason.ValueBounds && value.Length > KvStoreObjects.PartBytes)
+            {
+                // The cluster has a lower limit than the default, so this value needs parts too.
+            }
+        }
+
+        var options = new ObjectPut { Condition = condition, ExpiresAfter = expiresAfter, Timeout = store.Timeout };
+        return await UploadAsync(store, key, value, options, cancellation).ConfigureAwait(false);
+    }
+
+    private static async Task<Revision?> UploadAsync(
+        KvStore store, Key key, ReadOnlyMemory<byte> value, ObjectPut options, CancellationToken cancellation)
+    {
+        var what = $"The write of the large value of '{key}'";
+        var bytes = MemoryMarshal.TryGetArray(value, out var segment) ? segment : new(value.ToArray());
+        using var content = new MemoryStream(bytes.Array!, bytes.Offset, bytes.Count, writable: false);
+        try
+        {
+            var reply = await store.PutObjectAsync(key, content, options, cancellation).ConfigureAwait(false);
+            return KvFailures.IsResult(reply) ? (reply as Done)?.Revision : throw KvFailures.Of(what, reply);
+        }
+        catch (ObjectException failure)
+        {
+            throw KvFailures.Of(what, failure);
+        }
+    }
+
+    private static int CheckedLength(Key key, long length) => length <= KvStore.ValueBytesMax
+        ? (int)length
+        : throw new KvValueException(
+            $"The value of '{key}' has {length} bytes, and the typed methods take at most {KvStore.ValueBytesMax}. "
+            + "Stream it with PutObjectAsync and OpenObjectAsync.");
+}

@@ -1,0 +1,26 @@
+using System.Text;
+using ShardedKv.Core.Keys;
+
+namespace ShardedKv;
+
+/// <summary>Converts between strings and keys.</summary>
+internal static class TextKeys
+{
+    /// <summary>It throws for half of a surrogate pair. Replacing it would give two strings the same key.</summary>
+    public static readonly UTF8Encoding Strict = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    public static Key Of(string key)
+    {
+        ArgumentException.ThrowIfNullOrEmpty(key);
+        return Key.Of(Strict.GetBytes(key));
+    }
+
+    public static KeyRange RangeOf(string prefix)
+    {
+        ArgumentNullException.ThrowIfNull(prefix);
+        return prefix.Length == 0 ? KeyRange.All : KeyRange.Prefix(Of(prefix));
+    }
+
+    /// <summary>Bytes that are not UTF-8 become U+FFFD, so that one binary key does not end a whole listing.</summary>
+    public static string TextOf(Key key) => Encoding.UTF8.GetString(key.Span);
+}

@@ -1,0 +1,102 @@
+using Microsoft.Extensions.Configuration;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Extensions.Configuration;
+
+/// <summary>Reads all settings again whenever one of them changes, until it is disposed.</summary>
+internal sealed class KvConfigurationProvider(KvConfigurationSource source) : ConfigurationProvider, IDisposable
+{
+    private static readonly TimeSpan OptionalWaitMax = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+
+    private readonly CancellationTokenSource _disposed = new();
+    private readonly TaskCompletionSource _loaded = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private int _hasStarted;
+
+    /// <summary>Later calls have nothing to do, because the settings are kept current.</summary>
+    public override void Load()
+    {
+        if (Interlocked.Exchange(ref _hasStarted, 1) == 1)
+        {
+            return;
+        }
+
+        _ = Task.Run(() => RunAsync(_disposed.Token));
+        if (source.IsOptional)
+        {
+            _loaded.Task.Wait(OptionalWaitMax);
+        }
+        else
+        {
+            _loaded.Task.GetAwaiter().GetResult();
+        }
+    }
+
+    public void Dispose() => _disposed.Cancel();
+
+    private async Task RunAsync(CancellationToken cancellation)
+    {
+        while (!cancellation.IsCancellationRequested)
+        {
+            try
+            {
+                await FollowAsync(cancellation).ConfigureAwait(false);
+            }
+            catch (Exception failure)
+            {
+                if (!source.IsOptional && _loaded.TrySetException(failure))
+                {
+                    return;
+                }
+
+                if (!cancellation.IsCancellationRequested)
+                {
+                    Report(failure);
+                }
+
+                await Task.Delay(RetryPause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+        }
+    }
+
+    /// <summary>The watch starts before the first read, so no change is missed.</summary>
+    private async Task FollowAsync(CancellationToken cancellation)
+    {
+        var watch = new Watch(KeyRange.All);
+        while (true)
+        {
+            var news = (Watched)await source.Store.SendAsync(watch, cancellation).ConfigureAwait(false);
+            if (watch.From is null || !news.Changes.IsEmpty)
+            {
+                Replace(await StoredSettings.ReadAsync(source.Store, cancellation).ConfigureAwait(false));
+            }
+
+            watch = watch with { From = news.Next };
+        }
+    }
+
+    private void Replace(Dictionary<string, string?> settings)
+    {
+        var isSame = settings.Count == Data.Count
+            && settings.All(setting => Data.TryGetValue(setting.Key, out var old) && old == setting.Value);
+        Data = settings;
+        _loaded.TrySetResult();
+        if (!isSame)
+        {
+            OnReload();
+        }
+    }
+
+    private void Report(Exception failure)
+    {
+        try
+        {
+            source.OnError?.Invoke(failure);
+        }
+        catch (Exception)
+        {
+            // Nobody is left to tell, and a failing handler must not end the reloads.
+        }
+    }
+}

@@ -1,0 +1,74 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using System.Diagnostics.Metrics;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
+using ShardedKv.Core.Requests;
+using ShardedKv.Testing.Servers;
+
+namespace ShardedKv.Client.Tests;
+
+/// <summary>The client in an application: injection, its health check and its telemetry.</summary>
+public sealed class ClientServicesTests
+{
+    [Fact]
+    public async Task The_injected_client_works_and_its_health_follows_the_store()
+    {
+        await using var node = await StoreInProcess.StartAsync(shards: 4);
+        var services = new ServiceCollection().AddLogging().AddShardedKvClient(new KvClientOptions([node.Address]));
+        services.AddHealthChecks().AddShardedKvClientCheck(HealthStatus.Degraded);
+        await using var provider = services.BuildServiceProvider();
+        var health = provider.GetRequiredService<HealthCheckService>();
+
+        await provider.GetRequiredService<KvStore>().PutAsync("k", "v");
+
+        Assert.Equal("v@v1", node.Text("k"));
+        Assert.Same(provider.GetRequiredService<KvClient>(), provider.GetRequiredService<IKvStore>());
+        Assert.Equal(HealthStatus.Healthy, (await health.CheckHealthAsync()).Status);
+        node.Instead = _ => new Unavailable("no leader");
+        Assert.Equal(HealthStatus.Degraded, (await health.CheckHealthAsync()).Status);
+    }
+
+    [Fact]
+    public async Task Each_request_has_a_span_and_a_duration_without_its_key()
+    {
+        await using var node = await StoreInProcess.StartAsync(shards: 1);
+        using var client = new KvClient(new KvClientOptions([node.Address]));
+        using var parent = new Activity("test").Start();
+        var (spans, durations) = (new ConcurrentQueue<string>(), new ConcurrentQueue<string>());
+        using var tracing = new ActivityListener
+        {
+            ShouldListenTo = source => source.Name == "ShardedKv.Client",
+            Sample = (ref options) =>
+                options.TraceId == parent.TraceId ? ActivitySamplingResult.AllData : ActivitySamplingResult.None,
+            ActivityStopped = span => spans.Enqueue($"{span.Status} {Text(span.TagObjects)}"),
+        };
+        ActivitySource.AddActivityListener(tracing);
+        using var metering = new MeterListener { InstrumentPublished = Listen };
+        metering.SetMeasurementEventCallback<double>((_, _, tags, _) =>
+        {
+            if (Activity.Current?.TraceId == parent.TraceId)
+            {
+                durations.Enqueue(Text(tags.ToArray()));
+            }
+        });
+        metering.Start();
+
+        await client.PutAsync("secret", "text");
+        await Assert.ThrowsAsync<KvRejectedException>(() => client.IncrementAsync("secret"));
+
+        Assert.Equal(["Unset shardedkv put", "Error shardedkv increment Rejected"], spans);
+        Assert.Equal(["shardedkv put", "shardedkv increment Rejected"], durations);
+
+        static string Text(IEnumerable<KeyValuePair<string, object?>> tags) =>
+            string.Join(' ', tags.Select(tag => tag.Value));
+
+        static void Listen(Instrument instrument, MeterListener listener)
+        {
+            if (instrument is { Meter.Name: "ShardedKv.Client", Name: "db.client.operation.duration" })
+            {
+                listener.EnableMeasurementEvents(instrument);
+            }
+        }
+    }
+}

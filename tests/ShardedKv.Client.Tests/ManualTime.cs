@@ -1,0 +1,18 @@
+namespace ShardedKv.Client.Tests;
+
+/// <summary>A clock that only the test moves.</summary>
+internal sealed class ManualTime : TimeProvider
+{
+    private long _passed;
+
+    /// <summary>How far the time of day is ahead of the time that has passed.</summary>
+    public TimeSpan Skew { get; set; }
+
+    public override long TimestampFrequency => TimeSpan.TicksPerSecond;
+
+    public override long GetTimestamp() => Interlocked.Read(ref _passed);
+
+    public override DateTimeOffset GetUtcNow() => DateTimeOffset.UnixEpoch.AddTicks(GetTimestamp()) + Skew;
+
+    public void Add(TimeSpan time) => Interlocked.Add(ref _passed, time.Ticks);
+}
