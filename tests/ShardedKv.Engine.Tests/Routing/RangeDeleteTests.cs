@@ -5,6 +5,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.RangeDeletes;
 using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Tests.Routing;
@@ -142,9 +143,11 @@ public sealed class RangeDeleteTests
     [Fact]
     public void A_shard_that_remembers_too_many_values_is_named_as_the_cause()
     {
-        for (var job = 0; job < 16; job++)
+        _bench = new BankBench(shards: 2);
+        var shards = GroupUnderTest.Configuration(1, 2);
+        var jobs = Enumerable.Range(0, 100).Select(job => Key.FromText($"job/{job}"));
+        foreach (var (job, key) in jobs.GroupBy(key => shards.Find(key.RoutingKey)).First().Take(16).Index())
         {
-            var key = Key.FromText($"{{jobs}}{job}");
             _bench.Do(new Put(key, new byte[1 << 20]));
             Assert.IsType<Replaced>(_bench.Do(new GetAndDelete(key) { Id = RequestId.FromText($"{job}") }));
         }

@@ -56,13 +56,16 @@ public sealed class TransactionRetryTests
         _bench.Do(Order with { Id = null });
         _bench.Settle();
         _bench.IsDelayed = _ => true;
+
+        // Without an older write in flight, the session's low-water mark would refuse a late prepare by itself.
+        _bench.Ask("older", new Delete(Keys[0]));
         _bench.Ask("late", Order, deadline: Short);
         _bench.Run(milliseconds: 60);
 
         var second = isLate ? StepKind.Prepare : StepKind.Resolve;
-        _bench.IsDelayed = request => request is TransactionStep step && step.Kind == second;
+        _bench.IsDelayed = request => request is not TransactionStep step || step.Kind == second;
         _bench.Settle();
-        _bench.IsDelayed = _ => false;
+        _bench.IsDelayed = request => request is Delete;
         _bench.Settle();
 
         Assert.Equal(0, _bench.LockedKeys);
