@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
@@ -58,4 +59,15 @@ public sealed record Batch(ImmutableArray<KvRequest> Operations) : KvWrite(Opera
         this with { Key = prefix.Add(Key), Operations = WithPrefix(Operations, prefix) };
 
     internal override IEnumerable<KvRequest> Parts => Operations.IsDefault ? [] : Operations;
+
+    /// <summary>Compares by content.</summary>
+    public bool Equals(Batch? other) =>
+        other is not null && base.Equals(other) && MessageContent.Same(Operations, other.Operations);
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Operations.AsSpan().Length);
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) => MessageContent.Print(
+        builder, base.PrintMembers(builder), (nameof(Operations), MessageContent.TextOf(Operations)));
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 
 namespace ShardedKv.Core.Requests;
 
@@ -14,7 +15,7 @@ public sealed record BatchDone(ImmutableArray<KvReply> Replies) : KvReply
 
     public override int GetHashCode() => Replies.Length;
 
-    // Values are compared by their bytes, as those of a Replaced are: a Found alone leaves that to its reader.
+    // The time that a found key has left is not compared, because a repeated reply may not have it.
     internal static IEqualityComparer<KvReply> Same { get; } = EqualityComparer<KvReply>.Create((left, right) => (left, right) switch
     {
         (Found one, Found other) => one.Revision == other.Revision && one.Value.Span.SequenceEqual(other.Value.Span),
@@ -22,4 +23,8 @@ public sealed record BatchDone(ImmutableArray<KvReply> Replies) : KvReply
     });
 
     internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) =>
+        MessageContent.Print(builder, hasMembers: false, (nameof(Replies), MessageContent.TextOf(Replies)));
 }

@@ -1,3 +1,5 @@
+using System.Text;
+
 namespace ShardedKv.Core.Requests;
 
 /// <summary>
@@ -19,7 +21,19 @@ public abstract record Condition
 public sealed record IfRevision(Revision Revision) : Condition;
 
 /// <summary>Holds if the key exists and its value consists of exactly these bytes.</summary>
-public sealed record IfValue(ReadOnlyMemory<byte> Value) : Condition;
+public sealed record IfValue(ReadOnlyMemory<byte> Value) : Condition
+{
+    /// <summary>Compares by the bytes of the value.</summary>
+    public bool Equals(IfValue? other) =>
+        other is not null && MessageContent.Same(Value, other.Value);
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(Value.Length);
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) =>
+        MessageContent.Print(builder, hasMembers: false, (nameof(Value), Value));
+}
 
 /// <summary>Holds if the key does not exist.</summary>
 public sealed record IfAbsent : Condition;

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
@@ -62,4 +63,15 @@ public sealed record GetMany(ImmutableArray<Key> Keys) : KvRequest(Keys.IsDefaul
 
     internal override long CollectedBytesMax =>
         Math.Min(ReadBytesMax, (long)Keys.AsSpan().Length * StoreLimits.ValueBytesCeiling);
+
+    /// <summary>Compares by content.</summary>
+    public bool Equals(GetMany? other) =>
+        other is not null && base.Equals(other) && MessageContent.Same(Keys, other.Keys) && Tier == other.Tier;
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Keys.AsSpan().Length);
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) => MessageContent.Print(
+        builder, base.PrintMembers(builder), (nameof(Keys), MessageContent.TextOf(Keys)), (nameof(Tier), Tier));
 }

@@ -1,3 +1,4 @@
+using System.Text;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
@@ -92,6 +93,9 @@ public abstract record KvReply : GroupReply
         MarkOf(shard, revision) is var mark && (mark is not null || time is not null) ? this with { Mark = mark, ShardTime = time } : this;
 
     internal abstract ReplyOutcome Outcome { get; }
+
+    /// <summary>Prints nothing, so that a reply shows only the members of its own type.</summary>
+    protected override bool PrintMembers(StringBuilder builder) => false;
 }
 
 /// <summary>The write was applied.</summary>
@@ -125,6 +129,22 @@ public sealed record Found(ReadOnlyMemory<byte> Value, Revision Revision) : KvRe
     public override bool MaySendAgain => false;
 
     internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
+
+    /// <summary>Compares by content, including the bytes of the value.</summary>
+    public bool Equals(Found? other) =>
+        other is not null && MessageContent.Same(Value, other.Value) && Revision == other.Revision
+        && ExpiresIn == other.ExpiresIn;
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(Revision, Value.Length);
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) => MessageContent.Print(
+        builder,
+        hasMembers: false,
+        (nameof(Value), Value),
+        (nameof(Revision), Revision),
+        (nameof(ExpiresIn), ExpiresIn));
 }
 
 /// <summary>
@@ -150,6 +170,10 @@ public sealed record Replaced(Revision Revision, ReadOnlyMemory<byte> Previous) 
     public override int GetHashCode() => HashCode.Combine(Revision, Previous.Length);
 
     internal override ReplyOutcome Outcome => ReplyOutcome.Ok;
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) =>
+        MessageContent.Print(builder, hasMembers: false, (nameof(Revision), Revision), (nameof(Previous), Previous));
 }
 
 /// <summary>The <see cref="Increment"/> was applied.</summary>
@@ -193,6 +217,9 @@ public sealed record PresentValue(Revision Revision, ReadOnlyMemory<byte>? Value
         && Value.GetValueOrDefault().Span.SequenceEqual(other.Value.GetValueOrDefault().Span);
 
     public override int GetHashCode() => HashCode.Combine(Revision, Value.GetValueOrDefault().Length);
+
+    private bool PrintMembers(StringBuilder builder) =>
+        MessageContent.Print(builder, hasMembers: false, (nameof(Revision), Revision), (nameof(Value), Value));
 }
 
 /// <summary>A part of a restore was judged.</summary>

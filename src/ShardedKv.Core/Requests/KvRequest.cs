@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Sessions;
@@ -110,6 +111,13 @@ public abstract record KvRequest
     private protected static ImmutableArray<T> WithPrefix<T>(ImmutableArray<T> parts, KeyPrefix prefix)
         where T : KvRequest =>
         parts.IsDefault ? parts : [.. parts.Select(part => (T)part?.WithPrefix(prefix)!)];
+
+    /// <summary>Prints the members that are set.</summary>
+    protected virtual bool PrintMembers(StringBuilder builder) => MessageContent.Print(
+        builder,
+        hasMembers: false,
+        (nameof(Key), Type.Subject is Subject.Key or Subject.Lock or Subject.Shard ? Key : null),
+        (nameof(Holding), Holding));
 }
 
 /// <summary>Reads one key. The reply is <see cref="Found"/> or <see cref="NotFound"/>.</summary>
@@ -178,6 +186,10 @@ public abstract record KvWrite : KvRequest
         var write = (KvWrite)Type.Create!(Key, Operands with { Value = value });
         return write with { Id = Id, Number = Number, Holding = Holding };
     }
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) =>
+        MessageContent.Print(builder, base.PrintMembers(builder), (nameof(Id), Id));
 }
 
 /// <summary>
@@ -203,6 +215,18 @@ public sealed record Put(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key)
     internal override RequestType Type => RequestTypes.Put;
 
     internal override Operands Operands => new(Value, ExpiresAfter: ExpiresAfter);
+
+    /// <summary>Compares by content, including the bytes of the value.</summary>
+    public bool Equals(Put? other) =>
+        other is not null && base.Equals(other) && MessageContent.Same(Value, other.Value)
+        && ExpiresAfter == other.ExpiresAfter;
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Value.Length);
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) => MessageContent.Print(
+        builder, base.PrintMembers(builder), (nameof(Value), Value), (nameof(ExpiresAfter), ExpiresAfter));
 }
 
 /// <summary>Appends bytes to the value of a key. The reply is <see cref="Done"/>.</summary>
@@ -216,6 +240,17 @@ public sealed record Append(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key)
     internal override RequestType Type => RequestTypes.Append;
 
     internal override Operands Operands => new(Value);
+
+    /// <summary>Compares by content, including the bytes of the value.</summary>
+    public bool Equals(Append? other) =>
+        other is not null && base.Equals(other) && MessageContent.Same(Value, other.Value);
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Value.Length);
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) =>
+        MessageContent.Print(builder, base.PrintMembers(builder), (nameof(Value), Value));
 }
 
 /// <summary>
@@ -230,6 +265,22 @@ public sealed record CompareAndSet(Key Key, Condition Condition, ReadOnlyMemory<
     internal override RequestType Type => RequestTypes.CompareAndSet;
 
     internal override Operands Operands => new(Value, Condition, ExpiresAfter);
+
+    /// <summary>Compares by content, including the bytes of the value.</summary>
+    public bool Equals(CompareAndSet? other) =>
+        other is not null && base.Equals(other) && MessageContent.Same(Value, other.Value)
+        && Condition == other.Condition && ExpiresAfter == other.ExpiresAfter;
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Value.Length);
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) => MessageContent.Print(
+        builder,
+        base.PrintMembers(builder),
+        (nameof(Condition), Condition),
+        (nameof(Value), Value),
+        (nameof(ExpiresAfter), ExpiresAfter));
 }
 
 /// <summary>
@@ -246,6 +297,17 @@ public sealed record PutHash(Key Key, ReadOnlyMemory<byte> Value) : KvWrite(Key)
     internal override RequestType Type => RequestTypes.PutHash;
 
     internal override Operands Operands => new(Value);
+
+    /// <summary>Compares by content, including the bytes of the value.</summary>
+    public bool Equals(PutHash? other) =>
+        other is not null && base.Equals(other) && MessageContent.Same(Value, other.Value);
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Value.Length);
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) =>
+        MessageContent.Print(builder, base.PrintMembers(builder), (nameof(Value), Value));
 }
 
 /// <summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 
 namespace ShardedKv.Core.Requests;
 
@@ -28,4 +29,8 @@ public sealed record ManyAnswered(ImmutableArray<KvReply> Replies) : KvReply
     /// <summary>That of the first key for which the request was not carried out.</summary>
     internal override ReplyOutcome Outcome => Replies.Select(reply => reply.Outcome)
         .FirstOrDefault(outcome => outcome is not (ReplyOutcome.Ok or ReplyOutcome.Absent), ReplyOutcome.Ok);
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) =>
+        MessageContent.Print(builder, hasMembers: false, (nameof(Replies), MessageContent.TextOf(Replies)));
 }

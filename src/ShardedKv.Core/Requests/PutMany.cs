@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
@@ -38,4 +39,15 @@ public sealed record PutMany(ImmutableArray<Put> Puts) : KvWrite(Puts.IsDefaultO
         this with { Key = prefix.Add(Key), Puts = WithPrefix(Puts, prefix) };
 
     internal override IEnumerable<KvRequest> Parts => Puts.IsDefault ? [] : Puts;
+
+    /// <summary>Compares by content.</summary>
+    public bool Equals(PutMany? other) =>
+        other is not null && base.Equals(other) && MessageContent.Same(Puts, other.Puts);
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Puts.AsSpan().Length);
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) =>
+        MessageContent.Print(builder, base.PrintMembers(builder), (nameof(Puts), MessageContent.TextOf(Puts)));
 }

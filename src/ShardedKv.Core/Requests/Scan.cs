@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
@@ -142,6 +143,14 @@ public sealed record Scanned(ImmutableArray<ScannedRow> Rows, long Count, Key? N
         Rows = [.. Rows.Select(row => row with { Key = prefix.Remove(row.Key) })],
         Next = prefix.Remove(Next),
     };
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) => MessageContent.Print(
+        builder,
+        hasMembers: false,
+        (nameof(Rows), MessageContent.TextOf(Rows)),
+        (nameof(Count), Count),
+        (nameof(Next), Next));
 }
 
 /// <summary>One key in a <see cref="Scanned"/> page.</summary>
@@ -162,4 +171,12 @@ public readonly record struct ScannedRow(Key Key, Revision Revision, ReadOnlyMem
     public bool Equals(ScannedRow other) => Key == other.Key && Revision == other.Revision && Value.Span.SequenceEqual(other.Value.Span);
 
     public override int GetHashCode() => HashCode.Combine(Key, Revision, Value.Length);
+
+    private bool PrintMembers(StringBuilder builder) => MessageContent.Print(
+        builder,
+        hasMembers: false,
+        (nameof(Key), Key),
+        (nameof(Revision), Revision),
+        (nameof(Value), Value),
+        (nameof(ExpiresIn), ExpiresIn));
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
@@ -86,6 +87,22 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
 
     internal override long OtherBytes => PayloadSize.OfItems(
         If, static compare => compare.Key.Memory.Length + new Operands(Condition: compare.Condition).ComparedBytes);
+
+    /// <summary>Compares by content.</summary>
+    public bool Equals(Transaction? other) =>
+        other is not null && base.Equals(other) && MessageContent.Same(If, other.If)
+        && MessageContent.Same(Then, other.Then) && MessageContent.Same(Else, other.Else);
+
+    /// <inheritdoc />
+    public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Then.AsSpan().Length);
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) => MessageContent.Print(
+        builder,
+        base.PrintMembers(builder),
+        (nameof(If), MessageContent.TextOf(If)),
+        (nameof(Then), MessageContent.TextOf(Then)),
+        (nameof(Else), MessageContent.TextOf(Else)));
 }
 
 /// <summary>A condition on one key, for the <see cref="Transaction.If"/> list of a transaction.</summary>
@@ -118,6 +135,10 @@ public sealed record TransactionDone(Key? Conflict, ImmutableArray<KvReply> Repl
     internal override ReplyOutcome Outcome => Conflict is null ? ReplyOutcome.Ok : ReplyOutcome.ConditionFailed;
 
     internal override KvReply WithoutPrefix(KeyPrefix prefix) => this with { Conflict = prefix.Remove(Conflict) };
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) => MessageContent.Print(
+        builder, hasMembers: false, (nameof(Conflict), Conflict), (nameof(Replies), MessageContent.TextOf(Replies)));
 }
 
 /// <summary>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Text;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Core.Requests;
@@ -93,6 +94,10 @@ public sealed record Watched(ImmutableArray<KeyChange> Changes, SessionToken Nex
 
     internal override KvReply WithoutPrefix(KeyPrefix prefix) =>
         this with { Changes = [.. Changes.Select(change => change with { Key = prefix.Remove(change.Key) })] };
+
+    /// <inheritdoc />
+    protected override bool PrintMembers(StringBuilder builder) => MessageContent.Print(
+        builder, hasMembers: false, (nameof(Changes), MessageContent.TextOf(Changes)), (nameof(Next), Next));
 }
 
 /// <summary>One change that a <see cref="Watch"/> reports: a key was written, was deleted or expired.</summary>
@@ -121,6 +126,9 @@ public readonly record struct KeyChange(ChangeKind Kind, Key Key, ReadOnlyMemory
         && Value.GetValueOrDefault().Span.SequenceEqual(other.Value.GetValueOrDefault().Span);
 
     public override int GetHashCode() => HashCode.Combine(Kind, Key, At);
+
+    private bool PrintMembers(StringBuilder builder) => MessageContent.Print(
+        builder, hasMembers: false, (nameof(Kind), Kind), (nameof(Key), Key), (nameof(Value), Value), (nameof(At), At));
 }
 
 /// <summary>What happened to a watched key.</summary>

@@ -55,7 +55,9 @@ internal sealed class ManyKeysClient(World world, SimulatedRegion region, int nu
     {
         var call = new ClientCall(new Call(number, whole, 0, world.Time.Now), reply => Answered(whole, calls, reply, before, again, told))
         {
-            Puts = whole.IsWrite ? calls.ToDictionary(put => put.Request) : null,
+            Puts = whole.IsWrite
+                ? calls.ToDictionary<Call, KvRequest>(put => put.Request, ReferenceEqualityComparer.Instance)
+                : null,
         };
         by.Accept(call, world.Scenario.Load.Deadline);
     }
