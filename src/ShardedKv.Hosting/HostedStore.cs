@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
 using ShardedKv.Actors;
 using ShardedKv.Core.Requests;
 
@@ -25,7 +27,9 @@ internal sealed class HostedStore(IServiceProvider services) : IKvStore, IHasDea
                 + "call WithShardedKv or WithShardedKvClient in AddAkka");
         }
 
-        _store = system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(system).Store : ShardedKvExtension.Get(system).Store;
+        _store = system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(system).Store
+            : system.HasExtension<ShardedKvExtension>() ? ShardedKvExtension.Get(system).Store
+            : new ActorStore(services.GetRequiredService<IReadOnlyActorRegistry>().Get<ShardedKvRegion>());
         var left = deadline - Stopwatch.GetElapsedTime(began);
         return await _store.AskAsync(request, left <= TimeSpan.Zero ? TimeSpan.FromMilliseconds(1) : left, cancellation).ConfigureAwait(false);
     }

@@ -15,6 +15,38 @@ public static class ShardedKvHosting
     private const string StopTimeout = "akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout";
 
     /// <summary>
+    /// Adds an actor system that runs a node of the store, and makes the store injectable. It combines <c>AddAkka</c>,
+    /// <see cref="WithShardedKv(AkkaConfigurationBuilder,ShardedKvOptions)"/> and <see cref="AddShardedKvStore"/>.
+    /// </summary>
+    /// <remarks>
+    /// <c>WithShardedKv</c> cannot register services by itself, because Akka.Hosting calls it only after the service
+    /// provider has been built.
+    /// </remarks>
+    /// <param name="actorSystemName">The name of the actor system, which must be the same on all nodes.</param>
+    /// <param name="configure">Sets the node's options. Without any, the node forms a cluster by itself.</param>
+    /// <param name="configureAkka">Adds your own actors and settings. They can use the store's region actor.</param>
+    /// <exception cref="InvalidOperationException"><c>AddAkka</c> has been called already.</exception>
+    public static IServiceCollection AddShardedKv(
+        this IServiceCollection services,
+        string actorSystemName,
+        Action<ShardedKvOptions>? configure = null,
+        Action<AkkaConfigurationBuilder>? configureAkka = null)
+    {
+        if (services.Any(service => service.ServiceType == typeof(AkkaConfigurationBuilder)))
+        {
+            throw new InvalidOperationException(
+                "This application has an actor system already. Call WithShardedKv in its AddAkka, and then "
+                + "AddShardedKvStore, instead of AddShardedKv.");
+        }
+
+        return services.AddShardedKvStore().AddAkka(actorSystemName, akka =>
+        {
+            akka.WithShardedKv(options => configure?.Invoke(options));
+            configureAkka?.Invoke(akka);
+        });
+    }
+
+    /// <summary>
     /// Registers an <see cref="IKvStore"/>, a <see cref="KvStore"/> and an <see cref="IClusterOperator"/> for
     /// dependency injection. Call it in addition to
     /// <see cref="WithShardedKv(AkkaConfigurationBuilder,ShardedKvOptions)"/> or <see cref="WithShardedKvClient"/>.

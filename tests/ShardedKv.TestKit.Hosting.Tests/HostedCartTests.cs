@@ -1,5 +1,8 @@
 using Akka.Actor;
 using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using ShardedKv;
 using ShardedKv.Hosting;
 using ShardedKv.TestKit;
 
@@ -19,6 +22,17 @@ public sealed class HostedCartTests : Akka.Hosting.TestKit.TestKit
 
         Assert.Equal("book\n", await cart.Ask<string>(new ListItems()));
     }
+
+    [Fact]
+    public async Task The_injected_store_is_the_registered_one()
+    {
+        await Host.Services.GetRequiredService<KvStore>().PutAsync("greeting", "hello");
+
+        Assert.Equal("hello", await _store.GetAsync<string>("greeting"));
+    }
+
+    protected override void ConfigureServices(HostBuilderContext context, IServiceCollection services) =>
+        services.AddShardedKvStore();
 
     protected override void ConfigureAkka(AkkaConfigurationBuilder builder, IServiceProvider provider) => builder
         .WithActors((system, registry) => registry.Register<ShardedKvRegion>(_store.ActorIn(system)))
