@@ -87,6 +87,10 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             case RegionRequest request:
                 Accept(request.Request, request.Deadline, new RegionClient(Sender, request.Door, Stopwatch.GetTimestamp()));
                 break;
+            case TaggedRequest tagged:
+                var client = new RegionClient(Sender, RequestDoor.Actor, Stopwatch.GetTimestamp()) { Tag = tagged.Tag };
+                Accept(tagged.Request, tagged.Deadline ?? _settings.Deadline, client);
+                break;
             case RegionAsk ask:
                 Accept(ask.Request, ask.Deadline, new RegionClient(ActorRefs.Nobody, ask.Door, Stopwatch.GetTimestamp()) { Ask = ask });
                 break;
@@ -94,7 +98,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 _router.Watches.Cancel(cancel.Watch, _clock.Now);
                 break;
             case OversizedRequest oversized:
-                Sender.Tell(oversized.Answer);
+                Sender.Tell(TaggedReply.Wrap(oversized.Tag, oversized.Answer));
                 break;
             case Tick:
                 _router.Tick(_clock.Now);

@@ -6,7 +6,8 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>Charges each request to the node's memory and gives it to the router when it is its turn.</summary>
+/// <summary>Charges each request to the node's memory and gives it to the router when it is its turn: first in
+/// the order of its sender, and then among all requests for its group.</summary>
 /// <remarks>For the region's actor alone.</remarks>
 /// <param name="refuse">Answers a request that the router never gets.</param>
 internal sealed class RegionAdmission(
@@ -16,6 +17,7 @@ internal sealed class RegionAdmission(
     private const int RequestBytes = 768;
 
     private readonly AdmissionQueue<RegionClient> _queue = new(memory.Plan.Gathered, router.GroupOf);
+    private readonly SenderOrder<RegionClient> _order = new();
     private readonly Busy _busy = new(options.RetryPauseMax);
     private long _small;
     private long _large;
@@ -23,27 +25,34 @@ internal sealed class RegionAdmission(
 
     public delegate void Refusal(KvRequest request, in RegionClient client, KvReply reply);
 
-    public int Waiting => _queue.Waiting;
+    public int Waiting => _queue.Waiting + _order.Waiting;
 
     public void Accept(in RegionClient client, KvRequest request, TimeSpan deadline, MonotonicTime now)
     {
         var bytes = PayloadSize.Of(request);
+        var isOrdered = client.Ask is null && SenderOrder<RegionClient>.AppliesTo(request)
+            && router.RefusalOf(request) is null;
 
         // HTTP has charged its requests before it read their bodies. Refused here, that work would be lost.
         var charge = client.Ask?.Door == RequestDoor.Http ? 0 : RequestBytes + bytes;
+        charge += isOrdered ? SenderOrder<RegionClient>.BytesOf(request) : 0;
 
         // Overload must not cost a holder its lock, or keep the keys of a transaction locked.
         var isUrgent = request.Type.Has(RequestTraits.Urgent);
-        if ((!isUrgent && _queue.Waiting + _queue.Admitted >= options.RequestsMax) || !TryCharge(charge, isUrgent))
+        if ((!isUrgent && Waiting + _queue.Admitted >= options.RequestsMax) || !TryCharge(charge, isUrgent))
         {
             refuse(request, client, (KvReply?)router.RefusalOf(request) ?? _busy);
             return;
         }
 
         var charged = client with { Charged = charge };
-        if (_queue.TryAdmit(charged, request, bytes, deadline, now, out var place))
+        if (isOrdered)
         {
-            router.Accept(charged with { Place = place }, request, deadline, now);
+            _order.Add(client.Actor, charged, request, deadline, now);
+        }
+        else
+        {
+            Admit(charged, request, bytes, deadline, now);
         }
     }
 
@@ -52,6 +61,11 @@ internal sealed class RegionAdmission(
     {
         var wasRead = client.Place.Lane is { CountsReplies: true } && reply is Found or NotFound;
         _queue.Leave(client.Place, now, wasRead ? PayloadSize.Of(reply) : null);
+        if (client.Order is { } ordered)
+        {
+            _order.Answered(ordered, reply, now);
+        }
+
         if (client.Charged > 0)
         {
             var use = MemoryShares.UseOf(client.Charged);
@@ -60,12 +74,17 @@ internal sealed class RegionAdmission(
         }
     }
 
-    public void Tick(MonotonicTime now) => _queue.Tick(now);
+    public void Tick(MonotonicTime now)
+    {
+        _order.Tick(now);
+        _queue.Tick(now);
+    }
 
     /// <summary>Ends the requests that wait for their turn. To be called before the router's are ended.</summary>
     public void Close(string reason, MonotonicTime now)
     {
         _closed = new Unavailable(reason);
+        _order.Close(_closed);
         _queue.Close(now);
         while (TakeTurn(now))
         {
@@ -79,12 +98,12 @@ internal sealed class RegionAdmission(
     {
         if (!_queue.TryNextTurn(out var turn))
         {
-            return false;
+            return TakeOrderedTurn(now);
         }
 
         if (turn.Place is { } place)
         {
-            router.Accept(turn.Client with { Place = place }, turn.Request, turn.Deadline, now);
+            Start(turn.Client with { Place = place }, turn.Request, turn.Deadline, now);
         }
         else
         {
@@ -100,6 +119,43 @@ internal sealed class RegionAdmission(
         memory.Clients.Release(MemoryUse.Small, _small);
         memory.Clients.Release(MemoryUse.Large, _large);
         (_small, _large) = (0, 0);
+    }
+
+    private bool TakeOrderedTurn(MonotonicTime now)
+    {
+        if (!_order.TryNextTurn(out var turn))
+        {
+            return false;
+        }
+
+        var client = turn.Client with { Order = turn };
+        if ((turn.Reply ?? _closed) is { } reply)
+        {
+            refuse(turn.Request, client, reply);
+        }
+        else
+        {
+            Admit(client, turn.Request, PayloadSize.Of(turn.Request), turn.TimeLeft(now), now);
+        }
+
+        return true;
+    }
+
+    private void Admit(in RegionClient client, KvRequest request, long bytes, TimeSpan deadline, MonotonicTime now)
+    {
+        if (_queue.TryAdmit(client, request, bytes, deadline, now, out var place))
+        {
+            Start(client with { Place = place }, request, deadline, now);
+        }
+    }
+
+    private void Start(in RegionClient client, KvRequest request, TimeSpan deadline, MonotonicTime now)
+    {
+        var pending = router.AcceptAfter(client.Order?.After, client, request, deadline, now);
+        if (client.Order is { } ordered)
+        {
+            _order.Sent(ordered, pending, now);
+        }
     }
 
     private ref long Held(MemoryUse use) => ref use == MemoryUse.Small ? ref _small : ref _large;

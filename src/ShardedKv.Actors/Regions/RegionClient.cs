@@ -20,11 +20,17 @@ internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, 
 
     public AdmissionPlace Place { get; init; }
 
+    /// <summary>Set if the request is kept in order with the others of its sender.</summary>
+    public OrderedRequest<RegionClient>? Order { get; init; }
+
+    /// <summary>The tag of a <see cref="TaggedRequest"/>; null for any other.</summary>
+    public object? Tag { get; init; }
+
     public void Answer(KvReply reply)
     {
         if (Ask is null)
         {
-            Actor.Tell(reply);
+            Actor.Tell(TaggedReply.Wrap(Tag, reply));
         }
         else
         {

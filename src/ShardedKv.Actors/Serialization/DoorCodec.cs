@@ -11,6 +11,9 @@ namespace ShardedKv.Actors.Serialization;
 /// <param name="Room">Of a message.</param>
 internal sealed record OversizedRequest(long Bytes, long Room)
 {
+    /// <summary>The tag of a <see cref="TaggedRequest"/>; null for any other.</summary>
+    public object? Tag { get; init; }
+
     public Rejected Answer => new(
         RejectReason.ValueBounds,
         $"the request has {Bytes} bytes, but a message between these actor systems is limited to {Room}: "

@@ -10,7 +10,11 @@ namespace ShardedKv.Actors.Serialization;
 internal static class SerializerBindings
 {
     // As in reference.conf.
-    private static readonly Type[] _types = [typeof(PeerWire), typeof(ReplicaEvent), typeof(KvRequest), typeof(KvReply), typeof(RegionRequest)];
+    private static readonly Type[] _types =
+    [
+        typeof(PeerWire), typeof(ReplicaEvent), typeof(KvRequest), typeof(KvReply), typeof(RegionRequest),
+        typeof(TaggedRequest), typeof(TaggedReply),
+    ];
 
     public static void Complete(ExtendedActorSystem system)
     {

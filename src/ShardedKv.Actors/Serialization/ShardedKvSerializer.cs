@@ -23,7 +23,10 @@ public sealed class ShardedKvSerializer(ExtendedActorSystem system) : Serializer
     private const string EventManifest = "E1";
     private const string RequestManifest = "Q1";
     private const string ReplyManifest = "R1";
+    private const string TaggedRequestManifest = "TQ1";
+    private const string TaggedReplyManifest = "TR1";
 
+    private readonly TaggedCodec _tagged = new(system);
     private readonly long _frameRoom = RemotingFrames.RoomIn(system) ?? long.MaxValue;
 
     // link, number, index, count
@@ -41,6 +44,8 @@ public sealed class ShardedKvSerializer(ExtendedActorSystem system) : Serializer
         PeerWire.Hello => HelloManifest,
         KvRequest or RegionRequest => RequestManifest,
         KvReply => ReplyManifest,
+        TaggedRequest => TaggedRequestManifest,
+        TaggedReply => TaggedReplyManifest,
         _ => throw new ArgumentException($"{o.GetType()} is not one of this serializer's types", nameof(o)),
     };
 
@@ -54,6 +59,8 @@ public sealed class ShardedKvSerializer(ExtendedActorSystem system) : Serializer
         KvRequest request => DoorCodec.Write(request, Room),
         RegionRequest request => DoorCodec.Write(request, Room),
         KvReply reply => DoorCodec.Write(reply, Room),
+        TaggedRequest request => _tagged.Write(request, Room),
+        TaggedReply reply => _tagged.Write(reply, Room),
         _ => throw new ArgumentException($"{obj.GetType()} is not one of this serializer's types", nameof(obj)),
     };
 
@@ -71,6 +78,8 @@ public sealed class ShardedKvSerializer(ExtendedActorSystem system) : Serializer
                 HelloManifest => HelloCodec.Read(Peers.Wire.Hello.Parser.ParseFrom(bytes)),
                 RequestManifest => DoorCodec.ReadRequest(bytes),
                 ReplyManifest => DoorCodec.ReadReply(bytes),
+                TaggedRequestManifest => TaggedCodec.ReadRequest(bytes),
+                TaggedReplyManifest => _tagged.ReadReply(bytes),
                 _ => throw new System.Runtime.Serialization.SerializationException(
                     $"manifest '{manifest}' is not known to this version of ShardedKv.Actors"),
             };

@@ -119,7 +119,10 @@ public static class FeatureLevels
     /// <summary>The meta group does not remember that it refused an operation, so a retry is judged again.</summary>
     internal const int Resubmissions = 35;
 
+    /// <summary>A write can name an earlier write of its session, and is not applied before that one.</summary>
+    internal const int OrderedWrites = 36;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = Resubmissions;
+    public const int Known = OrderedWrites;
 #pragma warning restore RS0016
 }

@@ -5,6 +5,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.RangeDeletes;
 using ShardedKv.Engine.Scans;
@@ -48,6 +49,7 @@ internal enum ReplyKind
     RangeDeleted = 30,
     RangePartlyDeleted = 31,
     KeysDeleted = 32,
+    OutOfOrder = 33,
 }
 
 /// <summary>A reply as it goes between nodes: ReplyMessage in reply.proto. Busy's hint is rounded up to milliseconds.</summary>
@@ -197,6 +199,7 @@ public static class ReplyCodec
             ReplyKind.LockLost => new LockLost(),
             ReplyKind.LockReleased => new LockReleased(),
             ReplyKind.TokenUnknown => new TokenUnknown(),
+            ReplyKind.OutOfOrder => new OutOfOrder(),
             ReplyKind.RangeDeleted => new RangeDeleted(number) { Seen = SeenOf(seen) },
             ReplyKind.RangePartlyDeleted when Decode(value) is Rejected why =>
                 new RangePartlyDeleted(number, why) { Seen = SeenOf(seen) },
@@ -267,6 +270,7 @@ public static class ReplyCodec
         LockLost => (ReplyKind.LockLost, 0, null),
         LockReleased => (ReplyKind.LockReleased, 0, null),
         TokenUnknown => (ReplyKind.TokenUnknown, 0, null),
+        OutOfOrder => (ReplyKind.OutOfOrder, 0, null),
         RangeDeleted deleted => (ReplyKind.RangeDeleted, deleted.Count, null),
         RangePartlyDeleted partly => (ReplyKind.RangePartlyDeleted, partly.Count, null),
         KeysDeleted deleted => (ReplyKind.KeysDeleted, deleted.Count, null),

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Transactions;
@@ -40,6 +41,11 @@ internal static class ShardCommands
     /// <returns>Null: the write can be decided now.</returns>
     private static KvReply? Undecided(in CommandView command, ShardGeneration shard, GroupState state, ApplyScope scope)
     {
+        if (!shard.Sessions(scope).IsInOrder(command))
+        {
+            return new OutOfOrder();
+        }
+
         if (TransactionWrites.IsAbortedAttempt(command.Request, shard))
         {
             return new StepDone((long)Decision.Abort, default);

@@ -70,6 +70,32 @@ public sealed class PendingRequest<TClient>
 
     internal SessionTicket? Ticket { get; set; }
 
+    /// <summary>The nearest unanswered write that this one must not overtake; null if there is none.</summary>
+    internal PendingRequest<TClient>? Predecessor
+    {
+        get
+        {
+            while (field is { IsAnswered: true })
+            {
+                field = field.Predecessor;
+            }
+
+            return field;
+        }
+        set;
+    }
+
+    /// <summary>The write that a shard has refused because it arrived before this one.</summary>
+    internal PendingRequest<TClient>? Follower { get; set; }
+
+    /// <summary>The <see cref="Command.After"/> that <see cref="Bytes"/> contains.</summary>
+    internal long After { get; set; }
+
+    /// <summary>It keeps its session and sequence until it is answered, so a later write can name it.</summary>
+    internal bool CanBeFollowed { get; set; }
+
+    internal bool IsAnswered { get; private set; }
+
     internal NodeName? Target { get; set; }
 
     internal int Attempts { get; set; }
@@ -119,6 +145,10 @@ public sealed class PendingRequest<TClient>
         var pause = Math.Min(first.TotalMilliseconds * (1 << Math.Min(Attempts, 6)), max.TotalMilliseconds);
         WakeAt = Math.Min(Deadline, now.Milliseconds + (long)pause);
     }
+
+    /// <summary>Drops the references to answered neighbors, so that a long chain of writes is not kept in memory.
+    /// </summary>
+    internal void MarkAnswered() => (IsAnswered, Predecessor, Follower) = (true, Predecessor, null);
 
     /// <summary>No answer to the attempt that is out is waited for any more.</summary>
     internal void GiveUp()

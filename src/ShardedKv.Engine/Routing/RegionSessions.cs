@@ -54,7 +54,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             return true;
         }
 
-        if (!_sessions.TryGetValue(request.Shard, out var session) || session.Age(now) > options.SessionLifetime / 2)
+        if (CurrentOf(request.Shard, now) is not { } session)
         {
             session = new ShardSession(newSession(), _times.Of(request.Shard, now), now);
             _sessions[request.Shard] = session;
@@ -67,8 +67,26 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
 
         request.Ticket = session.Take();
         request.OpenedAt = session.OpenedAt;
-        request.Bytes = Encode(session.Stamp(request.Ticket), request.Request, level);
+        request.CanBeFollowed = level >= FeatureLevels.OrderedWrites && session.OpenedAt != SessionStamp.Unknown;
+        request.After = AfterOf(request);
+        request.Bytes = Encode(session.Stamp(request.Ticket), request.Request, level, request.After);
         return true;
+    }
+
+    /// <summary>Whether the next write to the same shard will have the same session as this one.</summary>
+    public bool IsInCurrentSession<TClient>(PendingRequest<TClient> write, MonotonicTime now) =>
+        write.Ticket is { } ticket && ticket.Session == CurrentOf(write.Shard, now);
+
+    /// <summary>Makes a write name its nearest unanswered predecessor. It must not wait for one that has ended without
+    /// being applied.</summary>
+    public static void UpdateOrder<TClient>(PendingRequest<TClient> write)
+    {
+        if (write.After != 0 && write.After != AfterOf(write))
+        {
+            write.After = AfterOf(write);
+            write.Bytes = CommandCodec.Encode(
+                CommandCodec.Decode(write.Bytes) with { After = write.After, Level = CommandLevel.Of(write.Bytes) });
+        }
     }
 
     /// <summary>A shard's answer tells its time; or, where it refuses that of a client's session, the right one.</summary>
@@ -120,15 +138,23 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
         }
     }
 
+    private static long AfterOf<TClient>(PendingRequest<TClient> write) => write.Predecessor?.Ticket!.Sequence ?? 0;
+
+    private ShardSession? CurrentOf(ShardId shard, MonotonicTime now) =>
+        _sessions.TryGetValue(shard, out var session) && session.Age(now) <= options.SessionLifetime / 2
+            ? session
+            : null;
+
     /// <summary>Some levels change what an ordinary write does, so from the first of them on every write names the
     /// cluster's level (<see cref="ApplyScope.Level"/>).</summary>
-    private static byte[] Encode(SessionStamp stamp, KvRequest write, int level)
+    private static byte[] Encode(SessionStamp stamp, KvRequest write, int level, long after = 0)
     {
         var checksToken = write.Holding is not null && level >= FeatureLevels.CheckedTokens;
         return CommandCodec.Encode(new Command(stamp, write)
         {
             Level = level > FeatureLevels.TransactionParts ? Math.Min(level, FeatureLevels.Known) : 0,
             TokenCheck = checksToken ? TokenCheck.Unchecked : TokenCheck.Trusted,
+            After = after,
         });
     }
 }

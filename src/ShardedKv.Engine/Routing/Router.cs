@@ -78,7 +78,14 @@ public sealed class Router<TClient>
     }
 
     public void Accept(TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now) =>
-        _admission.Accept(client, request, deadline, now);
+        _admission.Accept(client, request, deadline, now, null);
+
+    /// <summary>Accepts a request whose turn has come in its sender's order (<see cref="SenderOrder{TClient}"/>).
+    /// </summary>
+    /// <param name="after">An unanswered write of the same key that it must not overtake; null if there is none.</param>
+    internal PendingRequest<TClient> AcceptAfter(
+        PendingRequest<TClient>? after, TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now) =>
+        _admission.Accept(client, request, deadline, now, after);
 
     /// <summary>Handles a replica's reply. It is ignored if the request has been answered already.</summary>
     public void Replied(Correlation correlation, KvReply reply, MonotonicTime now)

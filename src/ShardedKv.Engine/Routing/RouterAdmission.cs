@@ -6,7 +6,8 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Routing;
 
 /// <summary>Checks each client's request, and hands it to the part of the router that carries it out.</summary>
-/// <remarks>A request stays here while the cluster is not known, or while too many scans are running.</remarks>
+/// <remarks>A request stays here while the cluster is not known, while too many scans are running, or while it has a
+/// predecessor that it cannot name to the shard.</remarks>
 internal sealed class RouterAdmission<TClient>(
     RouterOptions options,
     RoutingView routes,
@@ -16,10 +17,11 @@ internal sealed class RouterAdmission<TClient>(
     CoordinatorRunner<TClient> coordinators,
     WatchTable<TClient> watches)
 {
-    public void Accept(TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now)
+    public PendingRequest<TClient> Accept(
+        TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now, PendingRequest<TClient>? after)
     {
         var end = now.Milliseconds + (long)options.DeadlineOf(request, deadline).TotalMilliseconds;
-        var pending = new PendingRequest<TClient>(table.NextNumber(), client, request, end);
+        var pending = new PendingRequest<TClient>(table.NextNumber(), client, request, end) { Predecessor = after };
         if (table.Count >= options.RequestsMax || !table.TryBegin(request))
         {
             outbox.Answer(pending, new Busy(options.RetryPauseMax));
@@ -33,6 +35,8 @@ internal sealed class RouterAdmission<TClient>(
             table.Add(pending);
             TryStart(pending, now);
         }
+
+        return pending;
     }
 
     /// <summary>Starts an accepted request, or pauses it if it cannot start yet.</summary>
@@ -46,6 +50,11 @@ internal sealed class RouterAdmission<TClient>(
         else if (RequestRules.Refusal(request, routes) is { } refusal)
         {
             outbox.Complete(pending, refusal, now);
+        }
+        else if (pending.Predecessor is { } earlier
+            && (!caller.CanFollow(earlier, now) || coordinators.CoordinatorOf(request) is not null))
+        {
+            Pause(pending, now);
         }
         else if (request.ResumesFrom is not null)
         {

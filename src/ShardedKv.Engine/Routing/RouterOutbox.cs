@@ -36,6 +36,7 @@ internal sealed class RouterOutbox<TClient>(RequestTable<TClient> table, Routing
     public void Deliver(PendingRequest<TClient> request, KvReply reply, MonotonicTime? now)
     {
         table.End(request.Request);
+        request.MarkAnswered();
         if (request.OnReply is { } callback)
         {
             callback(reply, now);

@@ -2,6 +2,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Raft;
 
@@ -22,6 +23,9 @@ internal sealed class ShardCaller<TClient>(
     KnownLeaders leaders)
 {
     private const int RedirectsMax = 3;
+
+    /// <summary>Whether a write that starts now can tell its shard to apply it after this one.</summary>
+    public bool CanFollow(PendingRequest<TClient> write, MonotonicTime now) => sessions.IsInCurrentSession(write, now);
 
     /// <summary>Starts a request that has been admitted, and is in the table.</summary>
     public void Start(PendingRequest<TClient> request, MonotonicTime now)
@@ -76,6 +80,10 @@ internal sealed class ShardCaller<TClient>(
                 break;
             case TokenUnknown when request.Request.Holding is { } token:
                 ConfirmToken(request, token, now);
+                break;
+            case OutOfOrder:
+                request.Predecessor?.Follower = request;
+                Pause(request, now);
                 break;
             case Unavailable:
                 // The node or its replica is gone. Asking it again and again would keep this node from the group's
@@ -169,6 +177,7 @@ internal sealed class ShardCaller<TClient>(
             return;
         }
 
+        RegionSessions.UpdateOrder(request);
         request.GiveUp();
         request.Target = target;
         request.Attempts++;
@@ -177,6 +186,10 @@ internal sealed class ShardCaller<TClient>(
         var timeout = options.TimeoutOf(request.Request, request.Bytes.Length);
         request.WakeAt = Math.Min(request.Deadline, now.Milliseconds + (long)timeout.TotalMilliseconds);
         outbox.Send(request, target);
+        if (request.Follower is { InFlight: false, IsAnswered: false } follower)
+        {
+            Attempt(follower, now);
+        }
     }
 
     private void Redirect(PendingRequest<TClient> request, NodeName? leader, MonotonicTime now)

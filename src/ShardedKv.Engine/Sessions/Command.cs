@@ -10,6 +10,9 @@ public sealed record Command(SessionStamp Stamp, KvRequest Request)
     /// <summary>What the router knows about the request's fencing token.</summary>
     internal TokenCheck TokenCheck { get; init; }
 
+    /// <summary>The sequence of the same session that the shard must have decided first; 0 if there is none.</summary>
+    internal long After { get; init; }
+
     /// <summary>The feature level whose rules are to apply, if that is higher than the request itself needs.</summary>
     internal int Level { get; init; }
 }

@@ -13,6 +13,7 @@ public static class CommandCodec
     internal const int DigestField = 6;
     internal const int NameField = 7;
     internal const int TokenCheckField = 8;
+    internal const int AfterField = 9;
 
     public static byte[] Encode(Command command)
     {
@@ -25,7 +26,8 @@ public static class CommandCodec
             + WireWriter.SizeOfMessage(request)
             + (stamp.Digest is null ? 0 : WireWriter.SizeOfMessage(16))
             + (stamp.Name is null ? 0 : WireWriter.SizeOfMessage(16))
-            + WireWriter.SizeOfNumber((long)command.TokenCheck);
+            + WireWriter.SizeOfNumber((long)command.TokenCheck)
+            + WireWriter.SizeOfNumber(command.After);
 
         var level = CommandLevel.Of(command);
         var bytes = GC.AllocateUninitializedArray<byte>(
@@ -50,6 +52,7 @@ public static class CommandCodec
         }
 
         writer.Number(TokenCheckField, (long)command.TokenCheck);
+        writer.Number(AfterField, command.After);
         CommandLevel.Write(ref writer, level);
         return bytes;
     }

@@ -38,13 +38,15 @@ internal static class CommandLevel
 
     public static int Of(Command command) => Math.Max(
         Math.Max(Of(command.Request), Of(command.Stamp.Digest, command.Stamp.Name)),
-        Math.Max(Of(command.TokenCheck), command.Level));
+        Math.Max(Of(command.TokenCheck, command.After), command.Level));
 
     public static int Of(in CommandView write) =>
-        Math.Max(Math.Max(Of(write.Request), Of(write.Digest, write.Name)), Of(write.TokenCheck));
+        Math.Max(Math.Max(Of(write.Request), Of(write.Digest, write.Name)), Of(write.TokenCheck, write.After));
 
-    private static int Of(TokenCheck check) =>
-        check == TokenCheck.Trusted ? FeatureLevels.First : FeatureLevels.CheckedTokens;
+    private static int Of(TokenCheck check, long after) =>
+        after != 0 ? FeatureLevels.OrderedWrites
+        : check == TokenCheck.Trusted ? FeatureLevels.First
+        : FeatureLevels.CheckedTokens;
 
     /// <summary>Of a stamp.</summary>
     public static int Of(RequestDigest? digest, SessionId? name) =>

@@ -22,12 +22,16 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
 
     public TokenCheck TokenCheck { get; init; }
 
+    /// <summary>As <see cref="Command.After"/>.</summary>
+    public long After { get; init; }
+
     public static CommandView Of(ReadOnlyMemory<byte> bytes)
     {
         Guid session = default;
         var openedAt = 0L;
         var sequence = 0L;
         var lowWater = 0L;
+        var after = 0L;
         RequestDigest? digest = null;
         SessionId? name = null;
         var check = TokenCheck.Trusted;
@@ -61,6 +65,9 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
                 case CommandCodec.TokenCheckField:
                     check = (TokenCheck)reader.ReadNumber(type);
                     break;
+                case CommandCodec.AfterField:
+                    after = reader.ReadNumber(type);
+                    break;
                 default:
                     reader.Skip(type);
                     break;
@@ -68,12 +75,17 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
         }
 
         var key = new SessionKey(new LogTime(openedAt), new SessionId(session));
-        return new CommandView(key, sequence, lowWater, digest, name, RequestView.Of(request)) { TokenCheck = check };
+        return new CommandView(key, sequence, lowWater, digest, name, RequestView.Of(request))
+        {
+            TokenCheck = check,
+            After = after,
+        };
     }
 
     public Command ToCommand() =>
         new(new SessionStamp(Session.Session, Session.OpenedAt, Sequence, LowWater) { Digest = Digest, Name = Name }, Request.ToRequest())
         {
             TokenCheck = TokenCheck,
+            After = After,
         };
 }

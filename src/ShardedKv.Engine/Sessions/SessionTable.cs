@@ -143,6 +143,11 @@ internal sealed class SessionTable(byte[] prefix)
             : null;
     }
 
+    /// <summary>Whether the write that this one must follow has an answer, or was given up by its sender.</summary>
+    public bool IsInOrder(in CommandView command) => command.After == 0
+        || (sessions.TryGetValue(command.Session, out var session)
+            && (command.After <= session.LowWater || session.TryGet(command.After, out _)));
+
     public void Remember(in CommandView command, StoredReply reply)
     {
         if (command is { Digest: { } digest, Name: null })

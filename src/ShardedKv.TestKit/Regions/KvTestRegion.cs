@@ -24,6 +24,17 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
     private readonly TimeProvider _time = time ?? TimeProvider.System;
     private readonly MemoryGroup _group = new(time ?? TimeProvider.System);
     private readonly List<PlannedAnswer> _planned = [];
+    private readonly ReversingQueue _reversing = new();
+
+    /// <summary>
+    /// If true, requests overtake each other wherever they can in the real store, so that a test fails if your code
+    /// relies on an order that is not guaranteed. The default is false: each request is applied at once.
+    /// </summary>
+    /// <remarks>
+    /// Requests are collected for 10 ms of real time and then applied newest first. The messages that one actor sends
+    /// for one key keep their order.
+    /// </remarks>
+    public bool Reorders { get; init; }
 
     /// <summary>
     /// The number of replies from <see cref="AnswerNext"/> and <see cref="LoseNextAnswer"/> that no request has
@@ -96,8 +107,13 @@ public sealed class KvTestRegion(TimeProvider? time = null) : IKvStore
         return cancellation.IsCancellationRequested ? Task.FromCanceled<KvReply>(cancellation) : Answer(request, deadline, cancellation);
     }
 
-    /// <summary>Has been done when it returns, but for a watch that waits.</summary>
-    internal Task<KvReply> Answer(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
+    internal Task<KvReply> Answer(KvRequest request, TimeSpan? deadline, CancellationToken cancellation = default) =>
+        Reorders
+            ? _reversing.HoldAsync(() => Apply(request, deadline, cancellation))
+            : Apply(request, deadline, cancellation);
+
+    /// <summary>The task is complete on return, unless the request waits for a change or a lock.</summary>
+    private Task<KvReply> Apply(KvRequest request, TimeSpan? deadline, CancellationToken cancellation)
     {
         // A waiting watch is found by its identity, and callers may share one object.
         request = request.ResumesFrom is null ? request : request with { };

@@ -80,6 +80,13 @@ public sealed class DoorTests
         Assert.IsType<Core.Requests.Done>(await AskAsync(new Put(_key, "v"u8.ToArray())));
         Assert.Equal("v"u8.ToArray(), Assert.IsType<Found>(await AskAsync(new RegionRequest(new Get(_key), TestCluster.Patience))).Value.ToArray());
 
+        var tag = new CartTag(17);
+        Task<TaggedReply> TaggedAsync(KvRequest request) => region.Ask<TaggedReply>(
+            new TaggedRequest(request, tag) { Deadline = TestCluster.Patience }, TimeSpan.FromSeconds(20));
+        Assert.Equal(new TaggedReply(new NotFound(), tag), await TaggedAsync(new Get(Key.FromText("absent"))));
+        var tooLarge = await TaggedAsync(new Put(_key, _large));
+        Assert.Equal((tag, RejectReason.ValueBounds), (tooLarge.Tag, Assert.IsType<Rejected>(tooLarge.Reply).Reason));
+
         var refused = Assert.IsType<Rejected>(await AskAsync(new Put(_key, _large)));
         Assert.Equal(RejectReason.ValueBounds, refused.Reason);
         Assert.Contains("maximum-frame-size", refused.Detail, StringComparison.Ordinal);
@@ -121,4 +128,6 @@ public sealed class DoorTests
 
         Assert.StartsWith("changes were found", Assert.IsType<Rejected>(reply).Detail, StringComparison.Ordinal);
     }
+
+    private sealed record CartTag(int Number);
 }

@@ -8,6 +8,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
@@ -23,6 +24,8 @@ internal sealed class BankBench
     private readonly List<(Router<string> Region, PendingRequest<string> Request)> _sent = [];
     private readonly Dictionary<string, KvReply> _answers = [];
     private readonly HashSet<PendingRequest<string>> _answered = [];
+    private readonly SenderOrder<string> _order = new();
+    private readonly Dictionary<string, OrderedRequest<string>> _turns = [];
     private readonly Random _random;
     private MetaState _meta;
     private long _time;
@@ -51,6 +54,9 @@ internal sealed class BankBench
 
     /// <summary>Requests that it is true of stay on their way, and others pass them.</summary>
     public Func<KvRequest, bool> IsDelayed { get; set; } = _ => false;
+
+    /// <summary>The requests that are on their way to the group.</summary>
+    public IEnumerable<KvRequest> UnderWay => _sent.Select(sent => sent.Request.Request);
 
     /// <summary>How many keys transactions have locked.</summary>
     public int LockedKeys => Group.Store.Snapshot().Scan(StoreKeys.ShardsDataFirst, StoreKeys.End)
@@ -86,6 +92,13 @@ internal sealed class BankBench
         _answers.Remove(client);
         var sent = RequestCodec.Decode(RequestCodec.Encode(request));
         _regions[region].Accept(client, request is KvWrite named && sent is KvWrite write ? write with { Id = named.Id, Number = named.Number } : sent, deadline ?? Deadline, new MonotonicTime(_time));
+        Collect();
+    }
+
+    /// <summary>Sends a request to the first region as a message of an actor.</summary>
+    public void Tell(string client, KvRequest request, string sender = "actor", TimeSpan? deadline = null)
+    {
+        _order.Add(sender, client, request, deadline ?? Deadline, new MonotonicTime(_time));
         Collect();
     }
 
@@ -183,6 +196,7 @@ internal sealed class BankBench
             region.Tick(new MonotonicTime(_time));
         }
 
+        _order.Tick(new MonotonicTime(_time));
         if (Group.Machine.FirstUnfinished <= Group.Now)
         {
             using var snapshot = Group.Store.Snapshot();
@@ -211,6 +225,25 @@ internal sealed class BankBench
 
     private void Collect()
     {
+        var now = new MonotonicTime(_time);
+        CollectEffects();
+        while (_order.TryNextTurn(out var turn))
+        {
+            if (turn.Reply is { } reply)
+            {
+                _answers.Add(turn.Client, reply);
+                continue;
+            }
+
+            _turns.Add(turn.Client, turn);
+            var pending = _regions[0].AcceptAfter(turn.After, turn.Client, turn.Request, turn.TimeLeft(now), now);
+            _order.Sent(turn, pending, now);
+            CollectEffects();
+        }
+    }
+
+    private void CollectEffects()
+    {
         foreach (var region in _regions)
         {
             while (region.TryNextEffect(out var effect))
@@ -219,6 +252,10 @@ internal sealed class BankBench
                 {
                     Assert.True(_answered.Add(effect.Request), $"a request is answered once, and not again with {reply}");
                     _answers[effect.Request.Client] = reply;
+                    if (_turns.Remove(effect.Request.Client, out var turn))
+                    {
+                        _order.Answered(turn, reply, new MonotonicTime(_time));
+                    }
                 }
                 else
                 {

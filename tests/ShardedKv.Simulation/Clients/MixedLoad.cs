@@ -17,16 +17,19 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
 
     private readonly VirtualTasks _tasks = new(world.Time);
     private readonly List<(Round Round, Task<Judgement> Verdict)> _rounds = [];
+    private readonly TellingClient? _teller = profile.HasTeller ? new(world, profile, world.Source("teller")) : null;
 
     /// <summary>Whether the clients of all rounds have stopped.</summary>
     public bool IsClosing =>
-        _rounds.Count == (profile.RaiseAt is null ? 1 : 2) && _rounds.TrueForAll(round => round.Round.IsClosing);
+        _rounds.Count == (profile.RaiseAt is null ? 1 : 2) && _rounds.TrueForAll(round => round.Round.IsClosing)
+        && _teller?.IsDone != false;
 
     /// <summary>Requests that got a definite answer.</summary>
     public long Answered { get; private set; }
 
     public void Begin()
     {
+        _teller?.Begin();
         if (profile.RaiseAt is not { } raiseAt)
         {
             Start(Options("a"));
@@ -42,7 +45,8 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
     public void End()
     {
         var end = world.Time.Now + RoundMax;
-        if (!world.Time.RunUntil(end, () => _rounds.TrueForAll(round => round.Verdict.IsCompleted)))
+        if (!world.Time.RunUntil(
+            end, () => _rounds.TrueForAll(round => round.Verdict.IsCompleted) && _teller?.IsDone != false))
         {
             throw new PropertyViolation(Property.Liveness, "a request of the mixed workload is never answered");
         }

@@ -3,6 +3,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Network;
@@ -24,6 +25,7 @@ internal sealed class SimulatedRegion
     private readonly int _endpoint;
     private readonly NodeClock _clock;
     private readonly Router<ClientCall> _router;
+    private readonly SenderOrder<ClientCall> _order = new();
     private int _sessions;
     private long _leaptMilliseconds;
 
@@ -72,6 +74,13 @@ internal sealed class SimulatedRegion
         CarryOut();
     }
 
+    /// <summary>Accepts a request as the message of an actor, which keeps it in order with that actor's others.</summary>
+    public void Tell(object sender, ClientCall call, TimeSpan deadline)
+    {
+        _order.Add(sender, call, call.Call.Request, deadline, Now);
+        CarryOut();
+    }
+
     public void Receive(Packet packet)
     {
         switch (packet)
@@ -96,9 +105,10 @@ internal sealed class SimulatedRegion
 
     private bool Tick()
     {
-        if (_router.Waiting > 0)
+        if (_router.Waiting + _order.Waiting > 0)
         {
             _router.Tick(Now);
+            _order.Tick(Now);
             CarryOut();
         }
 
@@ -107,11 +117,33 @@ internal sealed class SimulatedRegion
 
     private void CarryOut()
     {
+        CarryOutEffects();
+        while (_order.TryNextTurn(out var turn))
+        {
+            if (turn.Reply is { } reply)
+            {
+                turn.Client.Answered(reply);
+                continue;
+            }
+
+            var call = turn.Client with { Order = turn };
+            _order.Sent(turn, _router.AcceptAfter(turn.After, call, turn.Request, turn.TimeLeft(Now), Now), Now);
+            CarryOutEffects();
+        }
+    }
+
+    private void CarryOutEffects()
+    {
         while (_router.TryNextEffect(out var effect))
         {
             var request = effect.Request;
             if (effect.Reply is { } reply)
             {
+                if (request.Client.Order is { } turn)
+                {
+                    _order.Answered(turn, reply, Now);
+                }
+
                 request.Client.Answered(reply);
             }
             else
@@ -143,6 +175,8 @@ internal sealed record ClientCall(Call Call, Action<KvReply> Answered)
 {
     /// <summary>One for each put of a request for many.</summary>
     public IReadOnlyDictionary<KvRequest, Call>? Puts { get; init; }
+
+    public OrderedRequest<ClientCall>? Order { get; init; }
 
     public void Sent(KvRequest request, SessionStamp stamp)
     {

@@ -16,6 +16,9 @@ internal sealed record MixedProfile(int Clients, int Requests, TimeSpan ThinkMax
     /// <summary>Nothing fails, so every request with a normal deadline must get a definite answer.</summary>
     public bool IsCalm { get; init; }
 
+    /// <summary>Whether a <see cref="Simulation.Clients.TellingClient"/> runs beside the workload.</summary>
+    public bool HasTeller { get; init; }
+
     /// <summary>Whether the idle cluster is watched at the end, which takes longer than the workload.</summary>
     public bool ChecksRest { get; init; }
 }

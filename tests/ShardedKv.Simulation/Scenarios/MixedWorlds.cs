@@ -61,6 +61,7 @@ internal static class MixedWorlds
                 LargePercent: random.Pick([0, 0, 15]))
             {
                 ChecksRest = random.Chance(5),
+                HasTeller = seed % 3 == 0,
             },
         };
         return random.Next(100) switch

@@ -1,0 +1,200 @@
+using System.Runtime.InteropServices;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Routing;
+
+/// <summary>Makes the requests that one sender sends for one key take effect in the order of their arrival.</summary>
+/// <remarks>
+/// <para>A request waits here until the earlier ones for its keys have been answered. That alone would allow an actor
+/// only one request per round trip on a key, so two common runs are faster. Writes of one key are sent behind each
+/// other, and their shard keeps the order (<see cref="Command.After"/>). Equal reads that wait together share one
+/// answer.</para>
+/// <para>A write with an id is not sent early. It may have been applied long ago, so the shard's record of it says
+/// nothing about the writes before it.</para>
+/// <para>This is pure: time comes in with each call, and turns are taken with <see cref="TryNextTurn"/>.</para>
+/// </remarks>
+internal sealed class SenderOrder<TClient>
+{
+    /// <summary>The unanswered writes of one sender and key that are sent at a time. If the first must be repeated, all
+    /// of them are.</summary>
+    public const int WritesAheadMax = 256;
+
+    /// <summary>Roughly the memory of a queue with one entry.</summary>
+    private const int QueueBytes = 256;
+
+    private static readonly Unavailable TooLate = new(
+        "the deadline passed while an earlier request of this actor for the same key was unanswered; nothing was done");
+
+    private readonly Dictionary<object, SenderQueues<TClient>> _senders = [];
+    private readonly Queue<OrderedRequest<TClient>> _turns = new();
+    private readonly List<OrderedRequest<TClient>> _candidates = [];
+    private long _numbers;
+    private long _nextDeadline = long.MaxValue;
+
+    /// <summary>The requests whose turn has not come.</summary>
+    public int Waiting { get; private set; }
+
+    /// <summary>Watches and waits for locks are exempt, because they can last for any time.</summary>
+    public static bool AppliesTo(KvRequest request) =>
+        !request.Type.Has(RequestTraits.Waits) && request.Type.Subject != Subject.Shard;
+
+    /// <summary>The memory that it takes to keep a valid request in order.</summary>
+    public static long BytesOf(KvRequest request) =>
+        QueueBytes * (1L + (request.Type.IsOperation ? 1 : request.OwnFootprint.Count()));
+
+    /// <summary>The request comes out of <see cref="TryNextTurn"/> exactly once, now or later.</summary>
+    /// <param name="request">A valid request that <see cref="AppliesTo"/> accepts.</param>
+    public void Add(object sender, TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now)
+    {
+        var queues = CollectionsMarshal.GetValueRefOrAddDefault(_senders, sender, out _) ??= new(sender);
+        var end = now.Milliseconds + (long)deadline.TotalMilliseconds;
+        var ordered = new OrderedRequest<TClient>(queues, client, request, ++_numbers, end);
+        queues.Add(ordered);
+        Waiting++;
+        if (!TryStart(ordered))
+        {
+            _nextDeadline = Math.Min(_nextDeadline, end);
+        }
+    }
+
+    /// <summary>Takes a request that is to be sent, or answered with its <see cref="OrderedRequest{TClient}.Reply"/>.
+    /// </summary>
+    public bool TryNextTurn(out OrderedRequest<TClient> turn) => _turns.TryDequeue(out turn!);
+
+    /// <summary>The router has accepted the request, so the next write of its key may be able to follow it.</summary>
+    public void Sent(OrderedRequest<TClient> request, PendingRequest<TClient> pending, MonotonicTime now)
+    {
+        (request.Pending, request.After) = (pending, null);
+        if (request is { IsSessionWrite: true, Places: [{ Place.Next.Value: var next }] })
+        {
+            _candidates.Add(next);
+            StartCandidates(now);
+        }
+    }
+
+    /// <summary>To be called with the answer to every turn.</summary>
+    public void Answered(OrderedRequest<TClient> request, KvReply reply, MonotonicTime now)
+    {
+        if (request.Place is null)
+        {
+            return;
+        }
+
+        if (!request.Request.IsWrite && reply is Found or NotFound)
+        {
+            ShareAnswer(request, reply);
+        }
+
+        Remove(request);
+        StartCandidates(now);
+    }
+
+    /// <summary>Ends the waiting requests whose deadlines have passed.</summary>
+    public void Tick(MonotonicTime now)
+    {
+        if (now.Milliseconds >= _nextDeadline)
+        {
+            RefuseUpTo(now.Milliseconds, TooLate);
+            StartCandidates(now);
+        }
+    }
+
+    /// <summary>Ends all waiting requests with this reply.</summary>
+    public void Close(KvReply reply)
+    {
+        RefuseUpTo(long.MaxValue, reply);
+        _candidates.Clear();
+    }
+
+    /// <returns>The write that this one can be sent behind; null if it must wait.</returns>
+    private static PendingRequest<TClient>? WriteAheadOf(OrderedRequest<TClient> request) =>
+        request is { IsSessionWrite: true, Places: [{ Place: var place }] }
+        && place.Previous!.Value is { IsSessionWrite: true, Pending: { CanBeFollowed: true } earlier }
+        && (place.List!.Count <= WritesAheadMax || place.List.Take(WritesAheadMax).Contains(request))
+            ? earlier
+            : null;
+
+    /// <summary>Only reads that arrived before this one was sent may get its answer. For later ones it could be stale.
+    /// </summary>
+    private void ShareAnswer(OrderedRequest<TClient> read, KvReply reply)
+    {
+        while (!read.Queues.HasRanges && read.Places[0].Place.Next?.Value is { } next
+            && next.Number <= read.StartedAt && next.Request.Equals(read.Request))
+        {
+            EndUnsent(next, reply);
+        }
+    }
+
+    private void RefuseUpTo(long time, KvReply reply)
+    {
+        _nextDeadline = long.MaxValue;
+        var waiting = _senders.Values.SelectMany(queues => queues.All).Where(request => request.StartedAt is null);
+        foreach (var request in waiting.OrderBy(request => request.Number))
+        {
+            if (request.Deadline <= time)
+            {
+                EndUnsent(request, reply);
+            }
+            else
+            {
+                _nextDeadline = Math.Min(_nextDeadline, request.Deadline);
+            }
+        }
+    }
+
+    private void StartCandidates(MonotonicTime now)
+    {
+        foreach (var request in _candidates)
+        {
+            if (request is { StartedAt: null, Place: not null } && request.Deadline > now.Milliseconds)
+            {
+                TryStart(request);
+            }
+        }
+
+        _candidates.Clear();
+    }
+
+    private bool TryStart(OrderedRequest<TClient> request)
+    {
+        var after = request.QueuesBehind == 0 ? null : WriteAheadOf(request);
+        if (request.QueuesBehind > 0 && after is null)
+        {
+            return false;
+        }
+
+        if (request.Queues.EarlierOverlapOf(request) is { } earlier)
+        {
+            (earlier.Overlapping ??= []).Add(request);
+            return false;
+        }
+
+        (request.After, request.StartedAt) = (after, _numbers);
+        GiveTurn(request);
+        return true;
+    }
+
+    private void EndUnsent(OrderedRequest<TClient> request, KvReply reply)
+    {
+        request.Reply = reply;
+        Remove(request);
+        GiveTurn(request);
+    }
+
+    private void GiveTurn(OrderedRequest<TClient> request)
+    {
+        Waiting--;
+        _turns.Enqueue(request);
+    }
+
+    private void Remove(OrderedRequest<TClient> request)
+    {
+        request.Queues.Remove(request, _candidates);
+        if (request.Queues.All.Count == 0)
+        {
+            _senders.Remove(request.Queues.Sender);
+        }
+    }
+}
