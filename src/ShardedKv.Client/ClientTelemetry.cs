@@ -4,7 +4,8 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Client;
 
-/// <summary>A span and a duration for each request, named by OpenTelemetry's conventions for database clients.</summary>
+/// <summary>A span and a duration for each request, named by OpenTelemetry's conventions for database
+/// clients.</summary>
 /// <remarks>Keys are left out, because they can hold personal data.</remarks>
 internal static class ClientTelemetry
 {

@@ -14,8 +14,8 @@ namespace ShardedKv;
 public static class KvExtensions
 {
     /// <summary>
-    /// Makes the registered <see cref="IKvStore"/> the application's <see cref="IDistributedCache"/>, which sessions and
-    /// <c>HybridCache</c> use. It also implements <see cref="IBufferDistributedCache"/>.
+    /// Makes the registered <see cref="IKvStore"/> the application's <see cref="IDistributedCache"/>, which sessions
+    /// and <c>HybridCache</c> use. It also implements <see cref="IBufferDistributedCache"/>.
     /// </summary>
     /// <param name="prefix">Goes before each cache key. Applications that share entries need the same prefix.</param>
     public static IServiceCollection AddShardedKvCache(this IServiceCollection services, string prefix = "cache/")
@@ -28,8 +28,9 @@ public static class KvExtensions
     }
 
     /// <summary>
-    /// Keeps the Data Protection keys in the registered <see cref="IKvStore"/>, so that all instances of the application
-    /// accept each other's cookies. Whoever can read the store can read the keys, unless you also encrypt them.
+    /// Keeps the Data Protection keys in the registered <see cref="IKvStore"/>, so that all instances of the
+    /// application accept each other's cookies. Whoever can read the store can read the keys, unless you also encrypt
+    /// them.
     /// </summary>
     /// <param name="prefix">Goes before the name of each key.</param>
     public static IDataProtectionBuilder PersistKeysToShardedKv(

@@ -20,7 +20,8 @@ internal sealed class HostedStore(IServiceProvider services) : IKvStore, IHasDea
     private async Task<KvReply> AskFirstAsync(KvRequest request, TimeSpan? deadline, CancellationToken cancellation)
     {
         var began = Stopwatch.GetTimestamp();
-        if (await StartedStore.WithinAsync(services, deadline ?? Deadline, cancellation).ConfigureAwait(false) is not { } system)
+        var system = await StartedStore.WithinAsync(services, deadline ?? Deadline, cancellation).ConfigureAwait(false);
+        if (system is null)
         {
             return new Unavailable(
                 "the application's actor system has not started the store yet; "

@@ -6,7 +6,8 @@ internal sealed class KeyOrder
     private readonly Lock _lock = new();
     private readonly Dictionary<string, Task> _last = [];
 
-    /// <remarks>If a write fails, those that wait for it fail too, because it may still be applied after them.</remarks>
+    /// <remarks>If a write fails, those that wait for it fail too, because it may still be applied after
+    /// them.</remarks>
     public async Task<T> RunAsync<T>(string key, Func<Task<T>> write)
     {
         Task<T> mine;

@@ -13,8 +13,8 @@ public static class KvSubscriptions
     /// </summary>
     /// <remarks>
     /// <para>
-    /// The subscription waits through outages. It pauses while the actor's mailbox has 1,000 messages, or about 16 MiB of
-    /// changes. If it cannot go on, the last message is <see cref="KvSubscriptionFailed"/>.
+    /// The subscription waits through outages. It pauses while the actor's mailbox has 1,000 messages, or about 16 MiB
+    /// of changes. If it cannot go on, the last message is <see cref="KvSubscriptionFailed"/>.
     /// </para>
     /// <para>
     /// A restart does not end it. An actor that subscribes in its constructor or in <c>PreStart</c> should therefore

@@ -57,7 +57,8 @@ internal sealed class PutManyVerb
                 {
                     await ErrorOutput.LineAsync(
                         $"The first {set} keys were set, and some later ones may be. To continue within an hour "
-                        + $"without setting a key twice, run the same command with --idempotency-key {name}").ConfigureAwait(false);
+                        + $"without setting a key twice, run the same command with --idempotency-key {name}")
+                        .ConfigureAwait(false);
                     return (int)code;
                 }
 

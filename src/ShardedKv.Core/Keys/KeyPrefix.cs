@@ -1,6 +1,7 @@
 namespace ShardedKv.Core.Keys;
 
-/// <summary>Translates between the keys of a store that is scoped to a prefix and the keys of the whole store.</summary>
+/// <summary>Translates between the keys of a store that is scoped to a prefix and the keys of the whole
+/// store.</summary>
 internal readonly record struct KeyPrefix(Key Bytes)
 {
     /// <summary>An empty key stays empty, so that it is rejected as usual.</summary>

@@ -66,7 +66,8 @@ public sealed class SessionToken : IEquatable<SessionToken>
     public SessionToken Only(ShardId shard) =>
         PlaceOf(shard) is var place and >= 0 ? (marks.Length == 1 && Cluster is null ? this : new SessionToken(null, [marks[place]])) : Empty;
 
-    /// <summary>Returns a token that also covers what a reply has read or written, in one shard or in several.</summary>
+    /// <summary>Returns a token that also covers what a reply has read or written, in one shard or in
+    /// several.</summary>
     public SessionToken After(KvReply reply)
     {
         ArgumentNullException.ThrowIfNull(reply);

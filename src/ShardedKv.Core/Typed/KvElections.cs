@@ -17,8 +17,8 @@ public static class KvElections
     /// <param name="election">The same name for all candidates.</param>
     /// <param name="candidate">This caller's name or address, which <see cref="GetLeaderAsync"/> returns.</param>
     /// <param name="lead">
-    /// Gets a view of the store that a deposed leader cannot write through (<see cref="KvViews.WithLock"/>), and a token
-    /// that is cancelled when the leadership is lost or <paramref name="cancellation"/> is cancelled.
+    /// Gets a view of the store that a deposed leader cannot write through (<see cref="KvViews.WithLock"/>), and a
+    /// token that is cancelled when the leadership is lost or <paramref name="cancellation"/> is cancelled.
     /// </param>
     /// <param name="lasts">How long the others wait after the leader has crashed. Null means 15 s.</param>
     /// <exception cref="OperationCanceledException">

@@ -13,7 +13,8 @@ public static class KvReads
     /// The value, or the type's default if the key is absent. For a value type, ask for <c>int?</c> rather than
     /// <c>int</c> to tell the difference.
     /// </returns>
-    public static async Task<T?> GetAsync<T>(this IKvStore store, string key, CancellationToken cancellation = default) =>
+    public static async Task<T?> GetAsync<T>(
+        this IKvStore store, string key, CancellationToken cancellation = default) =>
         await store.GetEntryAsync<T>(key, cancellation).ConfigureAwait(false) is { } entry ? entry.Value : default;
 
     /// <summary>Reads the value of a key together with its revision and its time to live.</summary>

@@ -10,7 +10,8 @@ namespace ShardedKv;
 /// </remarks>
 public static class KvUpdates
 {
-    /// <summary>Replaces the value of a key with a function of it, atomically. The key keeps its time to live.</summary>
+    /// <summary>Replaces the value of a key with a function of it, atomically. The key keeps its time to
+    /// live.</summary>
     /// <param name="update">
     /// Gets the current value, or the type's default if the key is absent. If it throws, nothing is changed.
     /// </param>

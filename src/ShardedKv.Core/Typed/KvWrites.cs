@@ -37,7 +37,8 @@ public static class KvWrites
     /// <returns>The counter's new value.</returns>
     public static async Task<long> IncrementAsync(
         this IKvStore store, string key, long by, CancellationToken cancellation = default) =>
-        ((Counted)await SendAsync(store, new Increment(TextKeys.Of(key), by), cancellation).ConfigureAwait(false)).Value;
+        ((Counted)await SendAsync(store, new Increment(TextKeys.Of(key), by), cancellation).ConfigureAwait(false))
+            .Value;
 #pragma warning restore RS0026
 
     /// <summary>Stores a value only if the key is absent.</summary>

@@ -82,7 +82,8 @@ public sealed class Router<TClient>
 
     /// <summary>Accepts a request whose turn has come in its sender's order (<see cref="SenderOrder{TClient}"/>).
     /// </summary>
-    /// <param name="after">An unanswered write of the same key that it must not overtake; null if there is none.</param>
+    /// <param name="after">An unanswered write of the same key that it must not overtake; null if there is
+    /// none.</param>
     internal PendingRequest<TClient> AcceptAfter(
         PendingRequest<TClient>? after, TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now) =>
         _admission.Accept(client, request, deadline, now, after);

@@ -6,7 +6,8 @@ namespace ShardedKv.Extensions.Configuration;
 /// <summary>Reads keys as settings.</summary>
 internal static class StoredSettings
 {
-    /// <summary>The most memory for all settings, which guards against a prefix that has an application's data.</summary>
+    /// <summary>The most memory for all settings, which guards against a prefix that has an application's
+    /// data.</summary>
     private const int BytesMax = 16 * 1024 * 1024;
 
     /// <summary>Roughly what a dictionary needs for an entry beside its texts.</summary>

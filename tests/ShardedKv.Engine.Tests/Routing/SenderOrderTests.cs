@@ -41,7 +41,8 @@ public sealed class SenderOrderTests
     }
 
     [Theory]
-    [InlineData(FeatureLevels.Known, SenderOrder<string>.WritesAheadMax), InlineData(FeatureLevels.OrderedWrites - 1, 1)]
+    [InlineData(FeatureLevels.Known, SenderOrder<string>.WritesAheadMax)]
+    [InlineData(FeatureLevels.OrderedWrites - 1, 1)]
     public void Writes_of_one_key_are_sent_together_if_shards_can_keep_their_order(int level, int expected)
     {
         _bench = new BankBench(level: level);
@@ -61,7 +62,8 @@ public sealed class SenderOrderTests
         _bench.Tell("sender", new Get(Counter), sender: "another");
         _bench.Tell("lock", new GetLock(Counter));
 
-        Assert.Equal([new Increment(Counter), new Get(Keys[1]), new Get(Counter), new GetLock(Counter)], _bench.UnderWay);
+        Assert.Equal(
+            [new Increment(Counter), new Get(Keys[1]), new Get(Counter), new GetLock(Counter)], _bench.UnderWay);
     }
 
     [Fact]

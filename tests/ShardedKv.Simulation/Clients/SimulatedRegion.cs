@@ -74,7 +74,8 @@ internal sealed class SimulatedRegion
         CarryOut();
     }
 
-    /// <summary>Accepts a request as the message of an actor, which keeps it in order with that actor's others.</summary>
+    /// <summary>Accepts a request as the message of an actor, which keeps it in order with that actor's
+    /// others.</summary>
     public void Tell(object sender, ClientCall call, TimeSpan deadline)
     {
         _order.Add(sender, call, call.Call.Request, deadline, Now);
