@@ -79,7 +79,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         switch (message)
         {
             case KvRequest request:
-                Accept(request, _settings.Deadline, new RegionClient(Sender, RequestDoor.Actor, Stopwatch.GetTimestamp()));
+                AcceptMessage(request, deadline: null, tag: null);
                 break;
             case Replies replies:
                 Take(replies);
@@ -88,8 +88,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 Accept(request.Request, request.Deadline, new RegionClient(Sender, request.Door, Stopwatch.GetTimestamp()));
                 break;
             case TaggedRequest tagged:
-                var client = new RegionClient(Sender, RequestDoor.Actor, Stopwatch.GetTimestamp()) { Tag = tagged.Tag };
-                Accept(tagged.Request, tagged.Deadline ?? _settings.Deadline, client);
+                AcceptMessage(tagged.Request, tagged.Deadline, tagged.Tag);
                 break;
             case RegionAsk ask:
                 Accept(ask.Request, ask.Deadline, new RegionClient(ActorRefs.Nobody, ask.Door, Stopwatch.GetTimestamp()) { Ask = ask });
@@ -141,6 +140,15 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
         CarryOut();
     }
+
+    private void AcceptMessage(KvRequest request, TimeSpan? deadline, object? tag) => Accept(
+        request,
+        deadline ?? _settings.Deadline,
+        new RegionClient(Sender, RequestDoor.Actor, Stopwatch.GetTimestamp())
+        {
+            Tag = tag,
+            IsPatient = deadline is null,
+        });
 
     private void Accept(KvRequest request, TimeSpan deadline, in RegionClient client)
     {

@@ -48,7 +48,7 @@ internal sealed class RegionAdmission(
         var charged = client with { Charged = charge };
         if (isOrdered)
         {
-            _order.Add(client.Actor, charged, request, deadline, now);
+            _order.Add(client.Actor, charged, request, deadline, now, client.IsPatient);
         }
         else
         {

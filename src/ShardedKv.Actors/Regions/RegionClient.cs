@@ -23,6 +23,9 @@ internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, 
     /// <summary>Set if the request is kept in order with the others of its sender.</summary>
     public OrderedRequest<RegionClient>? Order { get; init; }
 
+    /// <summary>The request has brought no deadline of its own.</summary>
+    public bool IsPatient { get; init; }
+
     /// <summary>The tag of a <see cref="TaggedRequest"/>; null for any other.</summary>
     public object? Tag { get; init; }
 

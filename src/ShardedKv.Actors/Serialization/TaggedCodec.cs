@@ -1,6 +1,8 @@
 using Akka.Actor;
+using Akka.Serialization;
 using Google.Protobuf;
 using ShardedKv.Actors.Regions;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Serialization;
@@ -12,6 +14,13 @@ internal sealed class TaggedCodec(ExtendedActorSystem system)
 {
     /// <summary>The field number and length of the inner message.</summary>
     private const int FieldHeadBytes = 6;
+
+    /// <summary>Akka.NET's default serializer writes the type of an object, but not of a bare value: it would return a
+    /// GUID as a string, and an enum as a number. So such a tag travels inside an object.</summary>
+    private interface ITagBox
+    {
+        object Open();
+    }
 
     /// <returns>A <see cref="TaggedRequest"/> or an <see cref="OversizedRequest"/>.</returns>
     public static object ReadRequest(byte[] bytes)
@@ -30,7 +39,7 @@ internal sealed class TaggedCodec(ExtendedActorSystem system)
     {
         var tagged = Wire.DoorTagged.Parser.ParseFrom(bytes);
         var tag = system.Serialization.Deserialize(tagged.Tag.ToByteArray(), tagged.TagSerializer, tagged.TagManifest);
-        return new TaggedReply(DoorCodec.ReadReply(tagged.Message.ToByteArray()), tag);
+        return new TaggedReply(DoorCodec.ReadReply(tagged.Message.ToByteArray()), (tag as ITagBox)?.Open() ?? tag);
     }
 
     /// <param name="room">The bytes that the message may have.</param>
@@ -53,6 +62,14 @@ internal sealed class TaggedCodec(ExtendedActorSystem system)
     private SerializedTag Serialize(object tag)
     {
         var serializer = system.Serialization.FindSerializerFor(tag);
+        if (serializer is NewtonSoftJsonSerializer && tag is ValueType)
+        {
+            tag = tag is Key key
+                ? new KeyBox(key.Memory.ToArray())
+                : Activator.CreateInstance(typeof(TagBox<>).MakeGenericType(tag.GetType()), tag)!;
+            serializer = system.Serialization.FindSerializerFor(tag);
+        }
+
         return new SerializedTag(
             serializer.Identifier,
             Akka.Serialization.Serialization.ManifestFor(serializer, tag),
@@ -60,4 +77,15 @@ internal sealed class TaggedCodec(ExtendedActorSystem system)
     }
 
     private sealed record SerializedTag(int Serializer, string Manifest, ByteString Bytes);
+
+    private sealed record TagBox<T>(T Value) : ITagBox
+        where T : struct
+    {
+        public object Open() => Value;
+    }
+
+    private sealed record KeyBox(byte[] Bytes) : ITagBox
+    {
+        public object Open() => Bytes.Length == 0 ? default : Key.Of(Bytes);
+    }
 }

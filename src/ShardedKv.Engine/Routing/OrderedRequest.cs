@@ -8,9 +8,9 @@ namespace ShardedKv.Engine.Routing;
 /// <summary>A request and its place among the unanswered requests of its sender. Only
 /// <see cref="SenderOrder{TClient}"/> and <see cref="SenderQueues{TClient}"/> change it.</summary>
 /// <param name="number">Rises with the order of arrival.</param>
-/// <param name="deadline">In the milliseconds of <see cref="MonotonicTime"/>.</param>
+/// <param name="arrivedAt">In the milliseconds of <see cref="MonotonicTime"/>, as are its other times.</param>
 internal sealed class OrderedRequest<TClient>(
-    SenderQueues<TClient> queues, TClient client, KvRequest request, long number, long deadline)
+    SenderQueues<TClient> queues, TClient client, KvRequest request, long number, long arrivedAt, TimeSpan deadline)
 {
     public SenderQueues<TClient> Queues => queues;
 
@@ -20,7 +20,12 @@ internal sealed class OrderedRequest<TClient>(
 
     public long Number => number;
 
-    public long Deadline => deadline;
+    /// <summary>Its sender has set no deadline, so the time that it waits behind a queue that moves does not count.
+    /// </summary>
+    public bool IsPatient { get; init; }
+
+    public long Deadline =>
+        Math.Max(arrivedAt, IsPatient ? queues.MovedAt : long.MinValue) + (long)deadline.TotalMilliseconds;
 
     /// <summary>If this is set when its turn comes, it is the answer, and the request is not sent.</summary>
     public KvReply? Reply { get; set; }
@@ -52,7 +57,7 @@ internal sealed class OrderedRequest<TClient>(
     /// <summary>A write of one key under the region's session. Shards can keep such writes in order.</summary>
     public bool IsSessionWrite => request is KvWrite { Id: null, Type.IsOperation: true };
 
-    public TimeSpan TimeLeft(MonotonicTime now) => TimeSpan.FromMilliseconds(deadline - now.Milliseconds);
+    public TimeSpan TimeLeft(MonotonicTime now) => TimeSpan.FromMilliseconds(Deadline - now.Milliseconds);
 
     public bool HasKeyIn(KeyRange range) =>
         Places.Exists(place => place.Subject is { Subject: Subject.Key, Key: var key } && range.Contains(key));

@@ -46,16 +46,20 @@ internal sealed class SenderOrder<TClient>
 
     /// <summary>The request comes out of <see cref="TryNextTurn"/> exactly once, now or later.</summary>
     /// <param name="request">A valid request that <see cref="AppliesTo"/> accepts.</param>
-    public void Add(object sender, TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now)
+    /// <param name="isPatient">As <see cref="OrderedRequest{TClient}.IsPatient"/>.</param>
+    public void Add(
+        object sender, TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now, bool isPatient = false)
     {
         var queues = CollectionsMarshal.GetValueRefOrAddDefault(_senders, sender, out _) ??= new(sender);
-        var end = now.Milliseconds + (long)deadline.TotalMilliseconds;
-        var ordered = new OrderedRequest<TClient>(queues, client, request, ++_numbers, end);
+        var ordered = new OrderedRequest<TClient>(queues, client, request, ++_numbers, now.Milliseconds, deadline)
+        {
+            IsPatient = isPatient,
+        };
         queues.Add(ordered);
         Waiting++;
         if (!TryStart(ordered))
         {
-            _nextDeadline = Math.Min(_nextDeadline, end);
+            _nextDeadline = Math.Min(_nextDeadline, ordered.Deadline);
         }
     }
 
@@ -88,6 +92,11 @@ internal sealed class SenderOrder<TClient>
         }
 
         Remove(request);
+        if (_candidates.Count > 0 && reply is { MaySendAgain: false } and not OutcomeUnknown)
+        {
+            request.Queues.MovedAt = now.Milliseconds;
+        }
+
         StartCandidates(now);
     }
 

@@ -49,6 +49,26 @@ public sealed class DoorTests
         await system.Terminate();
     }
 
+    [Fact]
+    public async Task A_tag_comes_back_with_its_type_and_value()
+    {
+        using var system = ActorSystem.Create("door", ShardedKvExtension.DefaultConfig());
+        object[] tags = [17, 17L, "cart", Guid.NewGuid(), DayOfWeek.Friday, _key, (1, "a"), TimeSpan.MaxValue, true];
+
+        Assert.All(tags, tag =>
+        {
+            var atRegion = Sent(new TaggedRequest(new Get(_key), tag));
+            Assert.Equal(tag, Sent(new TaggedReply(new NotFound(), atRegion.Tag)).Tag);
+        });
+        await system.Terminate();
+
+        T Sent<T>(T message)
+        {
+            var serializer = (SerializerWithStringManifest)system.Serialization.FindSerializerFor(message);
+            return (T)serializer.FromBinary(serializer.ToBinary(message), serializer.Manifest(message));
+        }
+    }
+
     /// <summary>They may stand in an application's journal, which has no frames.</summary>
     [Fact]
     public async Task Nothing_is_left_out_but_by_remoting()

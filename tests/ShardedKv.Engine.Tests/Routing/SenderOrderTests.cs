@@ -135,6 +135,26 @@ public sealed class SenderOrderTests
     }
 
     [Fact]
+    public void The_default_deadline_does_not_run_while_the_queue_moves_but_ends_all_requests_in_an_outage()
+    {
+        _bench = new BankBench(level: FeatureLevels.OrderedWrites - 1);
+        TellIncrements(100);
+        for (var second = 0; second < 30; second++)
+        {
+            _bench.Pass(900);
+            _bench.Step();
+        }
+
+        Assert.Equal(25, SumOf("25"));
+        Assert.Null(_bench.AnswerTo("100"));
+
+        _bench.IsLost = _ => true;
+        _bench.Run(milliseconds: 5_100, step: 100);
+
+        Assert.IsType<Unavailable>(_bench.AnswerTo("100"));
+    }
+
+    [Fact]
     public void Equal_reads_share_an_answer_unless_they_arrive_after_it_was_asked_for()
     {
         _bench.Tell("first", new Get(Counter));
