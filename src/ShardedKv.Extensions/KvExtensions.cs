@@ -13,16 +13,23 @@ namespace ShardedKv;
 /// <summary>Puts a store behind .NET's own interfaces.</summary>
 public static class KvExtensions
 {
+    private static readonly TimeSpan CacheTimeout = TimeSpan.FromSeconds(5);
+
     /// <summary>
     /// Makes the registered <see cref="IKvStore"/> the application's <see cref="IDistributedCache"/>, which sessions
     /// and <c>HybridCache</c> use. It also implements <see cref="IBufferDistributedCache"/>.
     /// </summary>
     /// <param name="prefix">Goes before each cache key. Applications that share entries need the same prefix.</param>
-    public static IServiceCollection AddShardedKvCache(this IServiceCollection services, string prefix = "cache/")
+    /// <param name="timeout">
+    /// How long a call tries during an outage. Null means 5 seconds, because a web request waits for each call.
+    /// </param>
+    public static IServiceCollection AddShardedKvCache(
+        this IServiceCollection services, string prefix = "cache/", TimeSpan? timeout = null)
     {
         ArgumentException.ThrowIfNullOrEmpty(prefix);
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(timeout ?? CacheTimeout, TimeSpan.Zero, nameof(timeout));
         return services.AddSingleton<IDistributedCache>(provider => new KvCache(
-            KvStore.Of(provider.GetRequiredService<IKvStore>()),
+            provider.GetRequiredService<IKvStore>().WithTimeout(timeout ?? CacheTimeout),
             prefix,
             provider.GetService<TimeProvider>() ?? TimeProvider.System));
     }

@@ -24,8 +24,9 @@ internal sealed class HostedStore(IServiceProvider services) : IKvStore, IHasDea
         if (system is null)
         {
             return new Unavailable(
-                "the application's actor system has not started the store yet; "
-                + "call WithShardedKv or WithShardedKvClient in AddAkka");
+                "the application's actor system has not started the store yet. Check that you call AddShardedKv, or "
+                + "WithShardedKv or WithShardedKvClient in AddAkka, before you add services that use the store at "
+                + "their start. Configuration that is read from an embedded store needs optional: true");
         }
 
         _store = system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(system).Store

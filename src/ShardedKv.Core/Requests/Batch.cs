@@ -24,7 +24,8 @@ namespace ShardedKv.Core.Requests;
 /// and <see cref="KvRequest.Holding"/> on the batch, not on its operations. A get sees the operations before it,
 /// ignores its <see cref="Get.Tier"/>, and does not report the key's TTL.
 /// </param>
-public sealed record Batch(ImmutableArray<KvRequest> Operations) : KvWrite(Operations.IsDefaultOrEmpty ? default : Operations[0].Key)
+public sealed record Batch(ImmutableArray<KvRequest> Operations)
+    : KvWrite(Operations.IsDefaultOrEmpty ? default : Operations[0]?.Key ?? default)
 {
     /// <summary>
     /// The most operations in a batch. A larger batch is rejected with <see cref="RejectReason.BatchBounds"/>.

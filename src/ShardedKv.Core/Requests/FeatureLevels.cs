@@ -122,7 +122,10 @@ public static class FeatureLevels
     /// <summary>A write can name an earlier write of its session, and is not applied before that one.</summary>
     internal const int OrderedWrites = 36;
 
+    /// <summary>The request that sets a value and keeps the key's time to live.</summary>
+    internal const int Overwrites = 37;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = OrderedWrites;
+    public const int Known = Overwrites;
 #pragma warning restore RS0016
 }

@@ -289,6 +289,9 @@ public sealed record Busy(TimeSpan RetryAfter) : KvReply
 /// <param name="Reason">A description for people, with the remedy if there is one. Do not parse it.</param>
 public sealed record Unavailable(string Reason) : KvReply
 {
+    /// <summary>The end of the reason if the write has an id.</summary>
+    internal const string RetryAdvice = ", and you can retry with the same id";
+
     public override bool MaySendAgain => true;
 
     internal override ReplyOutcome Outcome => ReplyOutcome.Unavailable;

@@ -36,6 +36,7 @@ internal enum RequestKind
 
     /// <summary>One shard's step of a DeleteRange.</summary>
     DeleteKeys = 24,
+    Overwrite = 25,
 }
 
 /// <summary>The declaration of every request type.</summary>
@@ -95,6 +96,11 @@ internal static class RequestTypes
         ReplyShape.PreviousValue, (key, _) => new GetAndDelete(key), StoresNothing,
         verbHelp: "Delete a key and print its value, in one step. Exit code 1 if the key is absent. "
             + "A large value that is stored in parts is refused, and stays.");
+
+    public static readonly RequestType Overwrite = Operation(
+        "overwrite", RequestKind.Overwrite, FeatureLevels.Overwrites, Access.Write, Has.Value, ReplyShape.Revision,
+        (key, with) => new Overwrite(key, with.Value), RewritesValue,
+        verbHelp: "Set a key's value, keep its time to live, and print its new revision.");
 
     public static readonly RequestType Batch = Declare(
         new("batch", RequestKind.Batch, FeatureLevels.Batches, Subject.Operations, Access.ReadWrite), Logged);

@@ -63,9 +63,9 @@ public sealed record Transaction(ImmutableArray<Compare> If, ImmutableArray<KvRe
     public const int BytesMax = 2 * 1024 * 1024;
 
     private static Key First(ImmutableArray<Compare> compares, ImmutableArray<KvRequest> then, ImmutableArray<KvRequest> otherwise) =>
-        compares is [var compare, ..] ? compare.Key
-        : then is [var operation, ..] ? operation.Key
-        : otherwise is [var other, ..] ? other.Key
+        compares.AsSpan() is [var compare, ..] ? compare.Key
+        : then.AsSpan() is [{ } operation, ..] ? operation.Key
+        : otherwise.AsSpan() is [{ } other, ..] ? other.Key
         : default;
 
     internal override RequestType Type => RequestTypes.Transaction;

@@ -21,6 +21,13 @@ public sealed class KvChange
     /// <summary>True if the key was deleted or has expired.</summary>
     public bool IsRemoved => Kind != ChangeKind.Put;
 
+    /// <summary>
+    /// True if <see cref="ValueAs"/> has a value to convert. False for a removal, and for a value of more than 64 KiB
+    /// that has been replaced since, in which case a later change of the key follows. It is also false for a value that
+    /// is longer than <see cref="KvStore.ValueBytesMax"/>.
+    /// </summary>
+    public bool HasValue => _change.Value is not null;
+
     /// <summary>The key's new revision, or the revision of its removal.</summary>
     public Revision Revision => _change.Revision;
 
@@ -33,14 +40,15 @@ public sealed class KvChange
     /// </summary>
     /// <returns>The value, or the type's default if the key was removed.</returns>
     /// <exception cref="KvValueException">
-    /// The value is not a <typeparamref name="T"/>, or is longer than <see cref="KvStore.ValueBytesMax"/>.
+    /// The value is not a <typeparamref name="T"/>, or the key was written and <see cref="HasValue"/> is false.
     /// </exception>
     public T? ValueAs<T>() => _change.Value switch
     {
         { } bytes => _serializer.Decode<T>(_change.Key, bytes),
         null when IsRemoved => default,
         null => throw new KvValueException(
-            $"The value of '{_change.Key}' is too large for a watch, or was replaced long ago. Read the key itself."),
+            $"This change of '{_change.Key}' lacks its value, which is too large for a watch or has been replaced. "
+            + "Check HasValue first."),
     };
 
     public override string ToString() => $"{Kind} {_change.Key} at {Revision}";

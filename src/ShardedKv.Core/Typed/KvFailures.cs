@@ -17,7 +17,9 @@ internal static class KvFailures
             $"{what} may or may not have been applied: {unknown.Reason}", unknown),
         Rejected why => new KvRejectedException($"{what} was rejected: {why.Detail}", reply, why.Reason),
         TransactionRefused { Why: var why } refused => new KvRejectedException(
-            $"{what} was rejected because of the key '{refused.Key}': {why.Detail}", reply, why.Reason),
+            $"{what} was rejected because of the key '{TextKeys.Excerpt(refused.Key)}': {why.Detail}",
+            reply,
+            why.Reason),
         RangePartlyDeleted { Why: var why } partly => new KvRejectedException(
             $"{what} deleted {partly.Count} keys and was then rejected: {why.Detail}", reply, why.Reason),
         Compacted compacted => new KvCompactedException(
@@ -39,9 +41,10 @@ internal static class KvFailures
     };
 
     public static string Describe(KvRequest request) => request.Type.Subject is Subject.Key or Subject.Lock
-        ? $"The {request.Type.Name} request for '{request.Key}'"
+        ? $"The {request.Type.Name} request for '{TextKeys.Excerpt(request.Key)}'"
         : $"The {request.Type.Name} request";
 
+    /// <summary>The caller of a typed method has no request id, so advice about one is left out.</summary>
     private static KvUnavailableException Unserved(string what, string why, KvReply reply) =>
-        new($"{what} was not carried out: {why}", reply);
+        new($"{what} was not carried out: {why.Replace(Unavailable.RetryAdvice, "", StringComparison.Ordinal)}", reply);
 }

@@ -23,10 +23,19 @@ public sealed class KvJsonSerializer : IKvSerializer
     }
 
     /// <summary>A serializer that uses no reflection, and knows only the types of the context.</summary>
+    /// <remarks>
+    /// Like the default serializer, it includes public fields and ignores the case of names when it reads. It writes
+    /// names in camel case, unless the context has a naming policy of its own.
+    /// </remarks>
     public KvJsonSerializer(JsonSerializerContext context)
     {
         ArgumentNullException.ThrowIfNull(context);
-        _options = context.Options;
+        _options = new JsonSerializerOptions(context.Options)
+        {
+            PropertyNamingPolicy = context.Options.PropertyNamingPolicy ?? Defaults.PropertyNamingPolicy,
+            PropertyNameCaseInsensitive = true,
+            IncludeFields = true,
+        };
     }
 
     private static ReadOnlySpan<byte> ByteOrderMark => [0xEF, 0xBB, 0xBF];

@@ -22,6 +22,9 @@ public sealed class KvTransaction
     private readonly SortedDictionary<Key, Found?> _read = [];
 
     private readonly SortedDictionary<Key, (ReadOnlyMemory<byte>? Value, KvWrite Request)> _written = [];
+
+    /// <summary>Keys that were read at one instant before the callback began.</summary>
+    private readonly Dictionary<Key, Found?> _ahead = [];
     private bool _hasEnded;
 
     internal KvTransaction(KvStore store, CancellationToken cancellation) =>
@@ -34,7 +37,9 @@ public sealed class KvTransaction
         var name = TextKeys.Of(key);
         if (!TryRecall(name, out var bytes))
         {
-            var found = await _store.ReadAsync(name, _cancellation).ConfigureAwait(false);
+            var found = _ahead.TryGetValue(name, out var ahead)
+                ? ahead
+                : await _store.ReadAsync(name, _cancellation).ConfigureAwait(false);
             lock (_lock)
             {
                 CheckOpen();
@@ -63,8 +68,8 @@ public sealed class KvTransaction
     {
         var (comparisons, writes) = End();
 
-        // A single read is already linearizable.
-        if (writes.IsEmpty && comparisons.Length <= 1)
+        // A single read is already linearizable, and so are reads of one instant.
+        if (writes.IsEmpty && (comparisons.Length <= 1 || comparisons.All(read => _ahead.ContainsKey(read.Key))))
         {
             return true;
         }
@@ -92,6 +97,37 @@ public sealed class KvTransaction
         {
             // The callback's own exception tells the caller more than this one.
             return true;
+        }
+    }
+
+    /// <summary>The keys that the next attempt should read at one instant. Without that, a transaction that only reads
+    /// would hardly ever finish while its keys are being written.</summary>
+    internal ImmutableArray<Key> KeysToReadAhead()
+    {
+        lock (_lock)
+        {
+            // A fenced read has to carry its token, which a read of many keys cannot.
+            return _written.Count == 0 && _store.Options.Fence is null ? [.. _read.Keys] : [];
+        }
+    }
+
+    /// <summary>To be called before the callback. If it fails, the keys are read one by one.</summary>
+    internal async Task ReadAheadAsync(ImmutableArray<Key> keys)
+    {
+        if (!keys.IsEmpty
+            && await _store.AskAsync(new GetMany(keys), cancellation: _cancellation).ConfigureAwait(false)
+                is ManyAnswered { Replies: var replies }
+            && replies.All(reply => reply is NotFound or Found))
+        {
+            foreach (var (key, reply) in keys.Zip(replies))
+            {
+                _ahead[key] = reply is Found found
+                    ? found with
+                    {
+                        Value = await _store.ContentOfAsync(key, found.Value, _cancellation).ConfigureAwait(false),
+                    }
+                    : null;
+            }
         }
     }
 

@@ -1,3 +1,6 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv;
@@ -25,12 +28,19 @@ public static class KvUpdates
 
         async Task<(bool, T)> TryAsync()
         {
+            var readAt = Stopwatch.GetTimestamp();
             var entry = await view.GetEntryAsync<T>(key, cancellation).ConfigureAwait(true);
             var value = update(entry is null ? default : entry.Value);
             var bytes = view.Options.Serializer.Encode(name, value);
             Condition unchanged = entry is null ? new IfAbsent() : new IfRevision(entry.Revision);
-            var written = view.WriteAsync(name, bytes, unchanged, entry?.ExpiresIn, cancellation);
-            return (await written.ConfigureAwait(false) is not null, value);
+            if (entry?.ExpiresIn is null)
+            {
+                var written = view.WriteAsync(name, bytes, unchanged, expiresAfter: null, cancellation);
+                return (await written.ConfigureAwait(false) is not null, value);
+            }
+
+            var left = entry.ExpiresIn.Value - Stopwatch.GetElapsedTime(readAt);
+            return (await view.OverwriteAsync(name, bytes, unchanged, left, cancellation).ConfigureAwait(false), value);
         }
     }
 
@@ -85,11 +95,13 @@ public static class KvUpdates
     {
         ArgumentNullException.ThrowIfNull(body);
         var view = KvStore.Of(store);
+        ImmutableArray<Key> readTogether = [];
         return RepeatAsync(view, "The transaction", TryAsync, cancellation);
 
         async Task<(bool, T)> TryAsync()
         {
             var transaction = new KvTransaction(view, cancellation);
+            await transaction.ReadAheadAsync(readTogether).ConfigureAwait(true);
             T result;
             try
             {
@@ -106,6 +118,7 @@ public static class KvUpdates
                 return (false, default!);
             }
 
+            readTogether = transaction.KeysToReadAhead();
             return (await transaction.CommitAsync().ConfigureAwait(false), result);
         }
     }

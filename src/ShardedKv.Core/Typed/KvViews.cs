@@ -57,10 +57,17 @@ public static class KvViews
     /// Returns a view that sends the lock's fencing token with every write and every read of one key, so that these are
     /// rejected once a later holder has taken over. Listings and watches have no token.
     /// </summary>
+    /// <exception cref="InvalidOperationException">
+    /// The store already has the token of another lock. A request can carry only one.
+    /// </exception>
     public static KvStore WithLock(this IKvStore store, HeldLock held)
     {
         ArgumentNullException.ThrowIfNull(held);
-        return Change(store, options => options with { Fence = held.Token });
+        return Change(store, options => options.Fence is { } fence && fence.Lock != held.Token.Lock
+            ? throw new InvalidOperationException(
+                $"This view already sends the token of the lock '{fence.Lock}', and a request can carry only one. "
+                + "Protect each key with one lock, and call WithLock on the store without a token.")
+            : options with { Fence = held.Token });
     }
 
     private static KvStore Change(IKvStore store, Func<ViewOptions, ViewOptions> change)

@@ -11,8 +11,8 @@ public static class KvWatches
     /// can read the current values then without missing anything. The changes of one key arrive in order.
     /// </summary>
     /// <remarks>
-    /// The watch waits through outages, and ends when it is cancelled. A value of more than 64 KiB is left out if it
-    /// has already been replaced. The store keeps nothing for a watcher, so there is nothing to dispose.
+    /// The watch waits through outages, and ends when it is cancelled. A change can lack a large value
+    /// (<see cref="KvChange.HasValue"/>). The store keeps nothing for a watcher, so there is nothing to dispose.
     /// </remarks>
     /// <param name="prefix">An empty prefix watches all keys.</param>
     /// <returns>
@@ -34,7 +34,7 @@ public static class KvWatches
             var news = await ThroughOutagesAsync(
                 async () => (Watched)await store.SendAsync(watch, cancellation).ConfigureAwait(false),
                 cancellation).ConfigureAwait(false);
-            foreach (var change in news.Changes.Where(change => change is not { Kind: ChangeKind.Put, Value: null }))
+            foreach (var change in news.Changes)
             {
                 var whole = await WithContentAsync(store, change, cancellation).ConfigureAwait(false);
                 yield return new KvChange(whole, store.Options.Serializer);

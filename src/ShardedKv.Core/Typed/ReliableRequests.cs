@@ -23,6 +23,12 @@ internal static class ReliableRequests
         }
 
         cancellation.ThrowIfCancellationRequested();
+        if (reply is OutcomeUnknown unknown && request.Type.Subject == Subject.Operations && !request.Parts.Any())
+        {
+            // A transaction that only compares has changed nothing, whatever became of it.
+            reply = new Unavailable(unknown.Reason);
+        }
+
         throw KvFailures.Of(KvFailures.Describe(request), reply);
     }
 

@@ -55,6 +55,11 @@ internal static class StoredValues
         TimeSpan? expiresAfter,
         CancellationToken cancellation)
     {
+        if (expiresAfter is { } time && !ExpiryBounds.Hold(time))
+        {
+            throw KvFailures.Of($"The write of '{TextKeys.Excerpt(key)}'", Rejections.Of(RejectReason.ExpiryBounds));
+        }
+
         if (CheckedLength(key, value.Length) <= StoreLimits.ValueBytesCeiling)
         {
             KvWrite write = condition is null
@@ -73,6 +78,36 @@ internal static class StoredValues
 
         var options = new ObjectPut { Condition = condition, ExpiresAfter = expiresAfter, Timeout = store.Timeout };
         return await UploadAsync(store, key, value, options, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>Replaces a value and keeps the key's time to live.</summary>
+    /// <param name="left">That time, for the writes that have to set it again: those of a value in parts, and those
+    /// to a cluster that does not know <see cref="Overwrite"/> yet.</param>
+    /// <returns>False if the condition did not hold.</returns>
+    public static async Task<bool> OverwriteAsync(
+        this KvStore store,
+        Key key,
+        ReadOnlyMemory<byte> value,
+        Condition condition,
+        TimeSpan left,
+        CancellationToken cancellation)
+    {
+        if (value.Length <= StoreLimits.ValueBytesCeiling)
+        {
+            try
+            {
+                var write = new Transaction([new Compare(key, condition)], [new Overwrite(key, value)], []);
+                return await store.SendAsync(write, cancellation).ConfigureAwait(false)
+                    is TransactionDone { Conflict: null };
+            }
+            catch (KvRejectedException refusal) when (refusal.Reason is not RejectReason.LockLost)
+            {
+                // Nothing was done. If the cause is neither of the two, the next write reports it.
+            }
+        }
+
+        var after = TimeSpan.FromMilliseconds(Math.Max(1, left.TotalMilliseconds));
+        return await store.WriteAsync(key, value, condition, after, cancellation).ConfigureAwait(false) is not null;
     }
 
     private static async Task<Revision?> UploadAsync(

@@ -1,5 +1,6 @@
 using System.Text;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv;
 
@@ -20,6 +21,9 @@ internal static class TextKeys
         ArgumentNullException.ThrowIfNull(prefix);
         return prefix.Length == 0 ? KeyRange.All : KeyRange.Prefix(Of(prefix));
     }
+
+    /// <summary>The key as a message shows it.</summary>
+    public static string Excerpt(Key key) => QuotedText.Excerpt(TextOf(key));
 
     /// <summary>Bytes that are not UTF-8 become U+FFFD, so that one binary key does not end a whole listing.</summary>
     public static string TextOf(Key key) => Encoding.UTF8.GetString(key.Span);

@@ -15,10 +15,15 @@ internal static class ValueConversion
 
         try
         {
-            // Bytes are copied, because a cancelled write can still be on its way when the caller reuses its array.
-            return typeof(T) == typeof(string) ? TextKeys.Strict.GetBytes((string)(object)value)
-                : typeof(T) == typeof(byte[]) ? ((byte[])(object)value).AsSpan().ToArray()
-                : serializer.Serialize(value);
+            return value switch
+            {
+                string text => TextKeys.Strict.GetBytes(text),
+                byte[] bytes => Owned(bytes),
+                ReadOnlyMemory<byte> bytes => Owned(bytes),
+                Memory<byte> bytes => Owned(bytes),
+                Task => throw new ArgumentException("It is a task. Await it, and store its result."),
+                _ => serializer.Serialize(value),
+            };
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
@@ -33,6 +38,8 @@ internal static class ValueConversion
         {
             return typeof(T) == typeof(string) ? (T)(object)TextKeys.Strict.GetString(bytes.Span)
                 : typeof(T) == typeof(byte[]) ? (T)(object)bytes.ToArray()
+                : typeof(T) == typeof(ReadOnlyMemory<byte>) ? (T)(object)new ReadOnlyMemory<byte>(bytes.ToArray())
+                : typeof(T) == typeof(Memory<byte>) ? (T)(object)new Memory<byte>(bytes.ToArray())
                 : serializer.Deserialize<T>(bytes);
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
@@ -41,4 +48,9 @@ internal static class ValueConversion
                 $"The value of '{key}' cannot be read as {typeof(T).Name}: {failure.Message}", failure);
         }
     }
+
+    /// <summary>A cancelled write can still be on its way when the caller reuses its array, so bytes are copied. A
+    /// large value is not, because its upload copies each part.</summary>
+    private static ReadOnlyMemory<byte> Owned(ReadOnlyMemory<byte> bytes) =>
+        bytes.Length > StoreLimits.ValueBytesCeiling ? bytes : bytes.ToArray();
 }

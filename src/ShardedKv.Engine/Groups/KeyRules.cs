@@ -19,6 +19,8 @@ internal static class KeyRules
         {
             RequestKind.Get => Get(stored, scope),
             RequestKind.Put => Write(stored, default, request.Value.Span, expiry, shard, limits, scope),
+            RequestKind.Overwrite =>
+                Write(stored, default, request.Value.Span, Previous(stored, scope).Expiry, shard, limits, scope),
             RequestKind.Append => Append(stored, request.Value.Span, shard, limits, scope),
             RequestKind.Delete => Delete(stored, default, shard, scope),
             RequestKind.CompareAndDelete => Delete(stored, request.Condition, shard, scope),

@@ -132,8 +132,8 @@ public sealed class PendingRequest<TClient>
         { Overloaded: { } busy } => new Busy(busy.RetryAfter),
         { WasTooStale: true } => new TooStale(null),
         { Request: KvWrite { Id: not null } } => new Unavailable(
-            "no leader answered for the key's group before the deadline; this attempt did nothing, "
-            + "and you can retry with the same id"),
+            "no leader answered for the key's group before the deadline; this attempt did nothing"
+            + Unavailable.RetryAdvice),
         { IsWrite: true } => new Unavailable("no leader answered for the key's group before the deadline; nothing was done"),
         _ => new Unavailable("no leader answered for the key's group before the deadline"),
     };

@@ -108,6 +108,11 @@ internal sealed class MemoryGroup
             {
                 _router.Replied(write.Correlation, (KvReply)Apply(write.Bytes), Now);
             }
+            else if (effect.Request.Request is { Type.Subject: Subject.Key or Subject.Lock, Key.Memory.IsEmpty: true })
+            {
+                // A replica cannot decode it either.
+                _router.Replied(effect.Request.Correlation, Rejections.Of(RejectReason.Malformed), Now);
+            }
             else
             {
                 Read(effect.Request.Correlation, RequestCodec.Decode(effect.Request.Bytes));

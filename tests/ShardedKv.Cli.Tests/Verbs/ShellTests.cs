@@ -149,7 +149,8 @@ public sealed class ShellTests : IAsyncLifetime
         Assert.Equal(
             (2, "",
                 "skv: Operation 1 has no op; "
-                + "the valid ops are get, put, append, increment, puthash, expire, delete and get-and-delete.\n"),
+                + "the valid ops are get, put, append, increment, puthash, expire, delete, get-and-delete "
+                + "and overwrite.\n"),
             await _skv.BashAsync("echo '[{}]' | skv batch"));
     }
 

@@ -23,6 +23,28 @@ public sealed class FailureTests
     }
 
     [Fact]
+    public async Task A_transaction_without_writes_is_never_said_to_have_been_applied()
+    {
+        var unknown = Task.FromResult<KvReply>(new OutcomeUnknown("the leader is gone"));
+        var store = new SpyingStore(_store) { Instead = request => request is Transaction ? unknown : null };
+
+        var failure = await Assert.ThrowsAsync<KvUnavailableException>(() => store.WithTimeout(Short).TransactAsync(
+            async transaction => await transaction.GetAsync<int>("a") + await transaction.GetAsync<int>("b")));
+
+        Assert.False(failure.MayHaveBeenApplied);
+    }
+
+    [Fact]
+    public async Task Requests_with_missing_parts_are_rejected()
+    {
+        KvRequest[] requests = [new Get(default), new Batch([null!]), new Transaction(default, default, default)];
+
+        Assert.All(
+            await Task.WhenAll(requests.Select(request => _store.AskAsync(request))),
+            reply => Assert.IsType<Rejected>(reply));
+    }
+
+    [Fact]
     public async Task A_transaction_whose_answer_is_lost_runs_once()
     {
         var runs = 0;

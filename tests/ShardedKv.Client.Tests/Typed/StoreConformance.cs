@@ -1,3 +1,4 @@
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Client.Tests.Typed;
@@ -53,6 +54,52 @@ public abstract class StoreConformance : IDisposable
         await _store.PutAsync("k", 5);
         Assert.Null((await _store.GetEntryAsync<int>("k"))!.ExpiresIn);
         Assert.Equal((true, false), (await _store.ExpireAsync("k", Hour), await _store.ExpireAsync("absent", Hour)));
+    }
+
+    [Fact]
+    public async Task A_transaction_that_only_reads_finishes_although_its_keys_change_during_every_attempt()
+    {
+        await Together(2, account => _store.PutAsync($"a{account}", 0));
+        var attempts = 0;
+
+        var (first, second) = await _store.TransactAsync(async transaction =>
+        {
+            var seen = await transaction.GetAsync<int>("a0");
+            attempts++;
+            await Together(2, account => _store.IncrementAsync($"a{account}"));
+            return (seen, await transaction.GetAsync<int>("a1"));
+        });
+
+        Assert.Equal((2, 1, 1), (attempts, first, second));
+    }
+
+    [Fact]
+    public async Task An_overwrite_keeps_the_time_to_live_and_gives_a_new_key_none()
+    {
+        await _store.PutAsync("old", "a", Hour);
+
+        await _store.AskAsync(new Overwrite(Key.FromText("old"), "b"u8.ToArray()));
+        await _store.AskAsync(new Overwrite(Key.FromText("new"), "b"u8.ToArray()));
+
+        var (kept, made) = (await _store.GetEntryAsync<string>("old"), await _store.GetEntryAsync<string>("new"));
+        Assert.Equal(
+            ("b", true, "b", false), (kept!.Value, kept.ExpiresIn <= Hour, made!.Value, made.ExpiresIn <= Hour));
+    }
+
+    [Fact]
+    public async Task A_watch_reports_large_values_that_were_replaced_at_once()
+    {
+        var changes = await _store.WatchAsync("", _patience.Token);
+        List<Revision> written = [];
+        for (var round = 0; round < 3; round++)
+        {
+            written.Add(await _store.PutAsync("k", new byte[100_000]));
+        }
+
+        var seen = await changes.Take(3).ToListAsync();
+
+        Assert.Equal(written, seen.Select(change => change.Revision));
+        Assert.True(seen[^1].HasValue);
     }
 
     [Fact]

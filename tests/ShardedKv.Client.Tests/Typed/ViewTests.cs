@@ -32,6 +32,7 @@ public sealed partial class ViewTests
         [
             new Get(A), new Put(A, value), new Append(A, value), new PutHash(A, value), new Increment(A), new Delete(A),
             new CompareAndSet(A, new IfAbsent(), value), new CompareAndDelete(A, new IfPresent()), new Expire(A, time),
+            new Overwrite(A, value),
             new GetAndDelete(A), new GetMany([A, B]), new PutMany([new Put(A, value), new Put(B, value)]),
             new Batch([new Get(A), new Get(B)]), new Transaction([new(A, new IfAbsent())], [new Get(B)], [new Get(B)]),
             new Scan(KeyRange.All), new Watch(KeyRange.All), DeleteRange.All, new GetLock(A),
@@ -124,6 +125,70 @@ public sealed partial class ViewTests
         Assert.Equal(new Line("pen", 2), await _store.GetAsync<Line>("file"));
         Assert.Equal((1, "two"), await _store.GetAsync<(int, string)>("tuple"));
     }
+
+    [Fact]
+    public async Task A_plain_generated_context_reads_and_writes_what_the_default_serializer_does()
+    {
+        var view = _store.WithSerializer(Plain.Default);
+        await _store.PutAsync("k", new Line("pen", 2));
+        await view.PutAsync("tuple", (1, "two"));
+
+        await view.UpdateAsync<Line>("k", line => line! with { Count = line.Count + 1 });
+
+        Assert.Equal("""{"itemName":"pen","count":3}""", await _store.GetAsync<string>("k"));
+        Assert.Equal((1, "two"), await _store.GetAsync<(int, string)>("tuple"));
+    }
+
+    [Fact]
+    public async Task Text_and_bytes_are_stored_as_they_are_whatever_their_declared_type()
+    {
+        await _store.PutAsync<object>("text", "hi");
+        await _store.PutAsync("bytes", new ReadOnlyMemory<byte>("hi"u8.ToArray()));
+
+        Assert.Equal(("hi", "hi"), (await _store.GetAsync<string>("text"), await _store.GetAsync<string>("bytes")));
+        Assert.Equal("hi"u8.ToArray(), (await _store.GetAsync<ReadOnlyMemory<byte>>("text")).ToArray());
+        await Assert.ThrowsAsync<KvValueException>(() => _store.PutAsync("task", Task.FromResult(1)));
+    }
+
+    [Fact]
+    public async Task A_slow_update_does_not_extend_the_life_of_its_key()
+    {
+        await _store.PutAsync("k", 1, TimeSpan.FromMinutes(10));
+
+        await _store.UpdateAsync<int>("k", number =>
+        {
+            _time.Add(TimeSpan.FromMinutes(7));
+            return number + 1;
+        });
+
+        var entry = await _store.GetEntryAsync<int>("k");
+        Assert.Equal((2, TimeSpan.FromMinutes(3)), (entry!.Value, entry.ExpiresIn));
+    }
+
+    [Fact]
+    public async Task An_update_sets_the_time_to_live_again_if_the_cluster_cannot_keep_it()
+    {
+        await _store.PutAsync("k", 1, TimeSpan.FromHours(2));
+        _store.AnswerNext(new Rejected(RejectReason.Malformed, "unknown op"), request => request is Transaction);
+
+        await _store.UpdateAsync<int>("k", number => number + 1);
+
+        var entry = await _store.GetEntryAsync<int>("k");
+        Assert.Equal((2, 0), (entry!.Value, _store.PlannedAnswers));
+        Assert.InRange(entry.ExpiresIn!.Value, TimeSpan.FromHours(1), TimeSpan.FromHours(2));
+    }
+
+    [Fact]
+    public async Task A_second_lock_does_not_replace_the_token_of_the_first()
+    {
+        await using var first = await _store.LockAsync("first");
+        await using var second = await _store.LockAsync("second");
+
+        Assert.Throws<InvalidOperationException>(() => _store.WithLock(first).WithPrefix("p/").WithLock(second));
+    }
+
+    [JsonSerializable(typeof(Line)), JsonSerializable(typeof((int, string)))]
+    private sealed partial class Plain : JsonSerializerContext;
 
     private sealed record Line(string ItemName, int Count);
 

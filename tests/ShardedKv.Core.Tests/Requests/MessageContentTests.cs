@@ -67,6 +67,7 @@ public sealed class MessageContentTests
         [
             put,
             new Append(Cart, value),
+            new Overwrite(Cart, value),
             new PutHash(Cart, value),
             new CompareAndSet(Cart, new IfAbsent(), value),
             new CompareAndSet(Cart, new IfValue(value), default),

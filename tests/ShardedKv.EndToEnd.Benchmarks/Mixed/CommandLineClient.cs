@@ -50,6 +50,7 @@ internal sealed class CommandLineClient(IReadOnlyList<Uri> nodes) : IWorkloadCli
             CompareAndSet set when ConditionOf(set.Condition) is { } condition =>
                 (["cas", key, .. condition, .. ExpiryOf(set.ExpiresAfter)], set.Value),
             Delete => (["delete", key], default),
+            Overwrite write => (["overwrite", key], write.Value),
             GetAndDelete => (["get-and-delete", key], default),
 
             // skv tells the count of a range delete that lost its lock only in a sentence for people.

@@ -24,7 +24,8 @@ internal sealed class Tally(Func<string?> fault)
         nameof(Get), nameof(Put), nameof(CompareAndSet), nameof(Delete), nameof(CompareAndDelete), nameof(Append),
         nameof(Increment), nameof(PutHash), nameof(Expire), nameof(Batch), nameof(Transaction), nameof(GetMany),
         nameof(PutMany), nameof(Scan), nameof(Watch), nameof(AcquireLock), nameof(RenewLock), nameof(ReleaseLock),
-        nameof(GetLock), nameof(GetAndDelete), nameof(DeleteRange), Large, Fenced, Expiring, Identified,
+        nameof(GetLock), nameof(GetAndDelete), nameof(DeleteRange), nameof(Overwrite), Large, Fenced, Expiring,
+        Identified,
     ];
 
     private readonly Lock _lock = new();

@@ -16,7 +16,8 @@ internal sealed class OperationGenerator(
     public KvRequest Next(Key key) => random.Next(20) switch
     {
         < 3 => new Get(key),
-        < 7 => NextPut(key),
+        < 6 => NextPut(key),
+        < 7 => new Overwrite(key, NextValue()),
         < 10 => new CompareAndSet(key, NextCondition(key), NextValue()) { ExpiresAfter = NextExpiry() },
         < 11 => new Delete(key),
         < 12 => new CompareAndDelete(key, NextCondition(key)),

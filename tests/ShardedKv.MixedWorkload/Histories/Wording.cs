@@ -45,6 +45,7 @@ internal static class Wording
         CompareAndSet set => $"put {set.Key} {Of(set.Value)}{Expiry(set.ExpiresAfter)} if {Of(set.Condition)}",
         CompareAndDelete delete => $"delete {delete.Key} if {Of(delete.Condition)}",
         Append append => $"append {append.Key} {Of(append.Value)}",
+        Overwrite write => $"overwrite {write.Key} {Of(write.Value)}",
         GetAndDelete take => $"get-and-delete {take.Key}",
         PutHash hash => $"puthash {hash.Key} {Of(hash.Value)}",
         Increment increment => $"increment {increment.Key} by {increment.By}",

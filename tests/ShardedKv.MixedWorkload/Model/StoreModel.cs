@@ -90,6 +90,7 @@ internal sealed class StoreModel(WorkloadOptions options, ChangeLog log, KeyStat
             Append or PutHash or GetAndDelete when Values.IsLarge(key.Value) => Refusal(RejectReason.IsObject),
             Put put => new Done(Write(place, Values.Text(put.Value), ExpiryOf(put.ExpiresAfter))),
             CompareAndSet set => new Done(Write(place, Values.Text(set.Value), ExpiryOf(set.ExpiresAfter))),
+            Overwrite write => new Done(Write(place, Values.Text(write.Value), key.ExpiresFrom)),
             Delete or CompareAndDelete => new Done(Write(place, null, null)),
             GetAndDelete => new Replaced(Write(place, null, null), Values.Bytes(key.Value!)),
             Expire expire => new Done(Write(place, key.Value, ExpiryOf(expire.After))),

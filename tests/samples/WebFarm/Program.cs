@@ -12,7 +12,7 @@ using ShardedKv.Client;
 var builder = WebApplication.CreateBuilder(args);
 var nodes = (builder.Configuration["store"] ?? "http://127.0.0.1:8080").Split(',').Select(node => new Uri(node));
 builder.Services.AddShardedKvClient(new KvClientOptions([.. nodes]));
-builder.Services.AddShardedKvCache().AddSession().AddHybridCache();
+builder.Services.AddShardedKvCache(timeout: TimeSpan.FromSeconds(30)).AddSession().AddHybridCache();
 builder.Services.AddDataProtection().SetApplicationName("web-farm").PersistKeysToShardedKv();
 builder.Services.AddAuthentication(CookieAuthenticationDefaults.AuthenticationScheme).AddCookie();
 builder.Services.AddHealthChecks().AddShardedKvClientCheck();

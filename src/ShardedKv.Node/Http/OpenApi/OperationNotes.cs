@@ -12,6 +12,8 @@ internal static class OperationNotes
         [RequestTypes.Delete] = new("Removes a key, with at most one condition."),
         [RequestTypes.Append] = new(
             "Appends bytes to a value.", "appends the body to the value.", "The bytes to append, if they are UTF-8."),
+        [RequestTypes.Overwrite] = new(
+            "Sets a value and keeps the key's TTL.", "sets the value to the body and keeps the key's TTL."),
         [RequestTypes.Increment] = new(
             "Adds a number to a value and returns the sum. An absent key counts as 0.", "adds the number in the body."),
         [RequestTypes.Expire] = new(

@@ -33,6 +33,7 @@ public sealed class OpenApiFieldTests
     [InlineData("GetOperation", "batch", "[{*,'op':'get'}]"), InlineData("PutOperation", "batch", "[{*,'op':'put'}]"), InlineData("DeleteOperation", "batch", "[{*,'op':'delete'}]")]
     [InlineData("AppendOperation", "batch", "[{*,'op':'append'}]"), InlineData("PutHashOperation", "batch", "[{*,'op':'puthash'}]")]
     [InlineData("IncrementOperation", "batch", "[{*,'op':'increment'}]"), InlineData("ExpireOperation", "batch", "[{*,'op':'expire'}]")]
+    [InlineData("OverwriteOperation", "batch", "[{*,'op':'overwrite'}]")]
     [InlineData("GetAndDeleteOperation", "batch", "[{*,'op':'get-and-delete'}]")]
     [InlineData("KeyOfBytes", "keys", "[{*}]"), InlineData("Put", "puts", "[{*}]"), InlineData("Transaction", "transaction", "{*}"), InlineData("Comparison", "transaction", "{'if':[{*}]}")]
     [InlineData("LockRequest", "lock", "{*,'op':'acquire'}")]
