@@ -24,8 +24,8 @@ internal sealed class HostedStore(IServiceProvider services) : IKvStore, IHasDea
         if (system is null)
         {
             return new Unavailable(
-                "the application's actor system has not started the store yet. Check that you call AddShardedKv, or "
-                + "WithShardedKv or WithShardedKvClient in AddAkka, before you add services that use the store at "
+                "the application's actor system has not started the store yet. Use AddShardedKv, or "
+                + "call WithShardedKv or WithShardedKvClient in AddAkka, before you add services that use the store at "
                 + "their start. Configuration that is read from an embedded store needs optional: true");
         }
 
