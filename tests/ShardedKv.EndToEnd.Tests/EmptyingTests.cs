@@ -84,7 +84,7 @@ public sealed class EmptyingTests : IDisposable
             var store = ShardedKvExtension.Get(system).Store;
             var small = new Put(Key.FromText("small"), "v"u8.ToArray());
             await Eventually.HoldsAsync("the node serves", async () => await store.AskAsync(small) is Done, () => "");
-            using var tooLarge = new MemoryStream(new byte[DiskMebibytes << 20]);
+            using var tooLarge = new MemoryStream(Incompressible(DiskMebibytes << 20));
 
             var refused = await Assert.ThrowsAsync<ObjectException>(
                 () => store.PutObjectAsync(Key.FromText("image"), tooLarge));
@@ -103,11 +103,11 @@ public sealed class EmptyingTests : IDisposable
     /// <returns>The keys that were written.</returns>
     private async Task<List<string>> FillAsync(TestNodes nodes, int valueBytes)
     {
-        var (value, keys, next) = (new byte[valueBytes], new List<string>(), 0);
+        var (keys, next) = (new List<string>(), 0);
         await Eventually.HoldsAsync("writes are refused", async () =>
         {
             var some = Enumerable.Range(0, 2_000_000 / valueBytes).Select(_ => $"{valueBytes}-{next++}").ToList();
-            var answers = await Task.WhenAll(some.Select(key => PutAsync(key, value)));
+            var answers = await Task.WhenAll(some.Select(key => PutAsync(key, Incompressible(valueBytes))));
             keys.AddRange(some.Where((_, at) => answers[at] == HttpStatusCode.NoContent));
             return answers.All(answer => answer == HttpStatusCode.InsufficientStorage);
         }, () => nodes[0].Output);
@@ -125,6 +125,13 @@ public sealed class EmptyingTests : IDisposable
             "writes resume", async () => await PutAsync("after", [1]) == HttpStatusCode.NoContent, () => nodes[0].Output);
         await nodes.Status.WaitForAsync(
             nodes[0].Address, "no disk is full", status => !status.Nodes.Any(node => node.IsDiskFull));
+    }
+
+    private static byte[] Incompressible(int length)
+    {
+        var bytes = new byte[length];
+        Random.Shared.NextBytes(bytes);
+        return bytes;
     }
 
     private async Task<HttpStatusCode> PutAsync(string key, byte[] value)

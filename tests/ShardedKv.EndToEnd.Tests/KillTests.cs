@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.RegularExpressions;
 using ShardedKv.Linearizability.Checking;
 using Xunit.Abstractions;
 
@@ -14,7 +15,8 @@ public class KillTests(ITestOutputHelper output)
     private static readonly int Kills = Number("SKV_KILLS") ?? 8;
     private static readonly string[] Groups = ["g0", "g1", "g2", "g3"];
 
-    /// <summary>The second node has its journal in SQLite.</summary>
+    /// <summary>The second node has its journal in SQLite. All nodes begin with SQLite stores, which they convert to
+    /// RocksDB after their first kill.</summary>
     [Trait("Scenario", "16")]
     [Fact]
     public async Task Whatever_is_killed_no_acknowledged_write_is_lost_none_is_done_twice_and_the_stores_are_equal()
@@ -33,10 +35,13 @@ public class KillTests(ITestOutputHelper output)
               shards = 16
               journal.segmented-log { segment-bytes = 5MiB, write-bytes-max = 4MiB }
               replica.compaction { entries-min = 200, tail-entries-max = 100 }
-              store.memtable-age = 200ms
+              store { memtable-age = 200ms, conversion-bytes-per-second = 256KiB, engine = auto, engine = ${?ENGINE} }
             }
             """,
-            number => $"sharded-kv.journal.kind = {(number == 2 ? "sqlite" : "segmented-log")}");
+            number => $"sharded-kv.journal.kind = {(number == 2 ? "sqlite" : "segmented-log")}",
+            prepare: node => node.Environment["ENGINE"] = "sqlite");
+        await StoreEngineTests.FillAsync(nodes[0], mebibytes: 4);
+        nodes.All.ToList().ForEach(node => node.Environment.Clear());
         using var clients = new RecordingClients(nodes.Addresses, Clients, seed, pause: TimeSpan.FromMilliseconds(5));
 
         var rounds = await KillAsync(nodes, clients, new Random(seed));
@@ -50,6 +55,9 @@ public class KillTests(ITestOutputHelper output)
 
         output.WriteLine($"{rounds} rounds; {history.Operations.Count} requests, {clients.Acknowledged} writes acknowledged, "
             + $"{history.Operations.Count(operation => operation.Output is null)} with an open outcome");
+        var begun = nodes.All.Sum(node => Regex.Count(node.Output, "converting the store from SQLite"));
+        var finished = nodes.All.Sum(node => Regex.Count(node.Output, "the store is now in RocksDB"));
+        output.WriteLine($"{begun} conversions were begun, and {finished} finished");
         EachAppend.IsThereOnce(history);
         var result = EachAppend.Check(history);
         Assert.True(result.Verdict == Verdict.Ok, $"{result.Verdict}: {string.Join(", ", result.Failures.Select(part => part.Part))}");

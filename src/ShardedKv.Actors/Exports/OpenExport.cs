@@ -60,7 +60,7 @@ public sealed class OpenExport : IDisposable
         DiskRoom.Claimed? claim = null;
         try
         {
-            claim = room.Claim(held.Generation.Path, bytes + MarginBytes, $"export shard {export.Header.Shard.Value}");
+            claim = room.Claim(held.Generation.Store.Path, bytes + MarginBytes, $"export shard {export.Header.Shard.Value}");
             return new OpenExport(export.Header, Spool.Begin(path, Guarded(export.Pieces(), claim), held), null);
         }
         catch (StoreException failure) when (failure.InnerException is NoRoomException && bytes <= MemoryBytesMax)

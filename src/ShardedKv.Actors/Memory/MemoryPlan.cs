@@ -23,7 +23,7 @@ internal sealed record MemoryPlan(long Budget)
 
     public long Memtables => Budget / 5;
 
-    /// <summary>SQLite's pages are outside the managed heap, in the memory that a container leaves beside it.</summary>
+    /// <summary>The stores' cache is outside the managed heap, in the memory that a container leaves beside it.</summary>
     public long PageCache => Budget / 4;
 
     /// <param name="available">What the process may use: its heap limit, or else the machine's memory.</param>

@@ -48,8 +48,11 @@ internal static class GroupInstruments
         Measure(
             "shardedkv.shards.arriving.copied", "By",
             "Bytes copied so far of the shards that are moving to the group", t => t.Copies.Sum(copy => copy.Bytes));
-        Measure("shardedkv.store.size", "By", "Size of the store's database file", t => Of(t)?.FileBytes);
-        Measure("shardedkv.store.wal.size", "By", "Size of the store's write-ahead log", t => Of(t)?.WalBytes);
+        Measure("shardedkv.store.size", "By", "Size of the store's files", t => Of(t)?.FileBytes);
+        Measure("shardedkv.store.wal.size", "By", "Size of a SQLite store's write-ahead log", t => Of(t)?.WalBytes);
+        Measure(
+            "shardedkv.store.rocksdb", "{store}", "1 if the store is kept in RocksDB, and 0 if it is kept in SQLite",
+            t => Of(t) is { } store ? store.IsRocksDb ? 1 : 0 : null);
         meter.CreateObservableCounter(
             "shardedkv.store.flushes", () => groups().Select(g => (g.Group, Status: Of(g.Counters))).Where(g => g.Status is not null)
                 .Select(g => new Measurement<long>(g.Status!.Flushes, Tag(g.Group), node)),

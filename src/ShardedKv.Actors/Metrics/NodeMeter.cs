@@ -35,6 +35,9 @@ internal sealed class NodeMeter : IDisposable
         Meter.CreateObservableGauge(
             "shardedkv.store.memtables", () => new Measurement<long>(memory.MemtableBytes, tag), "By",
             "Memory used by the memtables of all stores");
+        Meter.CreateObservableGauge(
+            "shardedkv.store.cache", () => new Measurement<long>(memory.BlockCacheBytes, tag), "By",
+            "Memory used by the block cache of all RocksDB stores");
         Requests = new RequestInstruments(Meter);
         LogInstruments.Create(Meter, log);
         GroupInstruments.Create(Meter, () => _groups.OrderBy(group => group.Key).Select(group => (group.Key, group.Value)));

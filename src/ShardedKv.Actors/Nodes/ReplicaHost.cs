@@ -14,6 +14,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Nodes;
 
@@ -46,7 +47,9 @@ internal sealed class ReplicaHost : IDisposable
         _scrubs = new ScrubRounds(settings.Scrub, clock);
         _node = new NodeReplicas<IActorRef>(
             settings.Node, directory.Incarnation, _records, UnsyncedJournal.IsMarked(directory.Path), hasServer: settings.Journal == JournalKind.PostgreSql);
-        _starter = new ReplicaStarter(context, settings, _records, clock, region, peers, meter);
+        var room = new DiskRoom(settings.Node.Value, settings.DiskFreeBytesMin);
+        var engines = new StoreEngines(settings.Engine, directory, room, log);
+        _starter = new ReplicaStarter(context, settings, _records, clock, region, peers, meter, room, engines);
         _liveness = new LivenessWatch(
             settings.Liveness, condition, log);
         var logDirectory = Journals.NodeJournal.LogDirectory((ExtendedActorSystem)context.System, settings.Journal);

@@ -7,20 +7,21 @@ using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
 using ShardedKv.Raft;
+using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Nodes;
 
 /// <summary>Starts the actors of replicas, or what fetches a store for one, with all that they need.</summary>
 internal sealed class ReplicaStarter(
-    IActorContext context, ShardedKvSettings settings, ReplicaRecords records, NodeClock clock, IActorRef region, PeerTable peers, NodeMeter meter)
+    IActorContext context, ShardedKvSettings settings, ReplicaRecords records, NodeClock clock, IActorRef region,
+    PeerTable peers, NodeMeter meter, DiskRoom room, StoreEngines engines)
 {
     /// <summary>Of the node's few disk threads the others are left to keys.</summary>
     private const int ScansAtOnce = 2;
 
     private readonly Action<Action> _onDisk = DiskThreads.Of(context.System);
     private readonly Action<Action> _onScan = new FewAtOnce(DiskThreads.Of(context.System), ScansAtOnce).Do;
-    private readonly DiskRoom _room = new(settings.Node.Value, settings.DiskFreeBytesMin);
     private readonly Dictionary<GroupId, ReplicaLocations> _locations = [];
     private MetaState? _meta;
 
@@ -28,6 +29,7 @@ internal sealed class ReplicaStarter(
     public void Follow(MetaState meta, LocalReplicas<IActorRef> replicas)
     {
         _meta = meta;
+        engines.Follow(meta);
         foreach (var (group, locations) in _locations)
         {
             if (replicas.Find(group) is { } replica)
@@ -41,13 +43,22 @@ internal sealed class ReplicaStarter(
     {
         var (group, id) = (replica.Group, replica.Replica);
         var locations = _locations[group] = new ReplicaLocations(replica.Nodes, peers.LinkTo);
+        var store = settings.Store with
+        {
+            MayUpgrade = MayUpgradeStores,
+            Engine = engines.ForNewStores,
+            CutsFilesAtShards =
+                group != MetaState.MetaGroup && (_meta?.ShardCount ?? settings.Shards) <= RocksOptions.CutShardsMax,
+        };
         var spec = new ReplicaSpec(
-            group, id, replica.Hosted.Initial, locations, records.PathOf(replica.Hosted), campaignsFirst, settings with { Store = settings.Store with { MayUpgrade = MayUpgradeStores } }, clock, region)
+            group, id, replica.Hosted.Initial, locations, records.PathOf(replica.Hosted), campaignsFirst,
+            settings with { Store = store }, clock, region)
         {
             Counters = meter.Group(group),
             OnDisk = _onDisk,
             OnScan = _onScan,
-            Room = _room,
+            Room = room,
+            Engines = engines,
         };
         if (replica.Restarts > 0)
         {

@@ -1,9 +1,10 @@
 using ShardedKv.Core.Store;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Estimates the size of a snapshot or an export from the durable rows, without reading values.</summary>
+/// <summary>Estimates the size of a snapshot or an export, without reading values.</summary>
 internal static class CopySize
 {
     /// <summary>So many rows are counted, because the store's sample says little about a few large ones.</summary>
@@ -13,13 +14,16 @@ internal static class CopySize
     private const int RowOverheadBytes = 8;
 
     /// <exception cref="StoreException">The store cannot be read.</exception>
-    public static long OfStore(HeldStore held) => Of(held.Generation.Store, [0x00], [0xFF]);
+    public static long OfStore(HeldStore held) => held.Generation.Store.Sizes() is { } sizes
+        ? sizes.Bytes + (sizes.Rows * RowOverheadBytes)
+        : Of(held.Generation.Store, [0x00], [0xFF]);
 
     /// <exception cref="StoreException">The store cannot be read.</exception>
-    public static long OfPrefix(HeldStore held, byte[] prefix) =>
-        Of(held.Generation.Store, prefix, StoreKeys.EndOf(prefix));
+    public static long OfPrefix(HeldStore held, byte[] prefix) => held.Generation.Store.Sizes()?.Of(prefix) is { } size
+        ? size.Bytes + (size.Rows * RowOverheadBytes)
+        : Of(held.Generation.Store, prefix, StoreKeys.EndOf(prefix));
 
-    private static long Of(SqliteOrderedStore store, byte[] first, byte[] end)
+    private static long Of(ReplicaStore store, byte[] first, byte[] end)
     {
         var (rows, bytes) = (0L, 0L);
         for (var next = first; next is not null;)

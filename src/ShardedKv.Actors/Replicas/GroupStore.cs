@@ -15,6 +15,8 @@ using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 using ShardedKv.Storage.Snapshots;
+using ShardedKv.Storage.Stores;
+using StoreState = ShardedKv.Core.Life.StoreState;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -31,12 +33,16 @@ internal sealed class GroupStore : IDisposable
 
     /// <param name="path">The file that the store began with; a swap gives it another.</param>
     /// <param name="told">Hears of a new durable position and of a failure, on the store's thread: it must not block.</param>
-    public GroupStore(GroupId group, string path, OrderedStoreOptions options, Action<StoreEvent> told)
+    /// <param name="engines">Null: a SQLite store is never converted.</param>
+    public GroupStore(
+        GroupId group, string path, OrderedStoreOptions options, Action<StoreEvent> told, StoreEngines? engines = null)
     {
         _group = group;
-        _options = options;
         _told = told;
         Files = ReplicaFiles.Open(path);
+        _options = engines is null
+            ? options
+            : options with { BeginConversion = (from, bytes) => engines.TryBeginConversion(group, Files, from, bytes) };
         _now = Open(Files.Store);
     }
 
@@ -67,7 +73,7 @@ internal sealed class GroupStore : IDisposable
     /// <summary>Number 0 for the meta group.</summary>
     public ConfigNumber ConfigurationAt => _now.Shards?.ConfigurationAt ?? new ConfigNumber(0);
 
-    /// <summary>As <see cref="SqliteOrderedStore.SaveSpace"/>, also for stores that take this one's place.</summary>
+    /// <summary>As <see cref="ReplicaStore.SaveSpace"/>, also for stores that take this one's place.</summary>
     public void SaveSpace(bool isOn)
     {
         if (isOn != _savesSpace)
@@ -80,7 +86,7 @@ internal sealed class GroupStore : IDisposable
     /// <summary>From any thread.</summary>
     public HeldStore Hold() => Hold(isLong: false);
 
-    /// <summary>The same for a reader of the whole store, or of a shard: <see cref="SqliteOrderedStore.LongSnapshot"/>.</summary>
+    /// <summary>The same for a reader of the whole store, or of a shard: <see cref="ReplicaStore.LongSnapshot"/>.</summary>
     public HeldStore HoldLong() => Hold(isLong: true);
 
     /// <summary>Ownership and value of all these reads come from one snapshot: a shard that leaves in between is not read as absent.</summary>
@@ -240,7 +246,7 @@ internal sealed class GroupStore : IDisposable
         before.Dispose();
         try
         {
-            Files.Delete(before.Path);
+            Files.Delete(before.Store.Path);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

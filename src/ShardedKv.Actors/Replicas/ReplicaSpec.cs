@@ -35,6 +35,9 @@ internal sealed record ReplicaSpec(
     /// <summary>The disk space for snapshots and exports, which all replicas of a node share.</summary>
     public DiskRoom Room { get; init; } = DiskRoom.Unlimited;
 
+    /// <summary>Gives a SQLite store its turn to be converted. Null: none is converted.</summary>
+    public StoreEngines? Engines { get; init; }
+
     public GroupReplicaOptions Options => OptionsOf(Settings);
 
     /// <summary>The persistence id: one journal stream per replica number, which is never given twice.</summary>

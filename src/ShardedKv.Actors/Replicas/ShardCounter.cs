@@ -7,8 +7,9 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Counts the keys and bytes of a group's shards in its store's file, a few thousand rows at a time.</summary>
-/// <remarks>A shard is counted again only after it has changed. One caller at a time.</remarks>
+/// <summary>Finds the keys and bytes of a group's shards. One caller at a time.</summary>
+/// <remarks>A RocksDB store keeps these numbers. In a SQLite file they are counted, a few thousand rows at a time, and
+/// again only after the shard has changed.</remarks>
 internal sealed class ShardCounter(GroupStore store)
 {
     private const int StepRowsMax = 4_096;
@@ -28,6 +29,11 @@ internal sealed class ShardCounter(GroupStore store)
     /// <exception cref="StoreException">The store cannot be read.</exception>
     public IEnumerable<ShardId> Pass()
     {
+        if (TryTakeKeptSizes())
+        {
+            yield break;
+        }
+
         foreach (var seen in ChangedShards())
         {
             // The file has a write only after the next flush; a count before that has to be repeated.
@@ -46,6 +52,22 @@ internal sealed class ShardCounter(GroupStore store)
             seen.IsCounted = isFlushed;
             Sizes = Sizes.SetItem(seen.Status.Shard, total);
         }
+    }
+
+    private bool TryTakeKeptSizes()
+    {
+        using var held = store.Hold();
+        if (held.Generation.Store.Sizes() is not { } kept)
+        {
+            return false;
+        }
+
+        var sizes = (held.Generation.Shards?.Status(held.Snapshot).Shards ?? [])
+            .Where(shard => shard.State == ShardState.Serving)
+            .ToImmutableSortedDictionary(shard => shard.Shard, shard => kept.Of(PrefixOf(shard)));
+        Sizes = sizes.SequenceEqual(Sizes) ? Sizes : sizes;
+        _seen.Clear();
+        return true;
     }
 
     private List<Seen> ChangedShards()

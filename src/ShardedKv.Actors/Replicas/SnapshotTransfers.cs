@@ -132,7 +132,7 @@ internal sealed class SnapshotTransfers
         {
             var (spec, path, wanted) = (_spec, _store.Files.Stage(snapshot.Id), WantedSnapshot.Of(snapshot));
             _fetcher = _context.ActorOf(
-                Props.Create(() => new SnapshotFetcher(spec.Group, spec.Replica, wanted, link, path, spec.Settings.Snapshot, spec.Settings.Store.MayUpgrade(), spec.Room)).OnDiskThreads(), $"fetch-{++_fetches}");
+                Props.Create(() => new SnapshotFetcher(spec.Group, spec.Replica, wanted, link, path, spec.Settings.Snapshot, spec.Settings.Store, spec.Room)).OnDiskThreads(), $"fetch-{++_fetches}");
         }
         else
         {

@@ -26,7 +26,7 @@ internal sealed class StoreActor(ReplicaSpec spec, IActorRef replica, IActorRef 
         StoreState state;
         try
         {
-            store = _store = new GroupStore(spec.Group, spec.StorePath, spec.Settings.Store, news => to.Tell(news));
+            store = _store = new GroupStore(spec.Group, spec.StorePath, spec.Settings.Store, news => to.Tell(news), spec.Engines);
             state = store.State;
         }
         catch (Exception failure)

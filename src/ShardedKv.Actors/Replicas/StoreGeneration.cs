@@ -2,6 +2,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -16,8 +17,7 @@ internal sealed class StoreGeneration : IDisposable
     /// <exception cref="Core.Formats.CoreFormatException">It is another group's, or of a newer format.</exception>
     public StoreGeneration(GroupId group, string path, OrderedStoreOptions options)
     {
-        Path = path;
-        Store = SqliteOrderedStore.Open(path, options);
+        Store = ReplicaStore.Open(path, options);
         try
         {
             if (group.Value == 0)
@@ -36,9 +36,7 @@ internal sealed class StoreGeneration : IDisposable
         }
     }
 
-    public string Path { get; }
-
-    public SqliteOrderedStore Store { get; }
+    public ReplicaStore Store { get; }
 
     /// <summary>Null for the meta group.</summary>
     public ShardGroupMachine? Shards { get; }
@@ -51,7 +49,7 @@ internal sealed class StoreGeneration : IDisposable
     /// <summary>Completes when it was retired and its last user has left.</summary>
     public Task Unused => _unused.Task;
 
-    /// <param name="isLong">For a large part of the store: see <see cref="SqliteOrderedStore.LongSnapshot"/>.</param>
+    /// <param name="isLong">For a large part of the store: see <see cref="ReplicaStore.LongSnapshot"/>.</param>
     /// <returns>Null when it is over: another stands in its place.</returns>
     public HeldStore? TryHold(bool isLong = false)
     {

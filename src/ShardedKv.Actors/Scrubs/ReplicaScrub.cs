@@ -92,8 +92,15 @@ internal sealed class ReplicaScrub(ReplicaSpec spec, GroupStore store, IActorRef
         var more = _pass.Step(out _rest);
         spec.Counters.ScrubBytes.Add(_pass.Progress.Bytes - before);
         spec.Counters.ScrubFraction = _pass.Progress.Fraction;
-        _from = _to;
-        _to = more ? [.. _pass.Last.Span, 0] : StoreKeys.End;
+        byte[] to = more ? [.. _pass.Last.Span, 0] : StoreKeys.End;
+        if (more && to.AsSpan().SequenceEqual(_to))
+        {
+            // The step has checked files, and has come to no further rows.
+            Timers.StartSingleTimer(nameof(StepDue), StepDue.Instance, _rest);
+            return;
+        }
+
+        (_from, _to) = (_to, to);
         applier.Tell(new RecountStep(_counted, _to, _rows));
     }
 

@@ -14,6 +14,9 @@ internal static class PartOptions
     private const long AutoMemtableBytesMax = 256L << 20;
     private const long AutoCacheBytesMax = 128L << 20;
 
+    private static readonly TimeSpan AutoMemtableAge = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan AutoRocksDbMemtableAge = TimeSpan.FromSeconds(30);
+
     public static StoreLimits Limits(SettingsReader read) => new(
         (int)read.Bytes("limits.key-bytes-max", 1, 4_096), (int)read.Bytes("limits.value-bytes-max", 0, 1_048_576))
     {
@@ -63,10 +66,12 @@ internal static class PartOptions
                 read.Path("store.node-memtable-bytes-max"), $"({nodeBytes}) must not be below store.memtable-bytes-max ({tableBytes})");
         }
 
+        TimeSpan? age = read.Text("store.memtable-age") == "auto" ? null : read.Duration("store.memtable-age");
         return new OrderedStoreOptions
         {
             MemtableBytesMax = tableBytes,
-            MemtableAgeMax = read.Duration("store.memtable-age"),
+            MemtableAgeMax = age ?? AutoMemtableAge,
+            RocksDbMemtableAgeMax = age ?? AutoRocksDbMemtableAge,
             LongSnapshotWalBytesMax = read.Bytes("store.long-snapshot-wal-bytes-max", 1 << 20, 1L << 40),
             Memory = new StoreMemory(nodeBytes, cacheBytes),
         };

@@ -69,6 +69,8 @@ internal sealed record ShardedKvSettings
 
     public required OrderedStoreOptions Store { get; init; }
 
+    public required EngineSettings Engine { get; init; }
+
     /// <summary>Null: stores are not scrubbed.</summary>
     public required ScrubSettings? Scrub { get; init; }
 
@@ -128,6 +130,7 @@ internal sealed record ShardedKvSettings
             DiskInterval = read.Duration("disk.interval"),
             Liveness = LivenessSettings.Read(read),
             Store = PartOptions.Store(read, memory.Plan),
+            Engine = EngineSettings.Read(read),
             Scrub = ScrubSettings.Read(read),
             Compaction = PartOptions.Compaction(read),
             Snapshot = SnapshotSettings.Read(read),

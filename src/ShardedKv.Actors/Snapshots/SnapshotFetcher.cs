@@ -10,11 +10,11 @@ namespace ShardedKv.Actors.Snapshots;
 /// <summary>Fetches one snapshot and stages it beside the store; tells its parent Staged or NotInstalled, and ends.</summary>
 /// <param name="link">To the source's node.</param>
 /// <param name="stagedPath">Where the store is staged.</param>
-/// <param name="mayUpgrade">The store's file may have the newest format.</param>
+/// <param name="store">Says which engine and format the store gets.</param>
 #pragma warning disable CA1001 // An actor disposes in PostStop.
 internal sealed class SnapshotFetcher(
-    GroupId group, ReplicaId self, WantedSnapshot snapshot, IActorRef link, string stagedPath, SnapshotSettings settings, bool mayUpgrade,
-    DiskRoom room)
+    GroupId group, ReplicaId self, WantedSnapshot snapshot, IActorRef link, string stagedPath, SnapshotSettings settings,
+    OrderedStoreOptions store, DiskRoom room)
     : UntypedActor, IWithTimers
 #pragma warning restore CA1001
 {
@@ -115,7 +115,7 @@ internal sealed class SnapshotFetcher(
         }
 
         _claim = room.Claim(stagedPath, manifest.Bytes, $"receive a copy of group {group}");
-        _staging = new SnapshotStaging(manifest, stagedPath, mayUpgrade);
+        _staging = new SnapshotStaging(manifest, stagedPath, store);
         _log.Info(
             "Replica {0} of {1} is fetching {2}: {3} bytes in {4} chunks",
             self, group, snapshot, manifest.Bytes, manifest.Chunks);

@@ -94,7 +94,7 @@ internal sealed class SnapshotSource(
         try
         {
             using var held = hold();
-            using var claim = room.Claim(held.Generation.Path, CopySize.OfStore(held), $"send a copy of group {group}");
+            using var claim = room.Claim(held.Generation.Store.Path, CopySize.OfStore(held), $"send a copy of group {group}");
             var file = SnapshotWriter.Write(held.Snapshot, id, group, pathOf(id), settings.ChunkBytes, claim, stop);
             return new Written(id, file, null);
         }

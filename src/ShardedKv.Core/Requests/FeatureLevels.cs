@@ -125,7 +125,11 @@ public static class FeatureLevels
     /// <summary>The request that sets a value and keeps the key's time to live.</summary>
     internal const int Overwrites = 37;
 
+    /// <summary>Stores are kept in RocksDB (their format 4). No entry needs it: below it, a node may go back to a
+    /// program that cannot open such a store.</summary>
+    internal const int RocksDbStores = 38;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = Overwrites;
+    public const int Known = RocksDbStores;
 #pragma warning restore RS0016
 }

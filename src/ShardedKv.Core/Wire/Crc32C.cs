@@ -12,6 +12,10 @@ internal static class Crc32C
     /// <summary>The checksum of two spans as if they were one.</summary>
     public static uint Of(ReadOnlySpan<byte> first, ReadOnlySpan<byte> second) => ~Add(Add(uint.MaxValue, first), second);
 
+    /// <summary>The checksum of earlier bytes and these together.</summary>
+    /// <param name="checksum">Of the earlier bytes; 0 if there were none.</param>
+    public static uint Continue(uint checksum, ReadOnlySpan<byte> bytes) => ~Add(~checksum, bytes);
+
     public static uint Of(in ReadOnlySequence<byte> bytes)
     {
         var crc = uint.MaxValue;

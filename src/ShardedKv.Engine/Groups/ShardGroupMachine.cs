@@ -72,7 +72,7 @@ public sealed class ShardGroupMachine : IGroupMachine
         }
 
         Invariant.Holds(entry.Index == at.Next(), "entries are applied without a gap");
-        var batch = new StoreBatch(entry.Position);
+        var batch = new StoreBatch(entry.Position) { EntryBytes = entry.Payload.Length };
         StoredMembership.Record(entry, batch);
         using var scope = new ApplyScope(store, batch);
         var results = entry.Kind == EntryKind.Normal ? ApplyCommands(entry, scope) : [];

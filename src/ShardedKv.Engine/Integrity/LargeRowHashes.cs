@@ -12,11 +12,12 @@ internal sealed class LargeRowHashes
     /// <summary>Of each half: the older one is let go when the newer is full.</summary>
     private const int RowsMax = 512;
 
-    private Dictionary<byte[], ulong> newer = new(StoreKeyComparer.Instance);
-    private Dictionary<byte[], ulong> older = new(StoreKeyComparer.Instance);
+    private Dictionary<byte[], (ulong Hash, int Bytes)> newer = new(StoreKeyComparer.Instance);
+    private Dictionary<byte[], (ulong Hash, int Bytes)> older = new(StoreKeyComparer.Instance);
 
     /// <summary>The row that a batch overwrites or deletes, if it is known; it is not from then on.</summary>
-    public bool TryRemove(byte[] key, out ulong hash) => newer.Remove(key, out hash) || older.Remove(key, out hash);
+    public bool TryRemove(byte[] key, out (ulong Hash, int Bytes) row) =>
+        newer.Remove(key, out row) || older.Remove(key, out row);
 
     public void Add(byte[] key, ReadOnlySpan<byte> row, ulong hash)
     {
@@ -31,7 +32,7 @@ internal sealed class LargeRowHashes
             newer.Clear();
         }
 
-        newer[key] = hash;
+        newer[key] = (hash, row.Length);
     }
 
     /// <summary>Ranges were deleted without their rows being read.</summary>

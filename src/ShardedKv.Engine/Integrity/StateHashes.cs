@@ -46,7 +46,8 @@ public sealed class StateHashes
         return counted;
     }
 
-    /// <summary>The last part of an entry's application: adds the hashes' rows to its batch.</summary>
+    /// <summary>The last part of an entry's application: adds the hashes' rows to its batch, and tells it how the
+    /// shards' sizes change.</summary>
     /// <param name="before">The store without the batch.</param>
     public void Fold(StoreBatch batch, IStoreSnapshot before)
     {
@@ -65,14 +66,19 @@ public sealed class StateHashes
             }
 
             var by = 0UL;
+            int? bytesBefore = null;
             if (large.TryRemove(write.Key, out var known))
             {
-                by -= known;
+                by -= known.Hash;
+                bytesBefore = known.Bytes;
             }
             else if (before.TryGet(write.Key, out var old))
             {
                 by -= RowHash.Of(rest, old.Span);
+                bytesBefore = old.Length;
             }
+
+            batch.CountSize(section, ShardSize.Change(write.Key, bytesBefore, write.Value?.Length));
 
             if (write.Value is { } row)
             {

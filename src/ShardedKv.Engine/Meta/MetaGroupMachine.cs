@@ -67,7 +67,7 @@ public sealed class MetaGroupMachine : IGroupMachine
         }
 
         Invariant.Holds(entry.Index == at.Next(), "entries are applied without a gap");
-        var batch = new StoreBatch(entry.Position);
+        var batch = new StoreBatch(entry.Position) { EntryBytes = entry.Payload.Length };
         StoredMembership.Record(entry, batch);
         var (next, results) = entry.Kind == EntryKind.Normal ? ApplyCommands(entry, batch) : (state, []);
         using (var before = store.Snapshot())

@@ -39,6 +39,9 @@ public sealed record MetaState(
     /// <summary>Stores may be written in this program's formats. Before, a node may go back to the program that it had.</summary>
     internal bool MayUpgradeStores => FeatureLevel >= FeatureLevels.LargeValues;
 
+    /// <summary>No node can go back to a program that does not know RocksDB stores.</summary>
+    internal bool MayUseRocksDb => FeatureLevel >= FeatureLevels.RocksDbStores;
+
     /// <summary>Announced and not in force: the next number, for which shards are copied ahead. Null when none is.</summary>
     public Configuration? Planned { get; init; }
 

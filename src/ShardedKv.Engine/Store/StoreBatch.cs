@@ -1,5 +1,6 @@
 using System.Collections;
 using System.Diagnostics.CodeAnalysis;
+using ShardedKv.Core.Integrity;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Store;
@@ -23,6 +24,13 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
     public int Count => writes.Count;
 
     public IReadOnlyList<StoreRange> DeletedRanges => deletedRanges ?? (IReadOnlyList<StoreRange>)[];
+
+    /// <summary>The size of the log entry, which stays in memory until this batch is durable.</summary>
+    internal int EntryBytes { get; init; }
+
+    /// <summary>How the writes change the sizes of shards; null if they do not. Whoever applies the entry has read the
+    /// rows that they replace, so the store does not have to.</summary>
+    internal List<(StateSection Shard, RangeSize Change)>? SizeChanges { get; private set; }
 
     public void Put(byte[] key, ReadOnlyMemory<byte> value) => Set(key, value);
 
@@ -62,6 +70,14 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
     }
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    internal void CountSize(StateSection shard, RangeSize change)
+    {
+        if (change != default)
+        {
+            (SizeChanges ??= []).Add((shard, change));
+        }
+    }
 
     private void Set(byte[] key, ReadOnlyMemory<byte>? value)
     {

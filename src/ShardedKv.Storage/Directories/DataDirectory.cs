@@ -15,6 +15,7 @@ public sealed class DataDirectory : IDisposable
     private readonly object gate = new();
     private readonly DirectoryLock heldLock;
     private NodeManifest manifest;
+    private volatile bool allowsRocksDb;
     private bool disposed;
 
     private DataDirectory(string path, DirectoryLock heldLock, NodeName node)
@@ -24,6 +25,8 @@ public sealed class DataDirectory : IDisposable
         manifest = DirectoryContents.Load(path, node);
         StoreDirectories.Align(path, manifest);
         PrivateFiles.CloseContentsToOthers(path);
+        allowsRocksDb = FormatFile.AllowsRocksDb(path);
+        StoreDirectories.RequireEngines(path);
     }
 
     public string Path { get; }
@@ -49,6 +52,9 @@ public sealed class DataDirectory : IDisposable
 
     /// <summary>What kind of journal has the replicas' events; null before the first start, and in directories of an older version.</summary>
     public string? Journal => Volatile.Read(ref manifest).Journal;
+
+    /// <summary>Whether stores may be kept in RocksDB here. From any thread.</summary>
+    internal bool AllowsRocksDb => allowsRocksDb;
 
     /// <summary>Opens, or creates when the path is absent or empty.</summary>
     /// <exception cref="DataDirectoryException">Any refusal.</exception>
@@ -163,6 +169,17 @@ public sealed class DataDirectory : IDisposable
             // A version that knows nothing of kinds is told so by FORMAT, not by a manifest that it takes for damaged.
             DirectoryDisk.Use(Path, () => FormatFile.Write(Path, Cluster));
             Save(manifest with { Journal = kind });
+        }
+    }
+
+    /// <summary>From now on, versions that do not know RocksDB stores refuse the directory.</summary>
+    internal void AllowRocksDb()
+    {
+        lock (gate)
+        {
+            ObjectDisposedException.ThrowIf(disposed, this);
+            DirectoryDisk.Use(Path, () => FormatFile.Write(Path, Cluster, allowsRocksDb: true));
+            allowsRocksDb = true;
         }
     }
 

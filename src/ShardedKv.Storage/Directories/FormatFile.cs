@@ -7,21 +7,32 @@ namespace ShardedKv.Storage.Directories;
 
 /// <summary>FORMAT: what the directory is, for every version to read before anything else. A directory without it was never used.
 /// </summary>
-/// <remarks>Format 1 had no kind of journal in its manifest. It is read, and written as 2 with the first change.</remarks>
+/// <remarks>Format 1 had no kind of journal in its manifest. It is read, and written as 2 with the first change.
+/// Format 3 may have RocksDB stores, which an older version would take for damaged SQLite files.</remarks>
 internal static class FormatFile
 {
     public const string Name = "FORMAT";
 
-    private const int Version = 2;
+    private const int SqliteVersion = 2;
+    private const int Version = 3;
     private const int OldestVersion = 1;
     private const string Title = "sharded-kv data directory\n";
     private const string VersionMark = "format ";
     private const string ClusterMark = "cluster ";
     private const string NoCluster = "none";
 
-    public static void Write(string directory, ClusterId? cluster) => Durably.Replace(
-        Path.Combine(directory, Name),
-        ChecksummedText.Seal($"{Title}{VersionMark}{Version}\n{ClusterMark}{cluster?.ToString() ?? NoCluster}\n"));
+    /// <summary>A directory that may have RocksDB stores keeps saying so.</summary>
+    public static void Write(string directory, ClusterId? cluster, bool allowsRocksDb = false)
+    {
+        var version = allowsRocksDb || AllowsRocksDb(directory) ? Version : SqliteVersion;
+        Durably.Replace(
+            Path.Combine(directory, Name),
+            ChecksummedText.Seal($"{Title}{VersionMark}{version}\n{ClusterMark}{cluster?.ToString() ?? NoCluster}\n"));
+    }
+
+    public static bool AllowsRocksDb(string directory) => Path.Combine(directory, Name) is var path
+        && File.Exists(path)
+        && CheckVersion(path, File.ReadAllText(path)) > SqliteVersion;
 
     /// <returns>Null while the node is of no cluster.</returns>
     public static ClusterId? Read(string directory)
@@ -39,7 +50,7 @@ internal static class FormatFile
     }
 
     // Before the checksum, whose form another version may have changed.
-    private static void CheckVersion(string path, string text)
+    private static int CheckVersion(string path, string text)
     {
         var lines = text.Split('\n');
         if (!text.StartsWith(Title, StringComparison.Ordinal)
@@ -57,5 +68,7 @@ internal static class FormatFile
                 $"it has format {version}, but this version reads formats {OldestVersion} to {Version}",
                 "Run the version that wrote it");
         }
+
+        return version;
     }
 }

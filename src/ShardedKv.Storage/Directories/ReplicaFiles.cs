@@ -8,12 +8,13 @@ namespace ShardedKv.Storage;
 /// others.</summary>
 /// <remarks>The store begins as store.db. A staged one is store-ID.db, and takes its place when the small file store.current names it: one
 /// rename, which a crash leaves done or undone. Renaming the store itself would need the old one closed first, and its readers with it;
-/// and a WAL that it left behind would be taken for the new one's.</remarks>
+/// and a WAL that it left behind would be taken for the new one's. A RocksDB store is a directory under the same names.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class ReplicaFiles
 {
     private const string PointerSuffix = ".current";
 
+    private readonly Lock gate = new();
     private readonly string first;
     private readonly string directory;
     private readonly string pointer;
@@ -64,13 +65,10 @@ public sealed class ReplicaFiles
     internal static string StoreOf(string first) => new ReplicaFiles(Path.GetFullPath(first)).Store;
 
     /// <summary>Where a store is staged. Deletes what an earlier attempt left there.</summary>
-    public string Stage(SnapshotId id)
-    {
-        var path = Path.Combine(directory, $"{StoreName}-{id.Value.ToString(CultureInfo.InvariantCulture)}{Path.GetExtension(first)}");
-        Invariant.Holds(path != Store, "a snapshot is fetched once");
-        Delete(path);
-        return path;
-    }
+    public string Stage(SnapshotId id) => Stage(id.Value.ToString(CultureInfo.InvariantCulture));
+
+    /// <summary>The same for the copy that a conversion to RocksDB makes.</summary>
+    internal string StageConversion() => Stage("converted");
 
     /// <summary>Where a snapshot for others is made.</summary>
     public string Snapshot(SnapshotId id) => Path.Combine(snapshots, $"{id.Value.ToString(CultureInfo.InvariantCulture)}.chunks");
@@ -85,15 +83,35 @@ public sealed class ReplicaFiles
     public void SwitchTo(string staged)
     {
         Invariant.Holds(Path.GetDirectoryName(staged) == directory, "a store is staged in its replica's directory");
-        try
+        lock (gate)
         {
-            Durably.Replace(pointer, ChecksummedText.Seal(Path.GetFileName(staged)));
-            Store = staged;
+            try
+            {
+                Durably.Replace(pointer, ChecksummedText.Seal(Path.GetFileName(staged)));
+                Store = staged;
+            }
+            catch
+            {
+                // Reading the pointer may fail too.
+                IsUncertain = true;
+                IsUncertain = PointedTo() != Path.GetFileName(Store);
+                throw;
+            }
         }
-        catch
+    }
+
+    /// <summary>As <see cref="SwitchTo"/>, unless a snapshot has replaced the store meanwhile.</summary>
+    internal bool TrySwitch(string from, string to)
+    {
+        lock (gate)
         {
-            IsUncertain = PointedTo() != Path.GetFileName(Store);
-            throw;
+            if (Store != from || IsUncertain)
+            {
+                return false;
+            }
+
+            SwitchTo(to);
+            return true;
         }
     }
 
@@ -101,10 +119,18 @@ public sealed class ReplicaFiles
     public void Delete(string store)
     {
         Invariant.Holds(store != Store, "the store in use is never deleted");
-        foreach (var path in Directory.GetFiles(directory, Path.GetFileName(store) + "*"))
+        foreach (var path in Directory.GetFileSystemEntries(directory, Path.GetFileName(store) + "*"))
         {
-            File.Delete(path);
+            StorePaths.Delete(path);
         }
+    }
+
+    private string Stage(string suffix)
+    {
+        var path = Path.Combine(directory, $"{StoreName}-{suffix}{Path.GetExtension(first)}");
+        Invariant.Holds(path != Store, "a store is staged under a name once");
+        Delete(path);
+        return path;
     }
 
     private string Current()
@@ -120,7 +146,7 @@ public sealed class ReplicaFiles
         var path = Path.Combine(directory, name);
 
         // Only a store that was never opened may be missing, and that is the first, with no other beside it.
-        return File.Exists(path) || (path == first && Directory.GetFiles(directory, $"{StoreName}-*").Length == 0)
+        return Path.Exists(path) || (path == first && Directory.GetFileSystemEntries(directory, $"{StoreName}-*").Length == 0)
             ? path
             : throw new StoreException(StoreFailure.Corrupt, pointer, $"The replica's store file, {name}, is missing");
     }
@@ -143,13 +169,13 @@ public sealed class ReplicaFiles
         File.Delete(pointer + Durably.UnfinishedSuffix);
         var current = Path.GetFileName(Store);
         var extension = Path.GetExtension(first);
-        foreach (var path in Directory.GetFiles(directory, $"{StoreName}*{extension}*"))
+        foreach (var path in Directory.GetFileSystemEntries(directory, $"{StoreName}*{extension}*"))
         {
             var name = Path.GetFileName(path);
             var isOther = name.StartsWith($"{StoreName}-", StringComparison.Ordinal) || name.StartsWith(StoreName + extension, StringComparison.Ordinal);
             if (isOther && !name.StartsWith(current, StringComparison.Ordinal))
             {
-                File.Delete(path);
+                StorePaths.Delete(path);
             }
         }
     }

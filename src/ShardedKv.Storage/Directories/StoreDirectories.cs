@@ -1,6 +1,7 @@
 using System.Globalization;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
+using ShardedKv.Storage.RocksDb;
 
 namespace ShardedKv.Storage.Directories;
 
@@ -55,6 +56,25 @@ internal static class StoreDirectories
         {
             Create(root, replica);
         }
+    }
+
+    /// <exception cref="DataDirectoryException">A store is in RocksDB, whose library cannot be loaded.</exception>
+    public static void RequireEngines(string root)
+    {
+        var stores = Path.Combine(root, Name);
+        var replicas = Directory.Exists(stores) ? Directory.GetDirectories(stores) : [];
+        if (replicas.Any(HasRocksDb) && RocksLibrary.Problem is { } problem)
+        {
+            throw new DataDirectoryException(
+                DataDirectoryRefusal.UnknownFormat,
+                root,
+                $"its stores are kept in RocksDB, but {problem}",
+                "Publish the program with the native library of the RocksDB package, on a platform that the package "
+                + "supports. Or start this node with an empty directory, to have it fetch the data from the others");
+        }
+
+        static bool HasRocksDb(string replica) =>
+            Directory.GetDirectories(replica, $"*{Path.GetExtension(FileName)}").Length > 0;
     }
 
     private static string DirectoryPath(string root, GroupId group, ReplicaId replica) =>

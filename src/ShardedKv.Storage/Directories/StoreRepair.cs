@@ -1,8 +1,11 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Storage.Directories;
+using ShardedKv.Storage.Files;
+using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Scrubs;
 using ShardedKv.Storage.Sqlite;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage;
 
@@ -35,6 +38,7 @@ public static class StoreRepair
     {
         var root = Path.GetFullPath(dataDirectory);
         using var heldLock = DirectoryLock.Take(root);
+        StoreDirectories.RequireEngines(root);
         var stores = Path.Combine(root, StoreDirectories.Name);
         string[] directories = Directory.Exists(stores) ? Directory.GetDirectories(stores) : [];
         foreach (var directory in directories.Order(StringComparer.Ordinal))
@@ -56,7 +60,16 @@ public static class StoreRepair
         try
         {
             var file = isCheck ? ReplicaFiles.StoreOf(first) : ReplicaFiles.Open(first).Store;
-            if (File.Exists(file))
+            if (StorePaths.IsRocksDb(file))
+            {
+                if (!isCheck && FlushFiles.Left(file).Length > 0)
+                {
+                    ReplicaStore.Open(file, new OrderedStoreOptions()).Dispose();
+                }
+
+                (rows, damage) = ReadRocksDb(file);
+            }
+            else if (File.Exists(file))
             {
                 (rows, damage) = isCheck ? ReadOnly(file) : Read(file);
             }
@@ -78,7 +91,7 @@ public static class StoreRepair
     {
         var rows = 0L;
         var recount = StateHashes.BeginRecount();
-        using var store = SqliteOrderedStore.Open(file, new OrderedStoreOptions());
+        using var store = ReplicaStore.Open(file, new OrderedStoreOptions());
         using var snapshot = store.Snapshot();
         foreach (var (key, row) in snapshot.Scan(First, End))
         {
@@ -115,6 +128,27 @@ public static class StoreRepair
             }
         }
         while (isMore);
+
+        return (count, Difference(recount));
+    }
+
+    /// <summary>Changes no file, so that no compaction begins in a store that may be damaged.</summary>
+    private static (long Rows, string? Damage) ReadRocksDb(string directory)
+    {
+        using var database = RocksDatabase.OpenToRead(directory, StoreMemory.OfOneStore());
+        _ = DataFileCheck.Steps(database).Sum();
+        using var reader = new RocksReader(database);
+        reader.ReadState();
+        var count = 0L;
+        var recount = StateHashes.BeginRecount();
+        var rows = new List<KeyValuePair<byte[], byte[]>>();
+        for (byte[]? next = []; next is not null; count += rows.Count)
+        {
+            rows.Clear();
+            var isMore = reader.ReadPage(next, ScrubReader.End, descending: false, PageRowsMax, rows, int.MaxValue);
+            rows.ForEach(row => recount.Add(row.Key, row.Value));
+            next = isMore ? [.. rows[^1].Key, 0] : null;
+        }
 
         return (count, Difference(recount));
     }

@@ -44,6 +44,15 @@ internal static class Durably
         SyncDirectory(Path.GetDirectoryName(to)!);
     }
 
+    /// <summary>The same for a directory, whose new name must be free.</summary>
+    public static void MoveDirectory(string from, string to)
+    {
+        SyncDirectory(from);
+        Directory.Move(from, to);
+        Done?.Invoke(DurableStep.Renamed, to);
+        SyncDirectory(Path.GetDirectoryName(to)!);
+    }
+
     /// <summary>Creates what is missing of the path, each name synced in its parent.</summary>
     /// <remarks>
     /// Other users cannot enter the last directory of the path, if it is created here. The directories above it are

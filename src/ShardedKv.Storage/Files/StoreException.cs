@@ -16,6 +16,13 @@ public sealed class StoreException : Exception
         StoreFailure.Corrupt, path,
         $"{detail}: the file is damaged on disk; 'skv repair' rebuilds this replica from its peers");
 
+    /// <param name="refused">An <see cref="IOException"/> or an <see cref="UnauthorizedAccessException"/>.</param>
+    internal static StoreException OfDisk(string path, Exception refused) => new(
+        Files.FullDisk.IsMeantBy(refused) ? StoreFailure.DiskFull
+        : refused is IOException ? StoreFailure.InputOutput
+        : StoreFailure.Inaccessible,
+        path, refused.Message, refused);
+
     public StoreFailure Failure { get; }
 
     /// <summary>Whether the disk had no room. The same work can succeed once it has.</summary>

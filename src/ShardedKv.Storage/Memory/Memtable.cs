@@ -39,6 +39,12 @@ internal sealed class Memtable(LogPosition begunAt)
 
     public int Count { get; private set; }
 
+    public bool HasDeletedRanges => deletedRanges.Length > 0;
+
+    /// <summary>How the batches change the sizes of shards. Only the writer's side reads it before the table is frozen.
+    /// </summary>
+    public ShardTotals SizeChanges { get; } = new();
+
     /// <summary>An eighth of the bound is in large values. Small rows are gathered so that they share pages; large ones gain nothing by waiting, and are in the log's memory too
     /// until they are flushed.</summary>
     public bool IsWorthFlushing(long bytesMax) => largeBytes * LargeValuesShare >= bytesMax;
@@ -46,7 +52,7 @@ internal sealed class Memtable(LogPosition begunAt)
     /// <summary>Adds a batch, then publishes it as a whole. The caller has checked that its index is above <see cref="Applied"/>.</summary>
     public void Add(StoreBatch batch)
     {
-        var sequence = batch.Applied.Index.Value;
+        var (sequence, bytesBefore) = (batch.Applied.Index.Value, Bytes);
         if (batch.DeletedRanges.Count > 0)
         {
             Volatile.Write(ref deletedRanges, [.. deletedRanges, .. batch.DeletedRanges.Select(range => new DeletedRange(range, sequence))]);
@@ -58,6 +64,13 @@ internal sealed class Memtable(LogPosition begunAt)
             Set(key, value, sequence);
         }
 
+        foreach (var (shard, change) in CollectionsMarshal.AsSpan(batch.SizeChanges))
+        {
+            SizeChanges.Add(shard, change);
+        }
+
+        // An entry that writes little, such as a put whose condition fails, still stays in the log until the flush.
+        Bytes = Math.Max(Bytes, bytesBefore + batch.EntryBytes);
         Volatile.Write(ref published, new PublishedPosition(batch.Applied));
     }
 

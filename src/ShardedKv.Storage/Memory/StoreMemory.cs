@@ -1,5 +1,6 @@
 using System.Numerics;
 using ShardedKv.Storage.Memory;
+using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Sqlite;
 
 namespace ShardedKv.Storage;
@@ -9,7 +10,8 @@ namespace ShardedKv.Storage;
 /// <remarks>Memtables: above half of the bound in tables that take writes, the largest of them is flushed before its time; at the bound
 /// every Write waits until a flush has made room, and one batch of each store may pass it. A failed store's tables do not count,
 /// since it takes no more. Pages: every connection to a file gets an equal share of the bound, at least
-/// <see cref="CacheBytesPerConnectionMin"/>; when stores are opened the others give back within a moment.</remarks>
+/// <see cref="CacheBytesPerConnectionMin"/>; when stores are opened the others give back within a moment. All RocksDB
+/// stores share one block cache of the same bound. While stores of both engines are open, each engine has half.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreMemory
 {
@@ -19,6 +21,7 @@ public sealed class StoreMemory
 
     private readonly object gate = new();
     private readonly List<MemtableAccount> accounts = [];
+    private readonly RocksCache blockCache;
     private long memtableBytes;
     private long activeBytes;
     private int connections;
@@ -31,6 +34,7 @@ public sealed class StoreMemory
         MemtableBytesMax = memtableBytesMax;
         CacheBytesMax = cacheBytesMax;
         cacheBytesPerConnection = cacheBytesMax;
+        blockCache = new RocksCache(cacheBytesMax);
     }
 
     public long MemtableBytesMax { get; }
@@ -42,6 +46,12 @@ public sealed class StoreMemory
 
     /// <summary>Each connection's share, in powers of two, so that an opening seldom changes it.</summary>
     public long CacheBytesPerConnection => Volatile.Read(ref cacheBytesPerConnection);
+
+    /// <summary>The native memory that the block cache of the RocksDB stores holds now.</summary>
+    internal long BlockCacheBytes => blockCache.Bytes;
+
+    /// <summary>For a store that is used without a node.</summary>
+    internal static StoreMemory OfOneStore() => new(64 * 1024 * 1024, 8 * 1024 * 1024);
 
     /// <param name="flush">Flushes the store's active table soon.</param>
     /// <param name="trim">Applies the share soon.</param>
@@ -68,6 +78,20 @@ public sealed class StoreMemory
     internal void Opened() => Share(+1);
 
     internal void Closed() => Share(-1);
+
+    /// <returns>The native cache, which stays until <see cref="LeaveBlockCache"/>.</returns>
+    internal nint EnterBlockCache()
+    {
+        var cache = blockCache.Enter();
+        Share(0);
+        return cache;
+    }
+
+    internal void LeaveBlockCache()
+    {
+        blockCache.Leave();
+        Share(0);
+    }
 
     /// <summary>Blocks at the bound. Called without any lock of the store's.</summary>
     /// <param name="stopped">The store takes no more, so its writer must not wait.</param>
@@ -129,7 +153,8 @@ public sealed class StoreMemory
         lock (gate)
         {
             connections += change;
-            var share = CacheBytesMax / Math.Max(1, connections);
+            blockCache.Limit(connections > 0 ? CacheBytesMax / 2 : CacheBytesMax);
+            var share = (blockCache.IsInUse ? CacheBytesMax / 2 : CacheBytesMax) / Math.Max(1, connections);
             var rounded = Math.Max(CacheBytesPerConnectionMin, 1L << BitOperations.Log2((ulong)Math.Max(1, share)));
             if (rounded == cacheBytesPerConnection)
             {

@@ -23,10 +23,17 @@ public sealed class SnapshotStaging : IDisposable
     /// <inheritdoc cref="SnapshotStaging(SnapshotManifest, string)"/>
     /// <param name="mayUpgrade">As <see cref="OrderedStoreOptions.MayUpgrade"/>.</param>
     public SnapshotStaging(SnapshotManifest manifest, string path, bool mayUpgrade)
+        : this(manifest, path, new OrderedStoreOptions { MayUpgrade = () => mayUpgrade })
+    {
+    }
+
+    /// <inheritdoc cref="SnapshotStaging(SnapshotManifest, string)"/>
+    /// <param name="options">Say which engine and format the store gets.</param>
+    internal SnapshotStaging(SnapshotManifest manifest, string path, OrderedStoreOptions options)
     {
         this.manifest = manifest;
         this.path = path;
-        load = StoreBulkLoad.Create(path, mayUpgrade);
+        load = StoreBulkLoad.Create(path, options);
         rows = new SnapshotRows(path);
     }
 

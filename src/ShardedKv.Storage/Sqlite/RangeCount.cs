@@ -1,4 +1,5 @@
 using ShardedKv.Core.Store;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Sqlite;
 

@@ -1,72 +1,34 @@
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Memory;
-using ShardedKv.Storage.Sqlite;
 
 namespace ShardedKv.Storage.Stores;
 
-/// <summary>The file as of one flush, shared by all snapshots of that time: a few connections that stand in read transactions of the
-/// same commit. Counted; ends with its last user.</summary>
-/// <remarks>The transactions are begun once a flush and not once a snapshot, so a snapshot costs a count, and a read of the file no
-/// BEGIN. The price: the WAL is pinned as long as the view has users, hence <see cref="Expire"/>.</remarks>
-internal sealed class BaseView
+/// <summary>The durable rows as of one flush, shared by all snapshots of that time. It counts its users, and ends with
+/// the last of them, so a snapshot costs no call into the engine.</summary>
+/// <param name="deleted">Ranges whose rows are still on disk, but must not be shown.</param>
+internal abstract class BaseView(StoreEngine engine, LogPosition applied, KeyRanges deleted)
 {
-    private readonly string path;
-    private readonly StoreReader[] readers;
-    private readonly Action<BaseView> ended;
-    private readonly Action<StoreException> failed;
     private int users = 1;
     private int longUsers;
-    private volatile string? expired;
 
-    /// <param name="readers">All begun on the same commit.</param>
-    /// <param name="deleted">Ranges whose rows are in the file and gone all the same.</param>
-    /// <param name="ended">Called once, by whoever leaves last, to take the readers back.</param>
-    /// <param name="failed">Told of every failed read.</param>
-    public BaseView(
-        string path,
-        LogPosition applied,
-        KeyRanges deleted,
-        StoreReader[] readers,
-        Action<BaseView> ended,
-        Action<StoreException> failed)
-    {
-        this.path = path;
-        this.readers = readers;
-        this.ended = ended;
-        this.failed = failed;
-        Applied = applied;
-        Deleted = deleted;
-    }
+    public StoreEngine Engine => engine;
 
-    public LogPosition Applied { get; }
+    public LogPosition Applied => applied;
 
-    /// <summary>What reads must pass over: <see cref="Get"/> and <see cref="ReadPage"/> see the file as it is.</summary>
-    public KeyRanges Deleted { get; }
+    /// <summary>What reads must pass over: <see cref="Get"/> and <see cref="ReadPage"/> see the disk as it is.</summary>
+    public KeyRanges Deleted => deleted;
 
-    public IReadOnlyList<StoreReader> Readers => readers;
+    /// <summary>Null if the engine does not keep them, and the shards have to be counted.</summary>
+    public virtual ShardTotals? Sizes => null;
 
-    /// <summary>Somebody reads a large part of the file from it.</summary>
+    /// <summary>Somebody reads a large part of the store from it.</summary>
     public bool IsReadAtLength => Volatile.Read(ref longUsers) > 0;
 
     /// <summary>A read is under way.</summary>
-    public bool IsRead
-    {
-        get
-        {
-            foreach (var reader in readers)
-            {
-                if (!Monitor.TryEnter(reader))
-                {
-                    return true;
-                }
+    public abstract bool IsRead { get; }
 
-                Monitor.Exit(reader);
-            }
-
-            return false;
-        }
-    }
+    protected int Users => Volatile.Read(ref users);
 
     /// <param name="isLong">See <see cref="IsReadAtLength"/>.</param>
     /// <returns>False when the view has ended: a newer one stands.</returns>
@@ -94,150 +56,33 @@ internal sealed class BaseView
         Interlocked.Add(ref longUsers, isLong ? -1 : 0);
         if (Interlocked.Decrement(ref users) == 0)
         {
-            ended(this);
+            End();
         }
     }
 
-    /// <summary>Refuses reads from now on, with <see cref="StoreFailure.SnapshotExpired"/>; on return none is under way.</summary>
-    /// <param name="reason">A sentence for those that read.</param>
-    public void Expire(string reason)
-    {
-        expired = reason;
-        foreach (var reader in readers)
-        {
-            // Whoever reads holds the lock, and whoever takes it next sees the mark.
-            lock (reader)
-            {
-            }
-        }
-    }
+    /// <returns>A copy of the value, or null.</returns>
+    public abstract byte[]? Get(ReadOnlySpan<byte> key);
 
-    public byte[]? Get(ReadOnlySpan<byte> key)
-    {
-        var reader = Lock();
-        try
-        {
-            return reader.Get(key);
-        }
-        catch (StoreException failure)
-        {
-            Failed(failure);
-            throw;
-        }
-        finally
-        {
-            Monitor.Exit(reader);
-        }
-    }
+    /// <summary>Adds copies of the next rows of [first, end), bounded in bytes too.</summary>
+    /// <param name="excludesFirst">The range begins after <paramref name="first"/>.</param>
+    /// <param name="valueBytesMax">A longer value may be cut.</param>
+    /// <returns>Whether there may be more rows.</returns>
+    public abstract bool ReadPage(
+        ReadOnlySpan<byte> first, bool excludesFirst, ReadOnlySpan<byte> end, int rowsMax,
+        List<KeyValuePair<byte[], byte[]>> rows, int valueBytesMax);
 
-    /// <summary>As <see cref="StoreReader.ReadPage"/>.</summary>
-    public bool ReadPage(
-        ReadOnlySpan<byte> first, bool excludesFirst, ReadOnlySpan<byte> end, int rowsMax, List<KeyValuePair<byte[], byte[]>> rows, int valueBytesMax)
-    {
-        var reader = Lock();
-        try
-        {
-            return reader.ReadPage(first, excludesFirst, end, rowsMax, rows, valueBytesMax);
-        }
-        catch (StoreException failure)
-        {
-            Failed(failure);
-            throw;
-        }
-        finally
-        {
-            Monitor.Exit(reader);
-        }
-    }
+    /// <summary>The same from the last row below <paramref name="end"/> downwards.</summary>
+    public abstract bool ReadPageBelow(
+        ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax, List<KeyValuePair<byte[], byte[]>> rows,
+        int valueBytesMax);
 
-    /// <summary>As <see cref="StoreReader.ReadPageBelow"/>.</summary>
-    public bool ReadPageBelow(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax, List<KeyValuePair<byte[], byte[]>> rows, int valueBytesMax)
-    {
-        var reader = Lock();
-        try
-        {
-            return reader.ReadPageBelow(first, end, rowsMax, rows, valueBytesMax);
-        }
-        catch (StoreException failure)
-        {
-            Failed(failure);
-            throw;
-        }
-        finally
-        {
-            Monitor.Exit(reader);
-        }
-    }
+    /// <summary>About what is in a range, rows of <see cref="Deleted"/> included.</summary>
+    public abstract RangeSize SampledSize(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end);
 
-    /// <summary>As <see cref="StoreReader.SampledSize"/>.</summary>
-    public RangeSize SampledSize(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end)
-    {
-        var reader = Lock();
-        try
-        {
-            return reader.SampledSize(first, end);
-        }
-        catch (StoreException failure)
-        {
-            Failed(failure);
-            throw;
-        }
-        finally
-        {
-            Monitor.Exit(reader);
-        }
-    }
+    /// <summary>Counts the first rows of [first, end) exactly.</summary>
+    /// <returns>Their size, and the key at which to go on; null when the range has ended.</returns>
+    public abstract (RangeSize Size, byte[]? Next) Count(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax);
 
-    /// <summary>As <see cref="StoreReader.Count"/>.</summary>
-    public (RangeSize Size, byte[]? Next) Count(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax)
-    {
-        var reader = Lock();
-        try
-        {
-            return reader.Count(first, end, rowsMax);
-        }
-        catch (StoreException failure)
-        {
-            Failed(failure);
-            throw;
-        }
-        finally
-        {
-            Monitor.Exit(reader);
-        }
-    }
-
-    private StoreReader Lock()
-    {
-        var own = Environment.CurrentManagedThreadId % readers.Length;
-        for (var i = 0; i < readers.Length; i++)
-        {
-            var reader = readers[(own + i) % readers.Length];
-            if (Monitor.TryEnter(reader))
-            {
-                return CheckNotExpired(reader);
-            }
-        }
-
-        Monitor.Enter(readers[own]);
-        return CheckNotExpired(readers[own]);
-    }
-
-    private StoreReader CheckNotExpired(StoreReader locked)
-    {
-        if (expired is { } reason)
-        {
-            Monitor.Exit(locked);
-            throw new StoreException(StoreFailure.SnapshotExpired, path, reason);
-        }
-
-        return locked;
-    }
-
-    // A failed statement can end the transaction under it, and the connection would then read a newer commit.
-    private void Failed(StoreException failure)
-    {
-        expired = "An earlier read of this snapshot failed";
-        failed(failure);
-    }
+    /// <summary>Called once, by whoever leaves last.</summary>
+    protected abstract void End();
 }

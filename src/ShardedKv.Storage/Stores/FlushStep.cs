@@ -33,6 +33,13 @@ internal enum FlushStep
     /// <summary>There is room again after a full disk, and writes are taken.</summary>
     Recovered,
 
-    /// <summary>Nothing is left to remove or to vacuum.</summary>
+    /// <summary>Nothing is left to remove, to vacuum or to compact.</summary>
     Tidy,
+
+    /// <summary>A conversion has copied some rows. After the last ones the new store is whole, and not in use yet.
+    /// </summary>
+    Copied,
+
+    /// <summary>The new store has taken the place of the SQLite file, which is not deleted yet.</summary>
+    Converted,
 }

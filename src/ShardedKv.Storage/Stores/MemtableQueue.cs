@@ -41,8 +41,17 @@ internal sealed class MemtableQueue
 
     public bool IsClosing => Volatile.Read(ref closing);
 
-    /// <summary>As in <see cref="SqliteOrderedStore.SaveSpace"/>.</summary>
+    /// <summary>As in <see cref="ReplicaStore.SaveSpace"/>.</summary>
     public bool SavesSpace => Volatile.Read(ref savesSpace);
+
+    /// <summary>Every flush is a file that RocksDB has to merge, so it gets few large ones, unless a flush leads to
+    /// freeing disk space.</summary>
+    private TimeSpan AgeMax => state.View.Engine == StoreEngine.RocksDb && !savesSpace && !state.Active.HasDeletedRanges
+        ? options.RocksDbMemtableAgeMax ?? options.MemtableAgeMax
+        : options.MemtableAgeMax;
+
+    private bool IsWorthFlushing =>
+        state.View.Engine == StoreEngine.Sqlite && state.Active.IsWorthFlushing(options.MemtableBytesMax);
 
     public void SaveSpace(bool isOn)
     {
@@ -54,15 +63,18 @@ internal sealed class MemtableQueue
         }
     }
 
-    /// <summary>Blocks for a while, or until there is something to flush.</summary>
-    public void Pause(TimeSpan time)
+    /// <summary>The shards' sizes with all that was written; null if the engine does not keep them.</summary>
+    public ShardTotals? Sizes()
     {
         lock (gate)
         {
-            if (!closing && !flushAsked && state.FrozenCount == 0)
+            var sizes = state.View.Sizes;
+            for (var i = state.Tables.Length - 1; i >= 0; i--)
             {
-                Monitor.Wait(gate, time);
+                sizes = sizes?.After(state.Tables[i], out _);
             }
+
+            return sizes;
         }
     }
 
@@ -87,9 +99,9 @@ internal sealed class MemtableQueue
                 ThrowIfStopped();
             }
 
-            if (state.Active.IsEmpty)
+            if (state.Active.IsEmpty || batch.DeletedRanges.Count > 0)
             {
-                activeSince = Environment.TickCount64;
+                activeSince = state.Active.IsEmpty ? Environment.TickCount64 : activeSince;
                 Monitor.PulseAll(gate);
             }
 
@@ -98,7 +110,7 @@ internal sealed class MemtableQueue
             account.Added(state.Active.Bytes - before);
 
             // While the disk is busy large values gather, too: a slow one would otherwise have a sync for every few of them.
-            if (state.Active.Bytes >= options.MemtableBytesMax || (state.FrozenCount == 0 && state.Active.IsWorthFlushing(options.MemtableBytesMax)))
+            if (state.Active.Bytes >= options.MemtableBytesMax || (state.FrozenCount == 0 && IsWorthFlushing))
             {
                 TryFreeze();
             }
@@ -108,11 +120,14 @@ internal sealed class MemtableQueue
     }
 
     /// <summary>The oldest frozen table, frozen first when size, age or somebody asks for it.</summary>
-    /// <param name="waits">Blocks until there is one, or the store's caches are to be trimmed.</param>
+    /// <param name="pause">Blocks at most so long for one, or until the store's caches are to be trimmed.</param>
     /// <param name="table">Null when there is none and something else can be done.</param>
     /// <returns>False when closed and everything is flushed, or failed for good.</returns>
-    public bool TryTakeNext(bool waits, out Memtable? table)
+    public bool TryTakeNext(TimeSpan pause, out Memtable? table)
     {
+        var until = pause == Timeout.InfiniteTimeSpan
+            ? long.MaxValue
+            : Environment.TickCount64 + (long)Math.Ceiling(pause.TotalMilliseconds);
         lock (gate)
         {
             table = null;
@@ -130,8 +145,8 @@ internal sealed class MemtableQueue
                 }
 
                 var age = state.Active.IsEmpty ? 0 : Environment.TickCount64 - activeSince;
-                var left = (long)options.MemtableAgeMax.TotalMilliseconds - age;
-                if (!state.Active.IsEmpty && (flushAsked || closing || failure is not null || left <= 0 || state.Active.IsWorthFlushing(options.MemtableBytesMax)))
+                var left = (long)AgeMax.TotalMilliseconds - age;
+                if (!state.Active.IsEmpty && (flushAsked || closing || failure is not null || left <= 0 || IsWorthFlushing))
                 {
                     TryFreeze();
                     continue;
@@ -142,14 +157,15 @@ internal sealed class MemtableQueue
                     return false;
                 }
 
-                if (!waits || trimAsked || tidyAsked || failure is not null)
+                var paused = until - Environment.TickCount64;
+                if (paused <= 0 || trimAsked || tidyAsked || failure is not null)
                 {
                     // A trim goes first, and must not use up the wish to tidy.
                     tidyAsked &= trimAsked;
                     return true;
                 }
 
-                Monitor.Wait(gate, state.Active.IsEmpty ? Timeout.InfiniteTimeSpan : TimeSpan.FromMilliseconds(left));
+                Monitor.Wait(gate, (int)Math.Min(Math.Min(paused, state.Active.IsEmpty ? paused : left), int.MaxValue));
             }
         }
     }
@@ -349,7 +365,7 @@ internal sealed class MemtableQueue
 
     private void ThrowIfStopped()
     {
-        ObjectDisposedException.ThrowIf(closing, typeof(SqliteOrderedStore));
+        ObjectDisposedException.ThrowIf(closing, typeof(ReplicaStore));
         if (failure is { } reason)
         {
             var what = reason.Failure == StoreFailure.DiskFull

@@ -47,6 +47,22 @@ public sealed record OrderedStoreOptions
     /// <summary>Whether the file may take the newest format, which programs that do not know it refuse. Asked at each flush until it has it, on the flusher's thread.</summary>
     public Func<bool> MayUpgrade { get; init; } = () => true;
 
+    /// <summary>The engine for a store that is created now. An existing store is opened with the one that wrote it.
+    /// </summary>
+    internal Func<StoreEngine> Engine { get; init; } = () => StoreEngine.Sqlite;
+
+    /// <summary>Replaces <see cref="MemtableAgeMax"/> for RocksDB stores, except while a flush would free disk space.
+    /// </summary>
+    internal TimeSpan? RocksDbMemtableAgeMax { get; init; }
+
+    /// <summary>Whether RocksDB keeps each shard in files of its own. Only for a data group's store: other keys would
+    /// get a file each.</summary>
+    internal bool CutsFilesAtShards { get; init; }
+
+    /// <summary>Asked now and then, with the path and size of a SQLite store, whether to convert it to RocksDB now.
+    /// Null: never.</summary>
+    internal Func<string, long, IConversionTurn?>? BeginConversion { get; init; }
+
     /// <summary>Room on the disk of a file, for tests to say otherwise.</summary>
     internal Func<string, long> FreeBytes { get; init; } = StoreFile.FreeBytes;
 

@@ -1,32 +1,29 @@
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
+using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Sqlite;
 using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage;
 
-/// <summary>Makes a new store file out of rows in key order, as a snapshot brings them, without memtable, journal or syncs in between.
-/// The file has another name until <see cref="Finish"/>; what a crash or <see cref="Dispose"/> leaves before that is deleted by the next
+/// <summary>Makes a new store out of rows in key order, as a snapshot brings them, without memtable, journal or syncs in between.
+/// The store has another name until <see cref="Finish"/>; what a crash or <see cref="Dispose"/> leaves before that is deleted by the next
 /// opening or load of the same path. Used by one thread at a time.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreBulkLoad : IDisposable
 {
-    // Bounds what one transaction holds in memory; there is nothing to roll back to, the file is rubbish until it is finished.
-    private const long TransactionBytesMax = 32 * 1024 * 1024;
-
     private readonly string path;
-    private readonly SqliteConnection connection;
-    private readonly RowWriter rows;
+    private readonly IStoreLoad load;
     private byte[] last = [];
     private int lastLength = -1;
-    private long transactionBytes;
     private bool ended;
 
-    private StoreBulkLoad(string path, int format)
+    private StoreBulkLoad(string path, OrderedStoreOptions options)
     {
         this.path = path;
-        connection = UnfinishedStore.Create(path, format);
-        rows = new RowWriter(connection) { Large = format == StoreFile.NewestFormat ? new LargeValues(connection) : null };
-        connection.Execute("BEGIN");
+        load = options.Engine() == StoreEngine.RocksDb
+            ? new RocksLoad(path, options.Memory ?? StoreMemory.OfOneStore())
+            : new SqliteLoad(path, options.MayUpgrade() ? StoreFile.NewestFormat : StoreFile.FirstFormat);
     }
 
     /// <summary>Rows added so far.</summary>
@@ -41,16 +38,21 @@ public sealed class StoreBulkLoad : IDisposable
 
     /// <inheritdoc cref="Create(string)"/>
     /// <param name="mayUpgrade">As <see cref="OrderedStoreOptions.MayUpgrade"/>.</param>
-    public static StoreBulkLoad Create(string path, bool mayUpgrade)
+    public static StoreBulkLoad Create(string path, bool mayUpgrade) =>
+        Create(path, new OrderedStoreOptions { MayUpgrade = () => mayUpgrade });
+
+    /// <inheritdoc cref="Create(string)"/>
+    /// <param name="options">Say which engine and format the store gets.</param>
+    internal static StoreBulkLoad Create(string path, OrderedStoreOptions options)
     {
         var fullPath = Path.GetFullPath(path);
         OpenStores.Enter(fullPath);
         try
         {
-            return File.Exists(fullPath)
+            return Path.Exists(fullPath)
                 ? throw new StoreException(
                     StoreFailure.InUse, fullPath, "A store already exists here; a bulk load must create a new one")
-                : new StoreBulkLoad(fullPath, mayUpgrade ? StoreFile.NewestFormat : StoreFile.FirstFormat);
+                : new StoreBulkLoad(fullPath, options);
         }
         catch (Exception failure)
         {
@@ -78,29 +80,20 @@ public sealed class StoreBulkLoad : IDisposable
                 nameof(key));
         }
 
-        rows.Add(key, value);
+        load.Add(key, value);
         Remember(key);
         Rows++;
         Bytes += key.Length + value.Length;
-        transactionBytes += key.Length + value.Length;
-        if (transactionBytes >= TransactionBytesMax)
-        {
-            connection.Execute("COMMIT");
-            connection.Execute("BEGIN");
-            transactionBytes = 0;
-        }
     }
 
-    /// <summary>Makes the store whole at a position, and durable: one sync of the file, one of its directory. From then on it can be
-    /// opened.</summary>
+    /// <summary>Makes the store whole at a position, and durable. From then on it can be opened.</summary>
     /// <exception cref="StoreException">The disk is full or refuses; the load can only be disposed.</exception>
     public void Finish(LogPosition applied)
     {
         ObjectDisposedException.ThrowIf(ended, this);
         try
         {
-            connection.Execute("COMMIT");
-            UnfinishedStore.Finish(connection, path, applied);
+            load.Finish(applied);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -120,8 +113,7 @@ public sealed class StoreBulkLoad : IDisposable
         }
 
         ended = true;
-        connection.Dispose();
-        UnfinishedStore.Delete(path);
+        load.Dispose();
         OpenStores.Leave(path);
     }
 

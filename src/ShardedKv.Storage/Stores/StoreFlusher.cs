@@ -1,35 +1,30 @@
+using System.Diagnostics;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Memory;
-using ShardedKv.Storage.Sqlite;
 
 namespace ShardedKv.Storage.Stores;
 
-/// <summary>A store's own thread, the only one that writes its file: flushes memtables, removes the rows of deleted ranges, gives free pages back, and copies the
-/// WAL into the file. Flushes go first; the rest is done in steps between them.</summary>
-/// <param name="applied">Where the file stands as it was opened.</param>
+/// <summary>A store's own thread, the only one that writes to its base. Flushes go first; tidying up and converting are
+/// done in steps between them.</summary>
+/// <param name="opened">The base that the store begins with. The flusher closes it.</param>
+/// <param name="change">Null if the store keeps its engine.</param>
 /// <param name="advanced">Hears each new durable position, on this thread.</param>
 /// <param name="fail">Hears what was refused, on this thread.</param>
 internal sealed class StoreFlusher(
-    string path,
+    IStoreBase opened,
+    EngineChange? change,
     OrderedStoreOptions options,
-    StoreWriter writer,
-    BaseViews views,
     MemtableQueue queue,
-    StoreMemory memory,
-    LogPosition applied,
     Action<LogPosition> advanced,
     Action<StoreException> fail)
 {
-    // While space is saved: the WALs of all stores together must fit into the disk's reserve.
-    private const long SavingWalBytesMax = 1024 * 1024;
-
-    private static readonly TimeSpan RetiredWaitMax = TimeSpan.FromMilliseconds(50);
-    private static readonly TimeSpan TruncateRetryPause = TimeSpan.FromMilliseconds(500);
-
-    private PublishedPosition durable = new(applied);
+    private volatile IStoreBase current = opened;
+    private PublishedPosition durable = new(queue.State.View.Applied);
     private long flushes;
-    private bool tidied;
     private Thread? thread;
+
+    /// <summary>From any thread.</summary>
+    public IStoreBase Base => current;
 
     /// <summary>From any thread.</summary>
     public LogPosition Durable => Volatile.Read(ref durable).Position;
@@ -39,21 +34,28 @@ internal sealed class StoreFlusher(
 
     public void Start()
     {
-        thread = new Thread(Run) { IsBackground = true, Name = $"store-flush {Path.GetFileName(Path.GetDirectoryName(path))}" };
+        var replica = Path.GetFileName(Path.GetDirectoryName(current.Path));
+        thread = new Thread(Run) { IsBackground = true, Name = $"store-flush {replica}" };
         thread.Start();
     }
 
-    /// <summary>Waits for its end, which a closed queue brings once all is flushed.</summary>
-    public void Join() => thread?.Join();
+    /// <summary>Waits for the thread's end, which a closed queue brings once all is flushed, and closes the base.
+    /// </summary>
+    public void Close()
+    {
+        thread?.Join();
+        change?.Dispose();
+        current.Close(hasFailed: queue.Failure is not null);
+    }
 
     private void Run()
     {
-        var tidy = false;
+        var pause = TimeSpan.Zero;
         while (true)
         {
             try
             {
-                if (!Turn(ref tidy))
+                if (!Turn(ref pause))
                 {
                     return;
                 }
@@ -66,6 +68,7 @@ internal sealed class StoreFlusher(
             catch (StoreException failure) when (failure.Failure == StoreFailure.DiskFull)
             {
                 fail(failure);
+                change?.GiveUp(failure);
                 if (!TryRollBack() || !queue.WaitForRetry(options.DiskFullRetryPause))
                 {
                     return;
@@ -79,38 +82,43 @@ internal sealed class StoreFlusher(
 #pragma warning disable CA1031 // The thread's edge: whatever it is, the replica must hear of it, and the process must live.
             catch (Exception failure)
             {
-                fail(new StoreException(StoreFailure.Unexpected, path, failure.Message, failure));
+                fail(new StoreException(StoreFailure.Unexpected, current.Path, failure.Message, failure));
                 return;
             }
 #pragma warning restore CA1031
         }
     }
 
-    /// <summary>One flush, or one step of tidying up, so that no flush waits for more than a step.</summary>
+    /// <summary>One flush, or one step of other work, so that no flush waits for more than a step.</summary>
+    /// <param name="pause">How long nothing but a flush is due.</param>
     /// <returns>False at the end.</returns>
-    private bool Turn(ref bool tidy)
+    private bool Turn(ref TimeSpan pause)
     {
-        if (!queue.TryTakeNext(waits: tidy, out var table))
+        if (!queue.TryTakeNext(pause, out var table))
         {
             return false;
         }
 
+        var begun = Stopwatch.GetTimestamp();
+        pause = TimeSpan.Zero;
         if (table is not null)
         {
-            tidy = false;
-            RemoveUnder(table);
             Flush(table);
-            CheckpointWhenDue();
         }
         else if (queue.TakeTrim())
         {
-            writer.LimitCache(memory.CacheBytesPerConnection);
-            queue.Exchange(views.Open()).Leave();
+            current.Trim(queue);
             options.Probe?.Invoke(FlushStep.Trimmed);
         }
         else
         {
-            tidy = !TidyStep();
+            pause = current.Tidy(queue);
+        }
+
+        if (change is { IsOver: false })
+        {
+            current = change.Step(table is null ? TimeSpan.Zero : Stopwatch.GetElapsedTime(begun)) ?? current;
+            pause = pause == Timeout.InfiniteTimeSpan || change.Pause < pause ? change.Pause : pause;
         }
 
         return true;
@@ -118,17 +126,11 @@ internal sealed class StoreFlusher(
 
     private void Flush(Memtable table)
     {
-        options.Probe?.Invoke(FlushStep.Taken);
-        writer.LimitCache(memory.CacheBytesPerConnection);
-        if (!writer.HasNewestFormat && options.MayUpgrade())
-        {
-            writer.Upgrade();
-        }
-
-        writer.Write(table, () => options.Probe?.Invoke(FlushStep.Written));
+        change?.BeforeFlush(table);
+        current.Write(table, queue);
         options.Probe?.Invoke(FlushStep.Committed);
 
-        queue.Flushed(views.Open()).Leave();
+        queue.Flushed(current.OpenView()).Leave();
         options.Probe?.Invoke(FlushStep.Published);
 
         var position = table.Applied;
@@ -136,114 +138,7 @@ internal sealed class StoreFlusher(
         Volatile.Write(ref durable, new PublishedPosition(position));
         advanced(position);
         queue.CompleteUpTo(position);
-    }
-
-    // New rows must not lie among rows that are hidden as deleted.
-    private void RemoveUnder(Memtable table)
-    {
-        while (Array.Exists([.. writer.Deleted.All], range => table.Seek(range.First) is { } entry && range.Contains(entry.Key)))
-        {
-            RemoveStep();
-        }
-    }
-
-    private void RemoveStep()
-    {
-        writer.RemoveStep();
-
-        // The view moves on too: standing at the commit before, it would keep the WAL from starting again.
-        queue.Exchange(views.Open()).Leave();
-        CheckpointWhenDue();
-        options.Probe?.Invoke(FlushStep.Removed);
-    }
-
-    /// <returns>False when there was nothing left to do.</returns>
-    private bool TidyStep()
-    {
-        if (!writer.Deleted.IsEmpty)
-        {
-            tidied = true;
-            RemoveStep();
-            return true;
-        }
-
-        if (writer.VacuumStep(queue.SavesSpace))
-        {
-            tidied = true;
-            queue.Exchange(views.Open()).Leave();
-            CheckpointWhenDue();
-            options.Probe?.Invoke(FlushStep.Vacuumed);
-            return true;
-        }
-
-        if (tidied)
-        {
-            // The file shrinks with the checkpoint, not with the commit.
-            tidied = false;
-            Checkpoint();
-            options.Probe?.Invoke(FlushStep.Tidy);
-        }
-
-        if (queue.SavesSpace && !TryEmptyWal())
-        {
-            queue.Pause(TruncateRetryPause);
-            return true;
-        }
-
-        return false;
-    }
-
-    // Otherwise the WAL keeps its length until the next write, which may not come on a full disk.
-    private bool TryEmptyWal()
-    {
-        if (StoreFile.WalBytes(path) == 0)
-        {
-            return true;
-        }
-
-        Checkpoint();
-        return writer.TruncateWal();
-    }
-
-    private void CheckpointWhenDue()
-    {
-        var bytesMax = queue.SavesSpace ? Math.Min(SavingWalBytesMax, options.WalBytesMax) : options.WalBytesMax;
-        if (StoreFile.WalBytes(path) >= bytesMax)
-        {
-            Checkpoint();
-        }
-    }
-
-    // A view in the WAL keeps it from starting again, and one that is past it, from being copied. So: let the views from before this
-    // flush end, copy, move the current view out of the WAL, let its users end. Whatever a long snapshot prevents, the next flush
-    // tries again.
-    private void Checkpoint()
-    {
-        if (!views.WaitForRetired(RetiredWaitMax))
-        {
-            views.ExpireRetired(options.SnapshotAgeMax);
-            BoundLongSnapshots();
-        }
-
-        if (writer.Checkpoint())
-        {
-            queue.Exchange(views.Open()).Leave();
-            views.WaitForRetired(RetiredWaitMax);
-        }
-
-        options.Probe?.Invoke(FlushStep.Checkpointed);
-    }
-
-    private void BoundLongSnapshots()
-    {
-        var (held, free) = (StoreFile.WalBytes(path), options.FreeBytes(path));
-        if (held >= Math.Min(options.LongSnapshotWalBytesMax, free))
-        {
-            views.ExpireReadAtLength(
-                $"The WAL grew to {held} bytes while the store was being read in full; its limit is "
-                + $"{options.LongSnapshotWalBytesMax} bytes (sharded-kv.store.long-snapshot-wal-bytes-max), "
-                + $"and the disk has {free} bytes free");
-        }
+        current.AfterFlush(queue);
     }
 
     // What fails here leaves a connection that nothing is known of: no further attempt.
@@ -251,7 +146,7 @@ internal sealed class StoreFlusher(
     {
         try
         {
-            writer.RollBack();
+            current.RollBack();
             return true;
         }
         catch (StoreException failure)

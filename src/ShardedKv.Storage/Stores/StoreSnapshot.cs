@@ -77,7 +77,7 @@ internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool 
         return size;
     }
 
-    /// <summary>As <see cref="SqliteOrderedStore.Count"/>. Deleted ranges are stepped over.</summary>
+    /// <summary>As <see cref="ReplicaStore.Count"/>. Deleted ranges are stepped over.</summary>
     public (RangeSize Size, byte[]? Next) Count(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax)
     {
         var hidden = SnapshotMerge.HiddenRanges(state, sequence)[^1].AtOrAfter(first);

@@ -42,15 +42,17 @@ public sealed class GivenAwayTests(ITestOutputHelper output)
         var (after, source) = (0L, 0L);
         await TestCluster.UntilAsync(() =>
         {
-            (after, source) = (GC.GetTotalMemory(forceFullCollection: true), SizeOf(cluster, "g1", "store.db"));
-            return Task.FromResult(after <= before + Math.Max(BreathMax, ShardBytes / 20) && source <= cluster.Nodes * ShardBytes / 20);
+            (after, source) = (GC.GetTotalMemory(forceFullCollection: true), SizeOf(cluster, "g1"));
+            return Task.FromResult(after <= before + Math.Max(BreathMax, ShardBytes / 20)
+                && source <= cluster.Nodes * ShardBytes / 20
+                && SizeOf(cluster, "g2") <= cluster.Nodes * ShardBytes * 5 / 4);
         });
         for (var node = 0; node < cluster.Nodes; node++)
         {
             await cluster.StopAsync(node);
         }
 
-        // Closed, a store is one file without a log. The last source has given the shard to the group that still holds it.
+        // The last source has given the shard to the group that still holds it.
         output.WriteLine(
             $"{Moves} moves of {ShardBytes >> 20} MiB; memory {before >> 10} then {after >> 10} KiB; "
             + $"stores of the source {SizeOf(cluster, "g1") >> 10} KiB, of the holder {SizeOf(cluster, "g2") >> 10} KiB");
@@ -62,7 +64,12 @@ public sealed class GivenAwayTests(ITestOutputHelper output)
     {
         var keys = Enumerable.Range(0, int.MaxValue).Select(number => Key.FromText($"large/{number}")).Where(key => range.Contains(key.RoutingKey));
         await Parallel.ForEachAsync(keys.Take((int)(ShardBytes / ValueBytes)), new ParallelOptions { MaxDegreeOfParallelism = 8 }, async (key, _) =>
-            Assert.IsType<Done>(await cluster.AskUntilDoneAsync(0, new Put(key, new byte[ValueBytes]))));
+        {
+            // Values that compress would take no space to give back.
+            var value = new byte[ValueBytes];
+            Random.Shared.NextBytes(value);
+            Assert.IsType<Done>(await cluster.AskUntilDoneAsync(0, new Put(key, value)));
+        });
     }
 
     /// <summary>Ends when the former group has deleted the shard.</summary>
@@ -76,7 +83,8 @@ public sealed class GivenAwayTests(ITestOutputHelper output)
         });
     }
 
-    private static long SizeOf(TestCluster cluster, string group, string files = "*") => Enumerable.Range(0, cluster.Nodes).Sum(node => Directory
+    private static long SizeOf(TestCluster cluster, string group) => Enumerable.Range(0, cluster.Nodes).Sum(node => Directory
         .EnumerateDirectories(Path.Combine(cluster.DirectoryOf(node), "stores"), $"{group}-*")
-        .Sum(store => new DirectoryInfo(store).EnumerateFiles(files).Sum(file => file.Length)));
+        .Sum(store => new DirectoryInfo(store).EnumerateFiles("*", SearchOption.AllDirectories)
+            .Sum(file => file.Exists ? file.Length : 0)));
 }

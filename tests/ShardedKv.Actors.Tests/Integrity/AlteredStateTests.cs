@@ -54,13 +54,19 @@ public sealed class AlteredStateTests
     }
 
     [Trait("Scenario", "43")]
-    [Fact]
-    public async Task A_flipped_bit_in_a_page_that_nobody_reads_is_found_by_the_scrub_and_its_store_fetched_anew()
+    [Theory]
+    [InlineData("auto"), InlineData("sqlite")]
+    public async Task A_flipped_bit_in_a_page_that_nobody_reads_is_found_by_the_scrub_and_its_store_fetched_anew(
+        string engine)
     {
-        await using var cluster = await TestCluster.StartAsync(3, groups: 1);
+        await using var cluster = await TestCluster.StartAsync(3, groups: 1, $"store.engine = {engine}");
         for (var i = 0; i < 40; i++)
         {
-            Assert.IsType<Done>(await cluster.AskUntilDoneAsync(0, new Put(Key.FromText($"r{i}"), Encoding.UTF8.GetBytes($"value {i}:".PadRight(4_000)))));
+            // It must not compress, or it could not be found in a file.
+            var value = new byte[4_000];
+            Random.Shared.NextBytes(value);
+            Encoding.UTF8.GetBytes($"value {i}:", value);
+            Assert.IsType<Done>(await cluster.AskUntilDoneAsync(0, new Put(Key.FromText($"r{i}"), value)));
         }
 
         await PutEverywhereAsync(cluster, Key.FromText("k"));
@@ -83,8 +89,9 @@ public sealed class AlteredStateTests
         await cluster.StopAsync(2);
         foreach (var store in AlteredStore.In(cluster.DirectoryOf(2)))
         {
+            var inUse = ReplicaFiles.Open(store).Store;
             WithdrawnStore.Mark(store, "a test");
-            File.WriteAllText(store, "rubbish");
+            File.WriteAllText(File.Exists(inUse) ? inUse : Path.Combine(inUse, "CURRENT"), "rubbish");
         }
 
         cluster.Start(2);
@@ -99,7 +106,7 @@ public sealed class AlteredStateTests
         await UntilAsync(cluster, g => Role(g, "n3") is "fetching");
         await UntilAsync(cluster, g => Role(g, "n3") is "follower" or "leader" && g.Replicas.All(r => r.Applied == g.Applied));
         await cluster.StopAsync(2);
-        Assert.Single(AlteredStore.In(cluster.DirectoryOf(2)), first => ReplicaFiles.Open(first).Store != first);
+        Assert.Single(AlteredStore.InUse(cluster.DirectoryOf(2)), store => char.IsDigit(store[^4]));
     }
 
     // A report is a moment old, at most a fifth of a second: all replicas have what they report when it stays the same for longer.

@@ -1,4 +1,5 @@
 using ShardedKv.Storage;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Tests.Integrity;
 
@@ -7,11 +8,11 @@ internal static class AlteredStore
 {
     public static void Alter(string dataDirectory, byte[] from, byte[] to)
     {
-        Assert.Equal(1, In(dataDirectory).Count(file => Rewrite(file, from, to)));
+        Assert.Equal(1, InUse(dataDirectory).Count(file => Rewrite(file, from, to)));
     }
 
     /// <summary>In a long value that begins so, as a disk would.</summary>
-    public static void FlipBit(string dataDirectory, byte[] value) => Assert.Equal(1, In(dataDirectory).Count(file =>
+    public static void FlipBit(string dataDirectory, byte[] value) => Assert.Equal(1, FilesOfRows(dataDirectory).Count(file =>
     {
         var bytes = File.ReadAllBytes(file);
         var at = bytes.AsSpan().LastIndexOf(value);
@@ -36,13 +37,19 @@ internal static class AlteredStore
         return snapshot.Scan(new byte[] { 1 }, new byte[] { 2 }).Any(row => row.Value.Span.EndsWith(value));
     });
 
+    public static IEnumerable<string> InUse(string dataDirectory) =>
+        In(dataDirectory).Select(first => ReplicaFiles.Open(first).Store);
+
+    private static IEnumerable<string> FilesOfRows(string dataDirectory) =>
+        InUse(dataDirectory).SelectMany(store => File.Exists(store) ? [store] : Directory.GetFiles(store, "*.sst"));
+
     private static bool Rewrite(string file, byte[] from, byte[] to)
     {
         var altered = false;
         var other = file + ".altered";
         using (var store = SqliteOrderedStore.Open(file, new OrderedStoreOptions()))
         using (var snapshot = store.Snapshot())
-        using (var load = StoreBulkLoad.Create(other))
+        using (var load = StoreBulkLoad.Create(other, new OrderedStoreOptions { Engine = () => store.Store.Engine }))
         {
             foreach (var (key, row) in snapshot.Scan(new byte[] { 0 }, new byte[] { 2 }))
             {
@@ -54,7 +61,8 @@ internal static class AlteredStore
             load.Finish(snapshot.Applied);
         }
 
-        File.Move(other, file, overwrite: true);
+        StorePaths.Delete(file);
+        Directory.Move(other, file);
         return altered;
     }
 }

@@ -6,7 +6,7 @@ using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Tests.Integrity;
 
-/// <summary>The last commit in a store's WAL was damaged, and the store opens before it as after a crash that tore the commit. What it lost comes from
+/// <summary>The last commit in a SQLite store's WAL was damaged, and the store opens before it as after a crash that tore the commit. What it lost comes from
 /// the journal, or, where that was compacted, with another store from the group.</summary>
 public sealed class DamagedCommitTests
 {
@@ -17,7 +17,7 @@ public sealed class DamagedCommitTests
     [Fact]
     public async Task What_the_journal_still_has_is_replayed_and_the_store_stays()
     {
-        await using var cluster = await TestCluster.StartAsync(3, groups: 1, "store.memtable-age = 20ms");
+        await using var cluster = await TestCluster.StartAsync(3, groups: 1, "store { engine = sqlite, memtable-age = 20ms }");
         await PutAllAsync(cluster, "first");
         var image = await CrashImageAsync(cluster, 2);
         var seen = await PutAllAsync(cluster, "last");
@@ -35,7 +35,7 @@ public sealed class DamagedCommitTests
         await using var cluster = await TestCluster.StartAsync(3, groups: 1, """
             replica.compaction { entries-min = 20, tail-entries-max = 5 }
             replica.snapshot { chunk-bytes = 4KiB, window-chunks = 4 }
-            store.memtable-age = 20ms
+            store { engine = sqlite, memtable-age = 20ms }
             """);
         await PutAllAsync(cluster, "first");
         var image = await CrashImageAsync(cluster, 2);

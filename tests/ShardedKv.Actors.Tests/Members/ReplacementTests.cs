@@ -7,7 +7,10 @@ namespace ShardedKv.Actors.Tests.Members;
 public sealed class ReplacementTests
 {
     // A log that keeps nothing: who comes late gets the store as a snapshot.
-    private const string ShortLogs = "replica.compaction { entries-min = 8, bytes-min = 1KiB, tail-entries-max = 0, tail-bytes-max = 0 }";
+    private const string ShortLogs = """
+        replica.compaction { entries-min = 8, bytes-min = 1KiB, tail-entries-max = 0, tail-bytes-max = 0 }
+        store.memtable-age = 200ms
+        """;
 
     [Fact]
     public async Task A_node_that_is_gone_is_replaced_in_every_group_and_finds_its_replicas_gone_when_it_comes_back()
@@ -34,7 +37,7 @@ public sealed class ReplacementTests
         await cluster.ServingAsync(2);
         Assert.Equal(["g0", "g1", "g2", "g3"], cluster.StoresOf(3).Select(store => store.Split('-')[0]).Order());
         Assert.All(after.Placements.Values, placement => Assert.Contains(placement.Replicas, replica => replica.Node == MemberCluster.Node(3)));
-        Assert.NotEmpty(Directory.GetFiles(ReplicaDisk.DirectoryOf(cluster, 3), "store-*.db"));
+        Assert.NotEmpty(Directory.GetFileSystemEntries(ReplicaDisk.DirectoryOf(cluster, 3), "store-*.db"));
     }
 
     /// <summary>What it has forgotten it cannot vote with: it is a new node under an old name.</summary>

@@ -2,9 +2,10 @@ using System.Threading.Channels;
 using Akka.Actor;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Snapshots;
-using ShardedKv.Core.Snapshots;
 using ShardedKv.Actors.Tests.Replicas;
+using ShardedKv.Core.Snapshots;
 using ShardedKv.Raft;
+using ShardedKv.Storage;
 using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Tests.Snapshots;
@@ -274,7 +275,7 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
         var wire = _system.ActorOf(Props.Create(() => new FaultyWire(noting, source, receiver)));
         var path = group.Store.Files.Stage(Id);
         fetcher.SetResult(Host(news, Props.Create(
-            () => new SnapshotFetcher(GroupUnderTest.Group, new ReplicaId(2), WantedSnapshot.Of(snapshot), wire, path, settings, true, _room))));
+            () => new SnapshotFetcher(GroupUnderTest.Group, new ReplicaId(2), WantedSnapshot.Of(snapshot), wire, path, settings, new OrderedStoreOptions(), _room))));
         return (group, news);
     }
 

@@ -28,7 +28,8 @@ public sealed class DiskThreadTests
     [Fact]
     public async Task No_thread_of_the_pool_waits_for_a_stores_file()
     {
-        await using var cluster = new TestCluster(1, groups: 1);
+        // Both engines are called from the same threads, and only SQLite's calls can be watched.
+        await using var cluster = new TestCluster(1, groups: 1, "store.engine = sqlite");
         var touches = new ConcurrentQueue<(FileOperation Operation, bool IsPool)>();
         using var meta = Watch("g0-r1");
         using var group = Watch("g1-r2");

@@ -16,6 +16,23 @@ public sealed class DataDirectoryTests : IDisposable
     public void Dispose() => temporary.Dispose();
 
     [Fact]
+    public void A_directory_that_may_have_RocksDB_stores_keeps_a_format_that_older_versions_refuse()
+    {
+        var format = Path.Combine(Root, "FORMAT");
+        using (var directory = DataDirectory.Open(Root, new NodeName("n1")))
+        {
+            Assert.Contains("format 2\n", File.ReadAllText(format), StringComparison.Ordinal);
+            directory.AllowRocksDb();
+            directory.SaveJournal("segmented-log");
+        }
+
+        using var again = DataDirectory.Open(Root, new NodeName("n1"));
+
+        Assert.True(again.AllowsRocksDb);
+        Assert.Contains("format 3\n", File.ReadAllText(format), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_new_directory_is_made_with_an_incarnation_that_stays()
     {
         IncarnationId incarnation;

@@ -4,17 +4,22 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Storage.Tests.Directories;
 
-public sealed class StoreRepairTests : IDisposable
+public abstract class StoreRepairTests(bool isRocksDb) : EngineTests(isRocksDb), IDisposable
 {
     private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => directory.Dispose();
+    public void Dispose()
+    {
+        directory.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public void Sound_stores_stay_in_use_and_a_damaged_one_is_withdrawn()
     {
         var (sound, damaged) = (Make("g1-r2"), Make("g2-r5"));
-        using (var file = new FileStream(damaged, FileMode.Open, FileAccess.ReadWrite))
+        var rows = File.Exists(damaged) ? damaged : Directory.GetFiles(damaged, "*.sst").MaxBy(f => new FileInfo(f).Length)!;
+        using (var file = new FileStream(rows, FileMode.Open, FileAccess.ReadWrite))
         {
             file.Position = file.Length - 2000;
             var one = file.ReadByte();
@@ -51,7 +56,7 @@ public sealed class StoreRepairTests : IDisposable
     {
         var path = directory.Of(Path.Combine("stores", replica, "store.db"));
         Directory.CreateDirectory(Path.GetDirectoryName(path)!);
-        using var load = StoreBulkLoad.Create(path);
+        using var load = Load(path);
         for (var i = 0; i < 200; i++)
         {
             load.Add([2, .. Encoding.UTF8.GetBytes($"key{i:d4}")], Encoding.UTF8.GetBytes(new string('v', 100)));
@@ -60,4 +65,8 @@ public sealed class StoreRepairTests : IDisposable
         load.Finish(new LogPosition(new LogIndex(7), new Term(1)));
         return path;
     }
+
+    public sealed class OnRocksDb() : StoreRepairTests(isRocksDb: true);
+
+    public sealed class OnSqlite() : StoreRepairTests(isRocksDb: false);
 }

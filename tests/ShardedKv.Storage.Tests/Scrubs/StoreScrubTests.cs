@@ -5,7 +5,7 @@ using ShardedKv.Storage.Tests.Stores;
 
 namespace ShardedKv.Storage.Tests.Scrubs;
 
-public sealed class StoreScrubTests : IDisposable
+public abstract class StoreScrubTests(bool isRocksDb) : EngineTests(isRocksDb), IDisposable
 {
     private const int Rows = 2_000;
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
@@ -14,13 +14,17 @@ public sealed class StoreScrubTests : IDisposable
 
     private string FilePath => directory.Of("store.db");
 
-    public void Dispose() => directory.Dispose();
+    public void Dispose()
+    {
+        directory.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public void A_pass_reads_every_row_and_says_so()
     {
         Make();
-        using var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions());
+        using var store = Open(FilePath, new OrderedStoreOptions());
         var (first, second) = (new StoreScrub(store, bytesPerSecond: 1L << 40), new StoreScrub(store, bytesPerSecond: 1L << 40));
 
         Run(first);
@@ -32,52 +36,11 @@ public sealed class StoreScrubTests : IDisposable
         Assert.Null(store.Failure);
     }
 
-    [Theory]
-    [InlineData(3), InlineData(1_000), InlineData(1_999)]
-    public void The_first_damage_ends_the_pass_and_stops_the_store(int row)
-    {
-        Make();
-        var bytes = File.ReadAllBytes(FilePath);
-        var at = bytes.AsSpan().IndexOf(System.Text.Encoding.ASCII.GetBytes($"key{row:d5}")) + 100;
-        bytes[at] ^= 0x20;
-        File.WriteAllBytes(FilePath, bytes);
-        using var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions());
-        var scrub = new StoreScrub(store, bytesPerSecond: 1L << 40);
-
-        var found = Assert.Throws<StoreException>(() => Run(scrub));
-
-        Assert.Equal(StoreFailure.Corrupt, found.Failure);
-        Assert.Contains($"Page {at / StoreFile.PageBytes + 1} ", found.Message, StringComparison.Ordinal);
-        Assert.Same(found, store.Failure);
-        Assert.InRange(scrub.Progress.Rows, 0, row);
-    }
-
-    [Fact]
-    public void Progress_follows_the_rows_and_goes_on_after_writes()
-    {
-        Make();
-        using var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions());
-        var scrub = new StoreScrub(store, bytesPerSecond: 1024 * 1024);
-
-        Assert.True(scrub.Step(out var rest));
-
-        Assert.Equal(256, scrub.Progress.Rows);
-        Assert.InRange(scrub.Progress.Fraction, 0.05, 0.3);
-
-        // 256 rows of 508 bytes at a MiB a second, less the time that the step took.
-        Assert.InRange(rest.TotalMilliseconds, 1, 124.1);
-        store.Write(model.Next(1, ("zzz", "new")));
-        Run(scrub);
-
-        Assert.InRange(scrub.Progress.Rows, Rows, Rows + 1);
-        Assert.Equal(1, scrub.Progress.Fraction);
-    }
-
     [Fact]
     public void A_closed_store_ends_the_pass()
     {
         Make();
-        var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions());
+        var store = Open(FilePath, new OrderedStoreOptions());
         var scrub = new StoreScrub(store, bytesPerSecond: 1);
         Assert.True(scrub.Step(out _));
 
@@ -94,7 +57,7 @@ public sealed class StoreScrubTests : IDisposable
         Make();
         using var release = new SemaphoreSlim(0);
         var taken = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions
+        using var store = Open(FilePath, new OrderedStoreOptions
         {
             Probe = step =>
             {
@@ -143,7 +106,53 @@ public sealed class StoreScrubTests : IDisposable
 
     private void Make()
     {
-        using var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions());
+        using var store = Open(FilePath, new OrderedStoreOptions());
         store.Write(model.Next(1, [.. Enumerable.Range(0, Rows).Select(i => ($"key{i:d5}", (string?)new string('v', 500)))]));
+    }
+
+    public sealed class OnRocksDb() : StoreScrubTests(isRocksDb: true);
+
+    public sealed class OnSqlite() : StoreScrubTests(isRocksDb: false)
+    {
+        [Theory]
+        [InlineData(3), InlineData(1_000), InlineData(1_999)]
+        public void The_first_damage_ends_the_pass_and_stops_the_store(int row)
+        {
+            Make();
+            var bytes = File.ReadAllBytes(FilePath);
+            var at = bytes.AsSpan().IndexOf(System.Text.Encoding.ASCII.GetBytes($"key{row:d5}")) + 100;
+            bytes[at] ^= 0x20;
+            File.WriteAllBytes(FilePath, bytes);
+            using var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions());
+            var scrub = new StoreScrub(store, bytesPerSecond: 1L << 40);
+
+            var found = Assert.Throws<StoreException>(() => Run(scrub));
+
+            Assert.Equal(StoreFailure.Corrupt, found.Failure);
+            Assert.Contains($"Page {at / StoreFile.PageBytes + 1} ", found.Message, StringComparison.Ordinal);
+            Assert.Same(found, store.Failure);
+            Assert.InRange(scrub.Progress.Rows, 0, row);
+        }
+
+        [Fact]
+        public void Progress_follows_the_rows_and_goes_on_after_writes()
+        {
+            Make();
+            using var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions());
+            var scrub = new StoreScrub(store, bytesPerSecond: 1024 * 1024);
+
+            Assert.True(scrub.Step(out var rest));
+
+            Assert.Equal(256, scrub.Progress.Rows);
+            Assert.InRange(scrub.Progress.Fraction, 0.05, 0.3);
+
+            // 256 rows of 508 bytes at a MiB a second, less the time that the step took.
+            Assert.InRange(rest.TotalMilliseconds, 1, 124.1);
+            store.Write(model.Next(1, ("zzz", "new")));
+            Run(scrub);
+
+            Assert.InRange(scrub.Progress.Rows, Rows, Rows + 1);
+            Assert.Equal(1, scrub.Progress.Fraction);
+        }
     }
 }

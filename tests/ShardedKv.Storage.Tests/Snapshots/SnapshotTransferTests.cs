@@ -6,7 +6,7 @@ using ShardedKv.Storage.Tests.Stores;
 namespace ShardedKv.Storage.Tests.Snapshots;
 
 /// <summary>From one store, through a file of chunks, into another store's file.</summary>
-public sealed class SnapshotTransferTests : IDisposable
+public abstract class SnapshotTransferTests(bool isRocksDb) : EngineTests(isRocksDb), IDisposable
 {
     private const int ChunkBytes = SnapshotManifest.ChunkBytesMin;
 
@@ -16,7 +16,11 @@ public sealed class SnapshotTransferTests : IDisposable
     private readonly TemporaryDirectory directory = new();
     private readonly StoreModel model = new();
 
-    public void Dispose() => directory.Dispose();
+    public void Dispose()
+    {
+        directory.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Theory]
     [InlineData(1), InlineData(2), InlineData(3)]
@@ -40,7 +44,7 @@ public sealed class SnapshotTransferTests : IDisposable
     [Fact]
     public void A_row_runs_over_as_many_chunks_as_it_needs()
     {
-        using var source = SqliteOrderedStore.Open(directory.Of("store.db"), new OrderedStoreOptions());
+        using var source = Open(directory.Of("store.db"), new OrderedStoreOptions());
         source.Write(model.Next(1, ("a", new string('x', 1_048_576)), ("b", ""), ("c", "last")));
         using var moment = source.Snapshot();
 
@@ -56,7 +60,7 @@ public sealed class SnapshotTransferTests : IDisposable
     [Fact]
     public void Every_flipped_bit_of_a_chunk_is_found_and_the_chunk_is_taken_when_it_comes_again()
     {
-        using var source = SqliteOrderedStore.Open(directory.Of("store.db"), new OrderedStoreOptions());
+        using var source = Open(directory.Of("store.db"), new OrderedStoreOptions());
         source.Write(model.Next(1, ("key", "value"), ("other", new string('y', 300))));
         using var moment = source.Snapshot();
         using var file = Write(moment);
@@ -177,7 +181,7 @@ public sealed class SnapshotTransferTests : IDisposable
     // Some rows in the file, some in memory only.
     private async Task<SqliteOrderedStore> FilledAsync(Random random, int batches)
     {
-        var store = SqliteOrderedStore.Open(directory.Of("store.db"), new OrderedStoreOptions());
+        var store = Open(directory.Of("store.db"), new OrderedStoreOptions());
         for (var batch = 0; batch < batches; batch++)
         {
             store.Write(model.Next(1, [.. Enumerable.Range(0, 10).Select(_ => (
@@ -191,9 +195,10 @@ public sealed class SnapshotTransferTests : IDisposable
         return store;
     }
 
-    private static string Stage(SnapshotFile file, string path)
+    private string Stage(SnapshotFile file, string path)
     {
-        using var staging = new SnapshotStaging(SnapshotManifest.Decode(file.Manifest.Encode()), path);
+        using var staging = new SnapshotStaging(
+            SnapshotManifest.Decode(file.Manifest.Encode()), path, WithEngine(new OrderedStoreOptions()));
         AddAll(file, staging);
         staging.Finish();
         return path;
@@ -207,10 +212,14 @@ public sealed class SnapshotTransferTests : IDisposable
         }
     }
 
-    private static (LogPosition Position, string Text) Read(string path)
+    private (LogPosition Position, string Text) Read(string path)
     {
-        using var store = SqliteOrderedStore.Open(path, new OrderedStoreOptions());
+        using var store = Open(path, new OrderedStoreOptions());
         using var snapshot = store.Snapshot();
         return (store.Durable, StoreModel.Text(snapshot));
     }
+
+    public sealed class OnRocksDb() : SnapshotTransferTests(isRocksDb: true);
+
+    public sealed class OnSqlite() : SnapshotTransferTests(isRocksDb: false);
 }

@@ -5,14 +5,18 @@ using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Tests.Stores;
 
-public sealed class ConcurrencyTests : IDisposable
+public abstract class ConcurrencyTests(bool isRocksDb) : EngineTests(isRocksDb), IDisposable
 {
     private const int Batches = 15_000;
     private const int Pairs = 300;
 
     private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => directory.Dispose();
+    public void Dispose()
+    {
+        directory.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     /// <summary>Each batch writes one number to both keys of a pair and to a counter. A reader that sees them differ saw half a batch,
     /// or two moments.</summary>
@@ -20,7 +24,7 @@ public sealed class ConcurrencyTests : IDisposable
     public async Task Readers_see_whole_batches_of_one_moment_during_writes_flushes_and_checkpoints()
     {
         var checkpoints = 0;
-        using var store = SqliteOrderedStore.Open(directory.Of("store.db"), new OrderedStoreOptions
+        using var store = Open(directory.Of("store.db"), new OrderedStoreOptions
         {
             MemtableBytesMax = 30_000,
             FrozenMax = 2,
@@ -52,7 +56,7 @@ public sealed class ConcurrencyTests : IDisposable
         Assert.Equal(durables.Order(), durables);
         Assert.Equal(durables.Distinct(), durables);
         Assert.True(durables.Count > 50, $"{durables.Count} flushes");
-        Assert.True(checkpoints > 5, $"{checkpoints} checkpoints");
+        Assert.True(store.Status.IsRocksDb || checkpoints > 5, $"{checkpoints} checkpoints");
         Assert.All(reads, count => Assert.True(count > 100, $"{count} reads"));
     }
 
@@ -99,4 +103,8 @@ public sealed class ConcurrencyTests : IDisposable
         snapshot.TryGet(key, out var value) ? Number(value) : 0;
 
     private static long Number(ReadOnlyMemory<byte> value) => BinaryPrimitives.ReadInt64BigEndian(value.Span);
+
+    public sealed class OnRocksDb() : ConcurrencyTests(isRocksDb: true);
+
+    public sealed class OnSqlite() : ConcurrencyTests(isRocksDb: false);
 }

@@ -4,7 +4,7 @@ using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Tests.Stores;
 
-public sealed class FailureTests : IDisposable
+public abstract class FailureTests(bool isRocksDb) : EngineTests(isRocksDb), IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
     private readonly TemporaryDirectory directory = new();
@@ -12,40 +12,10 @@ public sealed class FailureTests : IDisposable
 
     private string FilePath => directory.Of("store.db");
 
-    public void Dispose() => directory.Dispose();
-
-    [Fact]
-    public async Task A_full_disk_stops_the_store_and_nothing_of_it_is_reported_durable()
+    public void Dispose()
     {
-        var failures = new List<StoreException>();
-        LogPosition kept;
-        using (var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with { FileBytesMax = 65_536 }))
-        {
-            store.Failed += failures.Add;
-            store.Write(model.Next(1, ("a", "kept")));
-            await store.FlushAsync().WaitAsync(Patience);
-            kept = store.Durable;
-
-            store.Write(model.Next(1, ("b", new string('x', 100_000))));
-            var flushing = await Assert.ThrowsAsync<StoreException>(() => store.FlushAsync().WaitAsync(Patience));
-
-            Assert.Equal(StoreFailure.DiskFull, flushing.Failure);
-            Assert.Contains(FilePath, flushing.Message, StringComparison.Ordinal);
-            Assert.Equal(kept, store.Durable);
-            Assert.Same(flushing, store.Failure);
-            var writing = Assert.Throws<StoreException>(() => store.Write(model.Next(1, ("c", "1"))));
-            Assert.Equal(StoreFailure.DiskFull, writing.Failure);
-            Assert.Throws<StoreException>(() => { _ = store.FlushAsync(); });
-            using var snapshot = store.Snapshot();
-            Assert.Equal("kept", StoreModel.Get(snapshot, "a"));
-            Assert.Equal(100_000, StoreModel.Get(snapshot, "b")!.Length);
-        }
-
-        Assert.Equal([StoreFailure.DiskFull], failures.Select(failure => failure.Failure));
-        using var again = SqliteOrderedStore.Open(FilePath, LazyOptions());
-        Assert.Equal(kept, again.Durable);
-        using var reopened = again.Snapshot();
-        Assert.Equal("a=kept", StoreModel.Text(reopened));
+        directory.Dispose();
+        GC.SuppressFinalize(this);
     }
 
     [Theory]
@@ -53,7 +23,7 @@ public sealed class FailureTests : IDisposable
     public async Task A_flush_that_fails_at_any_step_frees_a_waiting_writer_with_the_failure(string failing)
     {
         using var disk = new ManualResetEventSlim();
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with
+        using var store = Open(FilePath, LazyOptions() with
         {
             MemtableBytesMax = 1_000,
             FrozenMax = 1,
@@ -87,7 +57,7 @@ public sealed class FailureTests : IDisposable
     [Fact]
     public async Task A_mistake_of_ours_in_a_flush_stops_the_store_too()
     {
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with
+        using var store = Open(FilePath, LazyOptions() with
         {
             Probe = _ => throw new InvariantException("made up"),
         });
@@ -97,16 +67,6 @@ public sealed class FailureTests : IDisposable
         var failure = await Assert.ThrowsAsync<StoreException>(() => store.FlushAsync().WaitAsync(Patience));
         Assert.Equal(StoreFailure.Unexpected, failure.Failure);
         Assert.IsType<InvariantException>(failure.InnerException);
-    }
-
-    [Theory]
-    [InlineData(0), InlineData(100)]
-    public void A_file_damaged_at_its_head_is_refused_by_name(int at)
-    {
-        Make("a", "1");
-        Damage(FilePath, at, 100);
-
-        AssertRefused(StoreFailure.Corrupt);
     }
 
     [Fact]
@@ -138,72 +98,27 @@ public sealed class FailureTests : IDisposable
     {
         var path = directory.Of("absent/store.db");
 
-        var refused = Assert.Throws<StoreException>(() => SqliteOrderedStore.Open(path, LazyOptions()).Dispose());
+        var refused = Assert.Throws<StoreException>(() => Open(path, LazyOptions()).Dispose());
 
         Assert.Equal(StoreFailure.Inaccessible, refused.Failure);
     }
 
     [Fact]
-    public void Another_format_is_refused()
-    {
-        Make("a", "1");
-        using (var connection = SqliteConnection.OpenWriter(FilePath))
-        {
-            connection.Execute("UPDATE store SET format = 1");
-        }
-
-        AssertRefused(StoreFailure.UnknownFormat);
-    }
-
-    [Fact]
     public void A_second_open_in_this_process_is_refused_until_the_first_is_closed()
     {
-        using (SqliteOrderedStore.Open(FilePath, LazyOptions()))
+        using (Open(FilePath, LazyOptions()))
         {
             AssertRefused(StoreFailure.InUse);
         }
 
-        SqliteOrderedStore.Open(FilePath, LazyOptions()).Dispose();
-    }
-
-    [Fact]
-    public void A_file_that_another_process_reads_is_refused()
-    {
-        Make("a", "1");
-        using (var other = SqliteConnection.OpenWriter(FilePath))
-        {
-            other.Execute("UPDATE store SET closed = closed");
-            other.Execute("BEGIN");
-            Assert.Equal(1, other.Number("SELECT closed FROM store"));
-
-            AssertRefused(StoreFailure.InUse);
-        }
-
-        SqliteOrderedStore.Open(FilePath, LazyOptions()).Dispose();
-    }
-
-    [Fact]
-    public void A_flipped_bit_in_a_value_is_found_when_it_is_read_and_stops_the_store()
-    {
-        Make("key", "needle");
-        var bytes = File.ReadAllBytes(FilePath);
-        Damage(FilePath, bytes.AsSpan().IndexOf("needle"u8), 1);
-
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
-        using var snapshot = store.Snapshot();
-        var found = Assert.Throws<StoreException>(() => StoreModel.Get(snapshot, "key"));
-
-        Assert.Equal(StoreFailure.Corrupt, found.Failure);
-        Assert.Contains(FilePath, found.Message, StringComparison.Ordinal);
-        Assert.Same(found, store.Failure);
-        Assert.Throws<StoreException>(() => store.Write(model.Next(1, ("b", "1"))));
+        Open(FilePath, LazyOptions()).Dispose();
     }
 
     private static OrderedStoreOptions LazyOptions() => new() { MemtableAgeMax = TimeSpan.FromHours(1) };
 
     private void Make(string key, string value)
     {
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = Open(FilePath, LazyOptions());
         store.Write(model.Next(1, (key, value)));
     }
 
@@ -224,9 +139,103 @@ public sealed class FailureTests : IDisposable
 
     private void AssertRefused(StoreFailure failure)
     {
-        var refused = Assert.Throws<StoreException>(() => SqliteOrderedStore.Open(FilePath, LazyOptions()).Dispose());
+        var refused = Assert.Throws<StoreException>(() => Open(FilePath, LazyOptions()).Dispose());
 
         Assert.Equal(failure, refused.Failure);
         Assert.Contains(FilePath, refused.Message, StringComparison.Ordinal);
+    }
+
+    public sealed class OnRocksDb() : FailureTests(isRocksDb: true);
+
+    public sealed class OnSqlite() : FailureTests(isRocksDb: false)
+    {
+        [Fact]
+        public async Task A_full_disk_stops_the_store_and_nothing_of_it_is_reported_durable()
+        {
+            var failures = new List<StoreException>();
+            LogPosition kept;
+            using (var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with { FileBytesMax = 65_536 }))
+            {
+                store.Failed += failures.Add;
+                store.Write(model.Next(1, ("a", "kept")));
+                await store.FlushAsync().WaitAsync(Patience);
+                kept = store.Durable;
+
+                store.Write(model.Next(1, ("b", new string('x', 100_000))));
+                var flushing = await Assert.ThrowsAsync<StoreException>(() => store.FlushAsync().WaitAsync(Patience));
+
+                Assert.Equal(StoreFailure.DiskFull, flushing.Failure);
+                Assert.Contains(FilePath, flushing.Message, StringComparison.Ordinal);
+                Assert.Equal(kept, store.Durable);
+                Assert.Same(flushing, store.Failure);
+                var writing = Assert.Throws<StoreException>(() => store.Write(model.Next(1, ("c", "1"))));
+                Assert.Equal(StoreFailure.DiskFull, writing.Failure);
+                Assert.Throws<StoreException>(() => { _ = store.FlushAsync(); });
+                using var snapshot = store.Snapshot();
+                Assert.Equal("kept", StoreModel.Get(snapshot, "a"));
+                Assert.Equal(100_000, StoreModel.Get(snapshot, "b")!.Length);
+            }
+
+            Assert.Equal([StoreFailure.DiskFull], failures.Select(failure => failure.Failure));
+            using var again = SqliteOrderedStore.Open(FilePath, LazyOptions());
+            Assert.Equal(kept, again.Durable);
+            using var reopened = again.Snapshot();
+            Assert.Equal("a=kept", StoreModel.Text(reopened));
+        }
+
+        [Theory]
+        [InlineData(0), InlineData(100)]
+        public void A_file_damaged_at_its_head_is_refused_by_name(int at)
+        {
+            Make("a", "1");
+            Damage(FilePath, at, 100);
+
+            AssertRefused(StoreFailure.Corrupt);
+        }
+
+        [Fact]
+        public void Another_format_is_refused()
+        {
+            Make("a", "1");
+            using (var connection = SqliteConnection.OpenWriter(FilePath))
+            {
+                connection.Execute("UPDATE store SET format = 1");
+            }
+
+            AssertRefused(StoreFailure.UnknownFormat);
+        }
+
+        [Fact]
+        public void A_file_that_another_process_reads_is_refused()
+        {
+            Make("a", "1");
+            using (var other = SqliteConnection.OpenWriter(FilePath))
+            {
+                other.Execute("UPDATE store SET closed = closed");
+                other.Execute("BEGIN");
+                Assert.Equal(1, other.Number("SELECT closed FROM store"));
+
+                AssertRefused(StoreFailure.InUse);
+            }
+
+            SqliteOrderedStore.Open(FilePath, LazyOptions()).Dispose();
+        }
+
+        [Fact]
+        public void A_flipped_bit_in_a_value_is_found_when_it_is_read_and_stops_the_store()
+        {
+            Make("key", "needle");
+            var bytes = File.ReadAllBytes(FilePath);
+            Damage(FilePath, bytes.AsSpan().IndexOf("needle"u8), 1);
+
+            using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+            using var snapshot = store.Snapshot();
+            var found = Assert.Throws<StoreException>(() => StoreModel.Get(snapshot, "key"));
+
+            Assert.Equal(StoreFailure.Corrupt, found.Failure);
+            Assert.Contains(FilePath, found.Message, StringComparison.Ordinal);
+            Assert.Same(found, store.Failure);
+            Assert.Throws<StoreException>(() => store.Write(model.Next(1, ("b", "1"))));
+        }
     }
 }

@@ -6,7 +6,7 @@ namespace ShardedKv.Storage.Tests.Stores;
 
 /// <summary>Random writes, flushes, held snapshots, scans and reopenings, against a model.</summary>
 [Trait("Category", "Long")]
-public sealed class RandomOperationTests
+public abstract class RandomOperationTests(bool isRocksDb) : EngineTests(isRocksDb)
 {
     private const int Steps = 2000;
 
@@ -15,7 +15,7 @@ public sealed class RandomOperationTests
     public async Task A_store_and_its_snapshots_are_what_the_model_says(int seed)
     {
         using var directory = new TemporaryDirectory();
-        var run = new Run(seed, directory.Of("store.db"));
+        var run = new Run(seed, directory.Of("store.db"), WithEngine(new OrderedStoreOptions()));
         var step = 0;
         try
         {
@@ -44,11 +44,11 @@ public sealed class RandomOperationTests
         private SqliteOrderedStore store;
         private long term = 1;
 
-        public Run(int seed, string path)
+        public Run(int seed, string path, OrderedStoreOptions engine)
         {
             random = new Random(seed);
             this.path = path;
-            options = new OrderedStoreOptions
+            options = engine with
             {
                 MemtableBytesMax = random.Next(1_000, 40_000),
                 MemtableAgeMax = TimeSpan.FromMilliseconds(random.Next(1, 50)),
@@ -147,7 +147,12 @@ public sealed class RandomOperationTests
             < 3 => null,
             3 => "",
             4 => new string('v', random.Next(8_000)),
-            _ => $"v{random.Next()}",
+            5 when random.Next(8) == 0 => new string('l', random.Next(32_700, 32_900)),
+        _ => $"v{random.Next()}",
         };
     }
+
+    public sealed class OnRocksDb() : RandomOperationTests(isRocksDb: true);
+
+    public sealed class OnSqlite() : RandomOperationTests(isRocksDb: false);
 }

@@ -6,12 +6,16 @@ using ShardedKv.Storage.Stores;
 namespace ShardedKv.Storage.Tests.Stores;
 
 /// <summary>Bounds of all stores of one node together.</summary>
-public sealed class StoreMemoryTests : IDisposable
+public abstract class StoreMemoryTests(bool isRocksDb) : EngineTests(isRocksDb), IDisposable
 {
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
     private readonly TemporaryDirectory directory = new();
 
-    public void Dispose() => directory.Dispose();
+    public void Dispose()
+    {
+        directory.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public async Task Above_half_of_the_bound_the_largest_table_is_flushed_and_no_other()
@@ -83,36 +87,13 @@ public sealed class StoreMemoryTests : IDisposable
         Assert.Equal(fails ? 0 : 1, stuck.Durable.Index.Value);
     }
 
-    [Fact]
-    public async Task Each_connection_has_an_equal_share_of_the_pages_and_gives_back_when_others_come()
-    {
-        var memory = new StoreMemory(1 << 20, 8 << 20);
-        var trimmed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var first = Open("first", memory, step =>
-        {
-            if (step == FlushStep.Trimmed)
-            {
-                trimmed.TrySetResult();
-            }
-        });
-
-        // A writer and two readers; then six.
-        Assert.Equal(2 << 20, memory.CacheBytesPerConnection);
-        var second = Open("second", memory, _ => { });
-        await trimmed.Task.WaitAsync(Patience);
-        Assert.InRange(memory.CacheBytesPerConnection, 512 << 10, 1 << 20);
-
-        second.Dispose();
-        Assert.InRange(memory.CacheBytesPerConnection, 1 << 20, 2 << 20);
-    }
-
     /// <summary>The small form of <c>ShardedKv.Storage.Benchmarks large</c>: 64 MiB through 6 MiB.</summary>
     [Fact]
     public async Task A_store_serves_ten_times_as_much_as_it_holds_in_memory()
     {
         const int rows = 100_000;
         var memory = new StoreMemory(4 << 20, 2 << 20);
-        using var store = SqliteOrderedStore.Open(directory.Of("store.db"), new OrderedStoreOptions { Memory = memory });
+        using var store = Open(directory.Of("store.db"), new OrderedStoreOptions { Memory = memory });
         var bytes = 0L;
         for (var row = 0; row < rows;)
         {
@@ -145,7 +126,7 @@ public sealed class StoreMemoryTests : IDisposable
     }
 
     private SqliteOrderedStore Open(string name, StoreMemory memory, Action<FlushStep> probe) =>
-        SqliteOrderedStore.Open(directory.Of(name + ".db"), new OrderedStoreOptions
+        Open(directory.Of(name + ".db"), new OrderedStoreOptions
         {
             MemtableAgeMax = TimeSpan.FromHours(1),
             Memory = memory,
@@ -165,5 +146,33 @@ public sealed class StoreMemoryTests : IDisposable
         var key = new byte[8];
         BinaryPrimitives.WriteInt64BigEndian(key, row);
         return key;
+    }
+
+    public sealed class OnRocksDb() : StoreMemoryTests(isRocksDb: true);
+
+    public sealed class OnSqlite() : StoreMemoryTests(isRocksDb: false)
+    {
+        [Fact]
+        public async Task Each_connection_has_an_equal_share_of_the_pages_and_gives_back_when_others_come()
+        {
+            var memory = new StoreMemory(1 << 20, 8 << 20);
+            var trimmed = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            using var first = Open("first", memory, step =>
+            {
+                if (step == FlushStep.Trimmed)
+                {
+                    trimmed.TrySetResult();
+                }
+            });
+
+            // A writer and two readers; then six.
+            Assert.Equal(2 << 20, memory.CacheBytesPerConnection);
+            var second = Open("second", memory, _ => { });
+            await trimmed.Task.WaitAsync(Patience);
+            Assert.InRange(memory.CacheBytesPerConnection, 512 << 10, 1 << 20);
+
+            second.Dispose();
+            Assert.InRange(memory.CacheBytesPerConnection, 1 << 20, 2 << 20);
+        }
     }
 }

@@ -8,7 +8,7 @@ namespace ShardedKv.Storage.Sqlite.Vfs;
 /// file, checked each time that it is read from there. The WAL's frames have SQLite's checksums.</summary>
 /// <remarks>Without it a bit that flips in a key or in a page's inner structure makes a row unfindable, which reads as absent. The
 /// layer is a copy of SQLite's default one; of an open file's methods four are replaced, and these call the ones they replace. SQLite reads the overflow pages
-/// of large values past its cache and without these bytes: the row's checksum (<see cref="StoredRow"/>) stands for them.</remarks>
+/// of large values past its cache and without these bytes: the row's checksum (<see cref="Files.StoredRow"/>) stands for them.</remarks>
 internal static unsafe class StoreVfs
 {
     public const string Name = "sharded-kv";

@@ -4,19 +4,23 @@ using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Tests.Stores;
 
-public sealed class SqliteOrderedStoreTests : IDisposable
+public abstract class OrderedStoreTests(bool isRocksDb) : EngineTests(isRocksDb), IDisposable
 {
     private readonly TemporaryDirectory directory = new();
     private readonly StoreModel model = new();
 
     private string FilePath => directory.Of("store.db");
 
-    public void Dispose() => directory.Dispose();
+    public void Dispose()
+    {
+        directory.Dispose();
+        GC.SuppressFinalize(this);
+    }
 
     [Fact]
     public void A_new_store_is_empty_at_position_zero()
     {
-        using var store = SqliteOrderedStore.Open(FilePath, new OrderedStoreOptions());
+        using var store = Open(FilePath, new OrderedStoreOptions());
         using var snapshot = store.Snapshot();
 
         Assert.Equal(LogPosition.Zero, store.Applied);
@@ -29,7 +33,7 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     [Fact]
     public async Task What_is_written_is_visible_at_once_and_durable_after_a_flush()
     {
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = Open(FilePath, LazyOptions());
 
         store.Write(model.Next(3, ("a", "1"), ("b", "")));
 
@@ -46,7 +50,7 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     [Fact]
     public async Task A_snapshot_keeps_its_state_across_writes_deletes_and_flushes()
     {
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = Open(FilePath, LazyOptions());
         store.Write(model.Next(1, ("a", "1"), ("b", "1"), ("d", "1")));
         await store.FlushAsync();
         store.Write(model.Next(1, ("b", "2"), ("c", "2")));
@@ -66,7 +70,7 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     [Fact]
     public async Task A_deletion_in_a_memtable_hides_the_key_in_the_file()
     {
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = Open(FilePath, LazyOptions());
         store.Write(model.Next(1, ("a", "1"), ("b", "1")));
         await store.FlushAsync();
 
@@ -81,7 +85,7 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     public void The_newest_of_several_memtables_decides_a_key()
     {
         using var disk = new ManualResetEventSlim();
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with
+        using var store = Open(FilePath, LazyOptions() with
         {
             MemtableBytesMax = 1,
             Probe = step =>
@@ -113,7 +117,7 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     [Fact]
     public void A_scan_takes_the_first_key_and_leaves_out_the_end()
     {
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = Open(FilePath, LazyOptions());
         store.Write(model.Next(1, ("a", "1"), ("b", "1"), ("ba", "1"), ("c", "1")));
 
         using var snapshot = store.Snapshot();
@@ -126,7 +130,7 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     [Fact]
     public async Task A_scan_of_many_pages_meets_every_row_once_and_in_order()
     {
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = Open(FilePath, LazyOptions());
         var rows = Enumerable.Range(0, 1000).Select(number => ($"k{number:d4}", (string?)$"v{number}")).ToArray();
         store.Write(model.Next(1, rows));
         await store.FlushAsync();
@@ -140,12 +144,12 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     [Fact]
     public void Closing_flushes_and_reopening_gives_the_same_state_and_position()
     {
-        using (var store = SqliteOrderedStore.Open(FilePath, LazyOptions()))
+        using (var store = Open(FilePath, LazyOptions()))
         {
             store.Write(model.Next(2, ("a", "1"), ("long", new string('x', 1 << 20))));
         }
 
-        using var again = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var again = Open(FilePath, LazyOptions());
 
         Assert.Equal(model.Applied, again.Durable);
         Assert.Equal(model.Applied, again.Applied);
@@ -155,7 +159,7 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     [Fact]
     public async Task A_batch_without_writes_moves_the_durable_position_too()
     {
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = Open(FilePath, LazyOptions());
 
         store.Write(model.Next(5));
         await store.FlushAsync();
@@ -167,7 +171,7 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     public async Task A_write_becomes_durable_by_itself_at_the_memtables_age()
     {
         var advanced = new TaskCompletionSource<LogPosition>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var store = SqliteOrderedStore.Open(
+        using var store = Open(
             FilePath, new OrderedStoreOptions { MemtableAgeMax = TimeSpan.FromMilliseconds(20) });
         store.DurableAdvanced += position => advanced.TrySetResult(position);
 
@@ -180,24 +184,10 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     public async Task A_full_memtable_becomes_durable_by_itself()
     {
         var advanced = new TaskCompletionSource<LogPosition>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with { MemtableBytesMax = 1000 });
+        using var store = Open(FilePath, LazyOptions() with { MemtableBytesMax = 1000 });
         store.DurableAdvanced += position => advanced.TrySetResult(position);
 
         store.Write(model.Next(1, ("a", new string('x', 1000))));
-
-        Assert.Equal(model.Applied, await advanced.Task.WaitAsync(TimeSpan.FromSeconds(30)));
-    }
-
-    [Fact]
-    public async Task Large_values_become_durable_at_an_eighth_of_a_memtable_and_small_ones_wait()
-    {
-        var advanced = new TaskCompletionSource<LogPosition>(TaskCreationOptions.RunContinuationsAsynchronously);
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with { MemtableBytesMax = 800_000 });
-        store.DurableAdvanced += position => advanced.TrySetResult(position);
-
-        store.Write(model.Next(1, [.. Enumerable.Range(0, 20).Select(key => ($"small{key}", (string?)new string('x', 10_000)))]));
-        store.Write(model.Next(1, ("a", new string('x', 50_000))));
-        store.Write(model.Next(1, ("b", new string('x', 50_000))));
 
         Assert.Equal(model.Applied, await advanced.Task.WaitAsync(TimeSpan.FromSeconds(30)));
     }
@@ -206,7 +196,7 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     [InlineData(1, 2), InlineData(2, 2), InlineData(3, 1)]
     public void A_batch_that_does_not_follow_the_last_is_refused(long index, long term)
     {
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = Open(FilePath, LazyOptions());
         store.Write(model.Next(2));
         store.Write(model.Next(2));
 
@@ -218,7 +208,7 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     [Fact]
     public void A_disposed_snapshot_and_a_closed_store_refuse()
     {
-        var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        var store = Open(FilePath, LazyOptions());
         var snapshot = store.Snapshot();
         snapshot.Dispose();
         Assert.Throws<ObjectDisposedException>(() => snapshot.TryGet("a"u8, out _));
@@ -233,7 +223,7 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     [Fact]
     public void A_snapshot_that_outlives_the_store_is_told_so()
     {
-        var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        var store = Open(FilePath, LazyOptions());
         using var snapshot = store.Snapshot();
 
         store.Dispose();
@@ -245,7 +235,7 @@ public sealed class SqliteOrderedStoreTests : IDisposable
     [Fact]
     public void A_small_value_out_of_a_large_array_does_not_hold_the_array()
     {
-        using var store = SqliteOrderedStore.Open(FilePath, LazyOptions());
+        using var store = Open(FilePath, LazyOptions());
         var large = new byte[1 << 20];
         var batch = new StoreBatch(new LogPosition(new LogIndex(1), new Term(1)));
         batch.Put("a"u8.ToArray(), large.AsMemory(5, 3));
@@ -266,4 +256,23 @@ public sealed class SqliteOrderedStoreTests : IDisposable
 
     // Flushes only when asked to.
     private static OrderedStoreOptions LazyOptions() => new() { MemtableAgeMax = TimeSpan.FromHours(1) };
+
+    public sealed class OnRocksDb() : OrderedStoreTests(isRocksDb: true);
+
+    public sealed class OnSqlite() : OrderedStoreTests(isRocksDb: false)
+    {
+        [Fact]
+        public async Task Large_values_become_durable_at_an_eighth_of_a_memtable_and_small_ones_wait()
+        {
+            var advanced = new TaskCompletionSource<LogPosition>(TaskCreationOptions.RunContinuationsAsynchronously);
+            using var store = SqliteOrderedStore.Open(FilePath, LazyOptions() with { MemtableBytesMax = 800_000 });
+            store.DurableAdvanced += position => advanced.TrySetResult(position);
+
+            store.Write(model.Next(1, [.. Enumerable.Range(0, 20).Select(key => ($"small{key}", (string?)new string('x', 10_000)))]));
+            store.Write(model.Next(1, ("a", new string('x', 50_000))));
+            store.Write(model.Next(1, ("b", new string('x', 50_000))));
+
+            Assert.Equal(model.Applied, await advanced.Task.WaitAsync(TimeSpan.FromSeconds(30)));
+        }
+    }
 }

@@ -5,18 +5,18 @@ namespace ShardedKv.Storage.Stores;
 
 /// <summary>Opens views of the file and takes their connections back. One view is current; the older ones live for the snapshots that
 /// still hold them.</summary>
-internal sealed class BaseViews(string path, int readersMax, StoreMemory memory, Action<StoreException> failed) : IDisposable
+internal sealed class SqliteViews(string path, int readersMax, StoreMemory memory, Action<StoreException> failed) : IDisposable
 {
     // Connections kept for the next view; more than that come only from views that long snapshots held.
     private readonly int idleMax = 2 * readersMax;
     private readonly object gate = new();
     private readonly Stack<StoreReader> idle = new();
-    private readonly Dictionary<BaseView, long> retired = [];
-    private BaseView? current;
+    private readonly Dictionary<SqliteView, long> retired = [];
+    private SqliteView? current;
     private bool closed;
 
     /// <summary>A view of the newest commit, which becomes the current one. Only while nothing is being written.</summary>
-    public BaseView Open()
+    public SqliteView Open()
     {
         var readers = new StoreReader[readersMax];
         try
@@ -35,7 +35,7 @@ internal sealed class BaseViews(string path, int readersMax, StoreMemory memory,
         }
     }
 
-    private BaseView Open(StoreReader[] readers)
+    private SqliteView Open(StoreReader[] readers)
     {
         var applied = default(LogPosition);
         for (var i = 0; i < readers.Length; i++)
@@ -47,7 +47,7 @@ internal sealed class BaseViews(string path, int readersMax, StoreMemory memory,
             applied = position;
         }
 
-        var view = new BaseView(path, applied, readers[0].Deleted(), readers, TakeBack, failed);
+        var view = new SqliteView(path, applied, readers[0].Deleted(), readers, TakeBack, failed);
         lock (gate)
         {
             if (current is not null)
@@ -59,6 +59,16 @@ internal sealed class BaseViews(string path, int readersMax, StoreMemory memory,
         }
 
         return view;
+    }
+
+    /// <summary>No view follows the current one: another engine has taken over.</summary>
+    public void RetireCurrent()
+    {
+        lock (gate)
+        {
+            retired.Add(current!, Environment.TickCount64);
+            current = null;
+        }
     }
 
     /// <summary>Gives every view but the current one this long to end, counted from its retirement: what a long snapshot holds is
@@ -97,7 +107,7 @@ internal sealed class BaseViews(string path, int readersMax, StoreMemory memory,
     /// <summary>Expires what is still held, and closes every connection.</summary>
     public void Dispose()
     {
-        BaseView[] open;
+        SqliteView[] open;
         lock (gate)
         {
             closed = true;
@@ -111,9 +121,9 @@ internal sealed class BaseViews(string path, int readersMax, StoreMemory memory,
         }
     }
 
-    private void Expire(Func<KeyValuePair<BaseView, long>, bool> isOver, string reason)
+    private void Expire(Func<KeyValuePair<SqliteView, long>, bool> isOver, string reason)
     {
-        BaseView[] old;
+        SqliteView[] old;
         lock (gate)
         {
             old = [.. retired.Where(isOver).Select(view => view.Key)];
@@ -142,7 +152,7 @@ internal sealed class BaseViews(string path, int readersMax, StoreMemory memory,
     }
 
     // From the last user, or from an expiry that came first; the later of the two finds nothing to do.
-    private void TakeBack(BaseView view)
+    private void TakeBack(SqliteView view)
     {
         lock (gate)
         {

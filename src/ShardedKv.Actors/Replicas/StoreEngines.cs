@@ -1,0 +1,115 @@
+using System.Diagnostics;
+using Akka.Event;
+using ShardedKv.Actors.Settings;
+using ShardedKv.Core.Meta;
+using ShardedKv.Raft;
+using ShardedKv.Storage;
+using ShardedKv.Storage.RocksDb;
+using ShardedKv.Storage.Snapshots;
+using ShardedKv.Storage.Stores;
+
+namespace ShardedKv.Actors.Replicas;
+
+/// <summary>Decides which engine a node's new stores use, and has its SQLite stores converted one at a time.</summary>
+internal sealed class StoreEngines
+{
+    /// <summary>After a conversion has failed, usually for lack of disk space, its store waits this long.</summary>
+    private static readonly TimeSpan RetryPause = TimeSpan.FromMinutes(5);
+
+    private readonly Lock _gate = new();
+    private readonly Dictionary<GroupId, long> _failedAt = [];
+    private readonly EngineSettings _settings;
+    private readonly DataDirectory _directory;
+    private readonly DiskRoom _room;
+    private readonly ILoggingAdapter _log;
+    private readonly bool _wantsRocksDb;
+    private bool _isConverting;
+
+    public StoreEngines(EngineSettings settings, DataDirectory directory, DiskRoom room, ILoggingAdapter log)
+    {
+        (_settings, _directory, _room, _log) = (settings, directory, room, log);
+        _wantsRocksDb = settings.PrefersRocksDb && RocksLibrary.Problem is null;
+        if (settings.PrefersRocksDb && RocksLibrary.Problem is { } problem)
+        {
+            log.Warning(
+                "This node keeps its stores in SQLite, which writes more slowly as the data grows, because RocksDB is "
+                + "not available: {0}. Set sharded-kv.store.engine = sqlite to turn this warning off.",
+                problem);
+        }
+    }
+
+    /// <summary>The engine of a store that is created now. From any thread.</summary>
+    public StoreEngine ForNewStores() =>
+        _wantsRocksDb && _directory.AllowsRocksDb ? StoreEngine.RocksDb : StoreEngine.Sqlite;
+
+    /// <summary>Called with each state of the cluster, before the replicas that it places here start.</summary>
+    public void Follow(MetaState meta)
+    {
+        if (_wantsRocksDb && meta.MayUseRocksDb && !_directory.AllowsRocksDb)
+        {
+            try
+            {
+                _directory.AllowRocksDb();
+            }
+            catch (DataDirectoryException refused)
+            {
+                _log.Warning("The stores stay in SQLite for now: {0}", refused.Message);
+            }
+        }
+    }
+
+    /// <summary>From any thread.</summary>
+    /// <param name="from">The SQLite file.</param>
+    /// <returns>Null: not now.</returns>
+    public IConversionTurn? TryBeginConversion(GroupId group, ReplicaFiles files, string from, long bytes)
+    {
+        if (ForNewStores() != StoreEngine.RocksDb || files.Store != from || !TryTakeTurn(group))
+        {
+            return null;
+        }
+
+        try
+        {
+            var to = files.StageConversion();
+            var claim = _room.Claim(to, bytes, $"convert the store of group {group} to RocksDB");
+            return new ConversionTurn(
+                group, files, from, to, _settings.ConversionBytesPerSecond, claim, _log,
+                failure => EndTurn(group, failure));
+        }
+        catch (Exception failure) when (failure is StoreException or IOException or UnauthorizedAccessException)
+        {
+            EndTurn(group, failure);
+            return null;
+        }
+    }
+
+    private bool TryTakeTurn(GroupId group)
+    {
+        lock (_gate)
+        {
+            if (_isConverting || (_failedAt.TryGetValue(group, out var at) && Stopwatch.GetElapsedTime(at) < RetryPause))
+            {
+                return false;
+            }
+
+            _failedAt.Remove(group);
+            return _isConverting = true;
+        }
+    }
+
+    private void EndTurn(GroupId group, Exception? failure)
+    {
+        lock (_gate)
+        {
+            _isConverting = false;
+            if (failure is not null)
+            {
+                _failedAt[group] = Stopwatch.GetTimestamp();
+                _log.Warning(
+                    "Group {0}: the store stays in SQLite for now, and its conversion will be tried again in {1} "
+                    + "minutes: {2}",
+                    group, RetryPause.TotalMinutes, (failure.InnerException as NoRoomException ?? failure).Message);
+            }
+        }
+    }
+}

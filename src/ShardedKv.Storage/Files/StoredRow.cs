@@ -1,0 +1,37 @@
+using System.Buffers.Binary;
+using ShardedKv.Core.Formats;
+
+namespace ShardedKv.Storage.Files;
+
+/// <summary>A value as it is stored: the value, then CRC-32C of key and value, little-endian. The checksum stays with
+/// the row while an engine copies it from page to page or from file to file.</summary>
+internal static class StoredRow
+{
+    public const int ChecksumBytes = sizeof(uint);
+
+    public static void Write(ReadOnlySpan<byte> key, ReadOnlySpan<byte> value, Span<byte> stored)
+    {
+        value.CopyTo(stored);
+        Seal(key, stored[..(value.Length + ChecksumBytes)]);
+    }
+
+    /// <param name="stored">The value, followed by room for the checksum.</param>
+    public static void Seal(ReadOnlySpan<byte> key, Span<byte> stored) =>
+        BinaryPrimitives.WriteUInt32LittleEndian(stored[^ChecksumBytes..], Crc32C.Of(key, stored[..^ChecksumBytes]));
+
+    public static byte[] Read(string path, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored) =>
+        Verified(path, key, stored).ToArray();
+
+    /// <returns>The value, as a part of <paramref name="stored"/>.</returns>
+    public static ReadOnlySpan<byte> Verified(string path, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
+    {
+        var length = stored.Length - ChecksumBytes;
+        if (length < 0
+            || BinaryPrimitives.ReadUInt32LittleEndian(stored[length..]) != Crc32C.Of(key, stored[..length]))
+        {
+            throw StoreException.Damaged(path, $"The row of key {Convert.ToHexString(key)} fails its checksum");
+        }
+
+        return stored[..length];
+    }
+}

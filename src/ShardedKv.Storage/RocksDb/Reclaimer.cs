@@ -1,0 +1,96 @@
+using System.Diagnostics;
+using ShardedKv.Core.Store;
+
+namespace ShardedKv.Storage.RocksDb;
+
+/// <summary>Runs the compactions that <see cref="RocksDb.Waste"/> asks for, one at a time, beside the flusher. One
+/// caller. Closing the database ends a compaction that is under way.</summary>
+internal sealed class Reclaimer(RocksDatabase database, Waste waste)
+{
+    /// <summary>The most that one collection of blob files copies, and so the most room that it needs.</summary>
+    private const long CopiedBlobBytesMax = 1L << 30;
+
+    private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan RestMin = TimeSpan.FromMilliseconds(500);
+    private static readonly TimeSpan RestMax = TimeSpan.FromMinutes(1);
+
+    private (Thread Thread, Waste Begun)? running;
+    private long changedAt;
+    private TimeSpan rest;
+
+    /// <summary>What no compaction has begun to free.</summary>
+    public Waste Waste { get; set; } = waste;
+
+    public Waste Unfinished => running is { } now ? Waste.Including(now.Begun) : Waste;
+
+    /// <summary>Begins the next compaction if it is time for one.</summary>
+    /// <returns>When to call it again; infinite if nothing is left to free.</returns>
+    public TimeSpan Step(long liveBytes, bool savesSpace, Func<long> freeBytes)
+    {
+        if (running is { } now)
+        {
+            if (now.Thread.IsAlive)
+            {
+                return Poll;
+            }
+
+            // At most half of the time goes into these compactions.
+            rest = TimeSpan.FromTicks(
+                Math.Clamp(Stopwatch.GetElapsedTime(changedAt).Ticks, RestMin.Ticks, RestMax.Ticks));
+            (running, changedAt) = (null, Stopwatch.GetTimestamp());
+        }
+
+        var space = new SpaceInUse(
+            liveBytes, database.Property("live-blob-file-size"), database.Property("live-blob-file-garbage-size"));
+        if (Waste.Due(space, savesSpace) is not { } due)
+        {
+            return Timeout.InfiniteTimeSpan;
+        }
+
+        if (rest - Stopwatch.GetElapsedTime(changedAt) is var left && left > TimeSpan.Zero)
+        {
+            return left;
+        }
+
+        Begin(due, due == Reclaim.Blobs ? ShareOfBlobs(space.BlobBytes, freeBytes()) : 0);
+        Waste = Waste.Without(due, liveBytes);
+        return Poll;
+    }
+
+    /// <summary>As many of the oldest blob files as there is room for, and at least one.</summary>
+    private double ShareOfBlobs(long blobBytes, long freeBytes) => Math.Min(1, Math.Max(
+        (double)Math.Min(CopiedBlobBytesMax, freeBytes / 4) / blobBytes,
+        1.5 / Math.Max(1, database.Property("num-blob-files"))));
+
+    private void Begin(Reclaim due, double shareOfBlobs)
+    {
+        IEnumerable<StoreRange> deleted =
+            from space in (KeySpace[])[KeySpace.Rows, KeySpace.Large]
+            from range in Waste.Ranges.All
+            select new StoreRange(RocksRows.Key(space, range.First), RocksRows.Key(space, range.End));
+        StoreRange[] ranges = due switch
+        {
+            Reclaim.Ranges => [.. deleted],
+            Reclaim.Everything => [new StoreRange(RocksState.Key, RocksRows.EndOf(KeySpace.Large))],
+            _ => [new StoreRange(RocksRows.Key(KeySpace.Large, []), RocksRows.EndOf(KeySpace.Large))],
+        };
+        var thread = new Thread(() => Compact(ranges, shareOfBlobs)) { IsBackground = true, Name = "store-reclaim" };
+        thread.Start();
+        (running, changedAt) = ((thread, Waste), Stopwatch.GetTimestamp());
+    }
+
+    private void Compact(StoreRange[] ranges, double shareOfBlobs)
+    {
+        try
+        {
+            foreach (var range in ranges)
+            {
+                database.Compact(range.First, range.End, shareOfBlobs);
+            }
+        }
+        catch (StoreException)
+        {
+            // The database was closed.
+        }
+    }
+}

@@ -1,0 +1,113 @@
+using System.Runtime.InteropServices;
+using static ShardedKv.Storage.RocksDb.RocksNative;
+
+namespace ShardedKv.Storage.RocksDb;
+
+/// <summary>How a store's database is tuned.</summary>
+internal static unsafe class RocksOptions
+{
+    /// <summary>So many flushes are merged into the first level at once. Each further one saves rewriting, and costs
+    /// every read a look into one more bloom filter.</summary>
+    public const int FlushesPerCompaction = 16;
+
+    /// <summary>With so many flushes that are not merged yet, the next one waits.</summary>
+    public const int UnmergedFlushesMax = 3 * FlushesPerCompaction;
+
+    /// <summary>The largest size of the first level, which a compaction of flushes rewrites as a whole.</summary>
+    public const long FirstLevelBytesMax = 256L << 20;
+
+    /// <summary>Table files that one store keeps open. A larger store opens the others when it reads them.</summary>
+    public const int OpenFilesMax = 1_000;
+
+    public const long TableFileBytes = 32L << 20;
+
+    /// <summary>With more shards in the cluster, a file for each of them would be too many small files.</summary>
+    public const int CutShardsMax = 256;
+
+    // The key space, the mark of a shard's data, the keyspace and the shard.
+    private const int ShardKeyBytes = 10;
+
+    // RocksDB rewrites a new file of the last level once more, to drop what only a snapshot needed. Done at once, that
+    // would double the work of a shard's move.
+    private const int LastLevelRewriteSeconds = 3_600;
+
+    // Above every level that RocksDB logs at. Its errors reach the node's log through the calls that fail.
+    private const int LogsNothing = 6;
+
+    // A table file in which half of this many neighboring rows are deletions is compacted early, for the sake of scans.
+    private const int DeletionsWindow = 32 * 1024;
+
+    private static readonly string Database = $"""
+        max_open_files={OpenFilesMax}; max_file_opening_threads=1; skip_stats_update_on_db_open=true;
+        max_background_jobs={Math.Clamp(Environment.ProcessorCount, 3, 16)};
+        allow_fallocate=false; manifest_preallocation_size=0; max_manifest_file_size=1048576; bytes_per_sync=1048576;
+        stats_dump_period_sec=0; stats_persist_period_sec=0; table_cache_numshardbits=2;
+        write_buffer_size=8388608; arena_block_size=4096; compression=kLZ4Compression;
+        level_compaction_dynamic_level_bytes=true; num_levels=9; max_bytes_for_level_multiplier=4;
+        max_bytes_for_level_base={FirstLevelBytesMax}; level0_file_num_compaction_trigger={FlushesPerCompaction};
+        level0_slowdown_writes_trigger=100000; level0_stop_writes_trigger=100000;
+        soft_pending_compaction_bytes_limit=0; hard_pending_compaction_bytes_limit=0;
+        target_file_size_base={TableFileBytes}; max_compaction_bytes={4 * TableFileBytes};
+        enable_blob_files=true; min_blob_size={RocksRows.LargeBytesMin + 8}; blob_file_size={TableFileBytes};
+        blob_compression_type=kLZ4Compression; bottommost_file_compaction_delay={LastLevelRewriteSeconds};
+        """;
+
+    // Indexes and filters are in the cache too, so that memory does not grow with the data. The format version is
+    // fixed, so that a newer library does not write what the previous release cannot read.
+    private const string Tables = """
+        format_version=6; block_size=4096; filter_policy=bloomfilter:10; cache_index_and_filter_blocks=true;
+        metadata_cache_options={top_level_index_pinning=kAll; partition_pinning=kFlushedAndSimilar;
+        unpartitioned_pinning=kFlushedAndSimilar};
+        """;
+
+    // A read loads only the part of a large file's index and filter that it needs. The small files of flushes, into
+    // all of which every read looks, are faster to search without parts.
+    private const string InParts = "index_type=kTwoLevelIndexSearch; partition_filters=true;";
+
+    /// <param name="cutsAtShards">No compaction puts rows of two shards into one file. That leaves a gap in the last
+    /// level for a shard that arrives later.</param>
+    /// <returns>Native options, which the caller destroys.</returns>
+    public static nint Create(string path, nint cache, bool createsDatabase, bool cutsAtShards, bool isForFlushes)
+    {
+        var (defaults, options) = (rocksdb_options_create(), rocksdb_options_create());
+        var tables = rocksdb_block_based_options_create();
+        rocksdb_block_based_options_set_block_cache(tables, cache);
+        rocksdb_options_set_block_based_table_factory(defaults, tables);
+        rocksdb_block_based_options_destroy(tables);
+
+        var error = nint.Zero;
+        var text = $"{Database}create_if_missing={(createsDatabase ? "true" : "false")};"
+            + $"block_based_table_factory={{{Tables}{(isForFlushes ? "" : InParts)}}};";
+        rocksdb_get_options_from_string(defaults, text.ReplaceLineEndings(" "), options, ref error);
+        rocksdb_options_destroy(defaults);
+        if (error != 0)
+        {
+            rocksdb_options_destroy(options);
+            RocksFailures.ThrowIfSet(path, error);
+        }
+
+        var logger = rocksdb_logger_create_callback_logger(LogsNothing, &Discard, 0);
+        rocksdb_options_set_info_log(options, logger);
+        rocksdb_logger_destroy(logger);
+
+        var checksums = rocksdb_file_checksum_gen_crc32c_factory_create();
+        rocksdb_options_set_file_checksum_gen_factory(options, checksums);
+        rocksdb_file_checksum_gen_factory_destroy(checksums);
+
+        if (cutsAtShards)
+        {
+            var cuts = rocksdb_sst_partitioner_fixed_prefix_factory_create(ShardKeyBytes);
+            rocksdb_options_set_sst_partitioner_factory(options, cuts);
+            rocksdb_sst_partitioner_factory_destroy(cuts);
+        }
+
+        rocksdb_options_add_compact_on_deletion_collector_factory_del_ratio(
+            options, DeletionsWindow, DeletionsWindow / 2, 0);
+        return options;
+    }
+
+    [UnmanagedCallersOnly]
+    private static void Discard(nint state, uint level, byte* text, nuint length)
+    {
+    }
+}

@@ -1,0 +1,195 @@
+using ShardedKv.Core.Store;
+using ShardedKv.Storage.Files;
+using static ShardedKv.Storage.RocksDb.RocksNative;
+
+namespace ShardedKv.Storage.RocksDb;
+
+/// <summary>Reads a database as it was when this was created. Any number of threads may read at once.</summary>
+internal sealed unsafe class RocksReader : IDisposable
+{
+    private const int PageBytesMax = 256 * 1024;
+    private const int StackKeyBytesMax = 512;
+
+    // A page of so many rows belongs to a long scan, whose blocks would push those of single reads out of the cache.
+    private const int UncachedRowsMin = 256;
+
+    private readonly RocksDatabase database;
+    private readonly nint snapshot;
+    private readonly nint options;
+
+    public RocksReader(RocksDatabase database)
+    {
+        this.database = database;
+        snapshot = database.CreateSnapshot();
+        options = CreateOptions();
+    }
+
+    /// <returns>False to stop.</returns>
+    private delegate bool RowVisitor(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored);
+
+    /// <exception cref="StoreException">The row is missing or damaged, or a newer version wrote it.</exception>
+    public RocksState ReadState()
+    {
+        using var call = database.Enter();
+        using var row = Find(call, KeySpace.State, []);
+        return row.Exists
+            ? RocksState.Decode(database.Path, row.Bytes)
+            : throw StoreException.Damaged(database.Path, "The applied position is missing");
+    }
+
+    /// <returns>A copy of the value, or null.</returns>
+    public byte[]? Get(ReadOnlySpan<byte> key)
+    {
+        using var call = database.Enter();
+        using var row = Find(call, KeySpace.Rows, key);
+        return row.Exists ? Value(key, row.Bytes, int.MaxValue) : null;
+    }
+
+    /// <summary>Asks the bloom filters. False is certain.</summary>
+    public bool MayHaveLarge(ReadOnlySpan<byte> key)
+    {
+        using var call = database.Enter();
+        var stored = RocksRows.Key(KeySpace.Large, key);
+        return rocksdb_key_may_exist(call.Handle, options, stored, (nuint)stored.Length, 0, 0, 0, 0, 0) != 0;
+    }
+
+    /// <summary>Adds copies of the first or the last rows of [first, end), bounded in bytes too.</summary>
+    /// <param name="valueBytesMax">A longer value may be cut.</param>
+    /// <returns>Whether there may be more rows.</returns>
+    public bool ReadPage(
+        ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, bool descending, int rowsMax,
+        List<KeyValuePair<byte[], byte[]>> rows, int valueBytesMax)
+    {
+        var bytes = 0L;
+        return Visit(first, end, descending, fillsCache: rowsMax < UncachedRowsMin, (key, stored) =>
+        {
+            var value = Value(key, stored, valueBytesMax);
+            rows.Add(new(key.ToArray(), value));
+            bytes += key.Length + Math.Max(value.Length, stored.Length);
+            return rows.Count < rowsMax && bytes < PageBytesMax;
+        });
+    }
+
+    /// <summary>Counts the first rows of [first, end), without reading large values.</summary>
+    /// <returns>Their size, and the key at which to go on; null when the range has ended.</returns>
+    public (RangeSize Size, byte[]? Next) Count(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax)
+    {
+        var (size, next) = (default(RangeSize), default(byte[]));
+        Visit(first, end, descending: false, fillsCache: false, (key, stored) =>
+        {
+            RocksRows.Read(database.Path, key, stored, out var valueBytes);
+            size = new RangeSize(size.Rows + 1, size.Bytes + key.Length + valueBytes);
+            next = size.Rows < rowsMax ? null : [.. key, 0];
+            return next is null;
+        });
+        return (size, next);
+    }
+
+    /// <summary>No read may be under way or follow.</summary>
+    public void Dispose()
+    {
+        rocksdb_readoptions_destroy(options);
+        database.Release(snapshot);
+    }
+
+    private nint CreateOptions()
+    {
+        using var call = database.Enter();
+        var created = rocksdb_readoptions_create();
+        rocksdb_readoptions_set_snapshot(created, snapshot);
+        return created;
+    }
+
+    private byte[] Value(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored, int valueBytesMax)
+    {
+        var known = RocksRows.Read(database.Path, key, stored, out var valueBytes);
+        var wanted = Math.Min(valueBytes, valueBytesMax);
+        if (wanted <= known.Length)
+        {
+            return known[..wanted].ToArray();
+        }
+
+        using var call = database.Enter();
+        using var large = Find(call, KeySpace.Large, key);
+        var value = large.Exists ? StoredRow.Verified(database.Path, key, large.Bytes) : default;
+        return value.Length == valueBytes
+            ? value[..wanted].ToArray()
+            : throw StoreException.Damaged(database.Path, $"The value of key {Convert.ToHexString(key)} is missing");
+    }
+
+    private FoundRow Find(RocksDatabase.Call call, KeySpace space, ReadOnlySpan<byte> key)
+    {
+        var stored = key.Length < StackKeyBytesMax ? stackalloc byte[key.Length + 1] : new byte[key.Length + 1];
+        stored[0] = (byte)space;
+        key.CopyTo(stored[1..]);
+        var error = nint.Zero;
+        var slice = rocksdb_get_pinned(call.Handle, options, stored, (nuint)stored.Length, ref error);
+        database.Check(error);
+        return new FoundRow(slice);
+    }
+
+    /// <returns>Whether the visitor stopped before the range's end.</returns>
+    private bool Visit(
+        ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, bool descending, bool fillsCache, RowVisitor visitor)
+    {
+        if (first.SequenceCompareTo(end) >= 0)
+        {
+            return false;
+        }
+
+        using var call = database.Enter();
+        fixed (byte* lower = RocksRows.Key(KeySpace.Rows, first), upper = RocksRows.Key(KeySpace.Rows, end))
+        {
+            var bounded = CreateOptions();
+            rocksdb_readoptions_set_fill_cache(bounded, fillsCache ? (byte)1 : (byte)0);
+            rocksdb_readoptions_set_iterate_lower_bound(bounded, lower, (nuint)first.Length + 1);
+            rocksdb_readoptions_set_iterate_upper_bound(bounded, upper, (nuint)end.Length + 1);
+            var iterator = rocksdb_create_iterator(call.Handle, bounded);
+            try
+            {
+                return Walk(iterator, descending, visitor);
+            }
+            finally
+            {
+                rocksdb_iter_destroy(iterator);
+                rocksdb_readoptions_destroy(bounded);
+            }
+        }
+    }
+
+    private bool Walk(nint iterator, bool descending, RowVisitor visitor)
+    {
+        Action<nint> begin = descending ? rocksdb_iter_seek_to_last : rocksdb_iter_seek_to_first;
+        Action<nint> step = descending ? rocksdb_iter_prev : rocksdb_iter_next;
+        for (begin(iterator); rocksdb_iter_valid(iterator) != 0; step(iterator))
+        {
+            var key = new ReadOnlySpan<byte>(rocksdb_iter_key(iterator, out var keyLength), (int)keyLength);
+            var stored = new ReadOnlySpan<byte>(rocksdb_iter_value(iterator, out var length), (int)length);
+            if (!visitor(key[1..], stored))
+            {
+                return true;
+            }
+        }
+
+        // An iterator also ends when it meets damage.
+        var error = nint.Zero;
+        rocksdb_iter_get_error(iterator, ref error);
+        database.Check(error);
+        return false;
+    }
+
+    private readonly struct FoundRow(nint slice) : IDisposable
+    {
+        public bool Exists => slice != 0;
+
+        public ReadOnlySpan<byte> Bytes => new(rocksdb_pinnableslice_value(slice, out var length), (int)length);
+
+        public void Dispose()
+        {
+            if (Exists)
+            {
+                rocksdb_pinnableslice_destroy(slice);
+            }
+        }
+    }
+}

@@ -1,0 +1,118 @@
+using ShardedKv.Core.Store;
+using ShardedKv.Storage.Memory;
+
+namespace ShardedKv.Storage.RocksDb;
+
+/// <summary>What a memtable changes in a database: the newest version of each key, and the deleted ranges.</summary>
+internal sealed class TableChanges
+{
+    private const int RunBytesMin = 1 << 20;
+    private const int RunsMax = 8;
+
+    private readonly List<MemtableEntry> entries = [];
+
+    /// <param name="below">Only keys below this one count; null: all do.</param>
+    public TableChanges(Memtable table, byte[]? below = null)
+    {
+        var hidden = KeyRanges.None.With(table.DeletedRangesAt(long.MaxValue));
+        Ranges =
+        [
+            .. hidden.All.Where(range => IsBelow(range.First))
+                .Select(range => IsBelow(range.End) ? range : range with { End = below! }),
+        ];
+        for (var entry = table.Seek([]); entry is not null && IsBelow(entry.Key); entry = entry.Next(0))
+        {
+            // What was written before its range was deleted is not written at all.
+            if (hidden.Containing(entry.Key) is null)
+            {
+                entries.Add(entry);
+                var value = entry.Newest!.Value;
+                HasDeletions |= value is null;
+                LargeBytes += value is { Length: var length } && RocksRows.IsLarge(length) ? length : 0;
+            }
+        }
+
+        HasDeletions |= Ranges.Length > 0;
+
+        bool IsBelow(byte[] key) => below is null || key.AsSpan().SequenceCompareTo(below) < 0;
+    }
+
+    public StoreRange[] Ranges { get; }
+
+    public IReadOnlyList<MemtableEntry> Entries => entries;
+
+    public bool IsEmpty => entries.Count == 0 && Ranges.Length == 0;
+
+    public bool HasDeletions { get; }
+
+    /// <summary>The large values among them, together.</summary>
+    public long LargeBytes { get; }
+
+    /// <summary>Takes out long runs of new values of one shard, as a move or a restore brings them. In a file of its
+    /// own such a run goes straight to the last level, and no compaction rewrites it.</summary>
+    /// <param name="before">The database without these changes.</param>
+    public List<List<MemtableEntry>> TakeRuns(RocksReader before)
+    {
+        var runs = new List<List<MemtableEntry>>();
+        for (var end = entries.Count; end > 0 && runs.Count < RunsMax;)
+        {
+            var (first, bytes) = (end, 0L);
+            for (; first > 0 && IsOfRun(entries[first - 1], entries[end - 1]); first--)
+            {
+                bytes += entries[first - 1].Key.Length + entries[first - 1].Newest!.Value!.Value.Length;
+            }
+
+            if (bytes >= RunBytesMin
+                && before.Count(entries[first].Key, [.. entries[end - 1].Key, 0], rowsMax: 1).Size.Rows == 0)
+            {
+                runs.Insert(0, entries.GetRange(first, end - first));
+                entries.RemoveRange(first, end - first);
+            }
+
+            end = Math.Min(first, end - 1);
+        }
+
+        return runs;
+
+        static bool IsOfRun(MemtableEntry entry, MemtableEntry last) =>
+            entry.Newest!.Value is { } value && !RocksRows.IsLarge(value.Length)
+            && entry.Key.AsSpan().CommonPrefixLength(last.Key) > StoreKeys.ShardPrefixBytes;
+    }
+
+    /// <param name="before">The database without these changes; null if it has never held a large value.</param>
+    public void WriteTo(TableFile file, RocksReader? before)
+    {
+        foreach (var range in Ranges)
+        {
+            file.DeleteRange(KeySpace.Rows, range);
+            if (before is not null)
+            {
+                file.DeleteRange(KeySpace.Large, range);
+            }
+        }
+
+        foreach (var entry in entries)
+        {
+            if (entry.Newest!.Value is { } value)
+            {
+                file.PutValue(KeySpace.Rows, entry.Key, value.Span);
+            }
+            else
+            {
+                file.Delete(KeySpace.Rows, entry.Key);
+            }
+        }
+
+        foreach (var entry in entries)
+        {
+            if (entry.Newest!.Value is { } value && RocksRows.IsLarge(value.Length))
+            {
+                file.PutValue(KeySpace.Large, entry.Key, value.Span);
+            }
+            else if (before?.MayHaveLarge(entry.Key) == true)
+            {
+                file.Delete(KeySpace.Large, entry.Key);
+            }
+        }
+    }
+}

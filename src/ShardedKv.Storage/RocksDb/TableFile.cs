@@ -1,0 +1,116 @@
+using System.Buffers;
+using ShardedKv.Core.Store;
+using ShardedKv.Storage.Files;
+using static ShardedKv.Storage.RocksDb.RocksNative;
+
+namespace ShardedKv.Storage.RocksDb;
+
+/// <summary>Writes one table file for a database to ingest. Keys come in ascending order. One caller.</summary>
+internal sealed class TableFile : IDisposable
+{
+    private readonly RocksDatabase database;
+    private readonly nint writer;
+    private byte[] keyBuffer = new byte[256];
+    private bool isFinished;
+
+    public TableFile(RocksDatabase database, string path, nint options)
+    {
+        (this.database, Path) = (database, path);
+
+        // After a crash this name may be a second link to a file of the database, which must not be written over.
+        File.Delete(path);
+        var (fileOptions, error) = (rocksdb_envoptions_create(), nint.Zero);
+        writer = rocksdb_sstfilewriter_create(fileOptions, options);
+        rocksdb_envoptions_destroy(fileOptions);
+        rocksdb_sstfilewriter_open(writer, path, ref error);
+        if (error != 0)
+        {
+            Dispose();
+            database.Check(error);
+        }
+
+        PrivateFiles.CloseToOthers(path);
+    }
+
+    public string Path { get; }
+
+    /// <summary>The keys and values so far, before compression.</summary>
+    public long Bytes { get; private set; }
+
+    public void PutState(RocksState state) => Put(KeySpace.State, [], state.Encode());
+
+    /// <param name="space"><see cref="KeySpace.Rows"/>, or <see cref="KeySpace.Large"/> for a large value.</param>
+    public void PutValue(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> value)
+    {
+        var buffer = ArrayPool<byte>.Shared.Rent(RocksRows.BytesMax(value.Length));
+        try
+        {
+            if (space == KeySpace.Rows)
+            {
+                Put(space, key, RocksRows.Write(key, value, buffer));
+            }
+            else
+            {
+                StoredRow.Write(key, value, buffer);
+                Put(space, key, buffer.AsSpan(0, value.Length + StoredRow.ChecksumBytes));
+            }
+        }
+        finally
+        {
+            ArrayPool<byte>.Shared.Return(buffer);
+        }
+    }
+
+    public void Delete(KeySpace space, ReadOnlySpan<byte> key)
+    {
+        var error = nint.Zero;
+        rocksdb_sstfilewriter_delete(writer, Stored(space, key), (nuint)key.Length + 1, ref error);
+        database.Check(error);
+        Bytes += key.Length + 1;
+    }
+
+    /// <summary>Deletes the range in older files only. Ranges may come in any order.</summary>
+    public void DeleteRange(KeySpace space, StoreRange range)
+    {
+        var (first, end, error) = (RocksRows.Key(space, range.First), RocksRows.Key(space, range.End), nint.Zero);
+        rocksdb_sstfilewriter_delete_range(writer, first, (nuint)first.Length, end, (nuint)end.Length, ref error);
+        database.Check(error);
+        Bytes += first.Length + end.Length;
+    }
+
+    /// <summary>Syncs and closes the file, which must not be empty.</summary>
+    public void Finish()
+    {
+        var error = nint.Zero;
+        rocksdb_sstfilewriter_finish(writer, ref error);
+        database.Check(error);
+        isFinished = true;
+    }
+
+    /// <summary>Deletes a file that is not finished.</summary>
+    public void Dispose()
+    {
+        rocksdb_sstfilewriter_destroy(writer);
+        if (!isFinished)
+        {
+            File.Delete(Path);
+        }
+    }
+
+    private void Put(KeySpace space, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored)
+    {
+        var error = nint.Zero;
+        rocksdb_sstfilewriter_put(
+            writer, Stored(space, key), (nuint)key.Length + 1, stored, (nuint)stored.Length, ref error);
+        database.Check(error);
+        Bytes += key.Length + 1 + stored.Length;
+    }
+
+    private ReadOnlySpan<byte> Stored(KeySpace space, ReadOnlySpan<byte> key)
+    {
+        keyBuffer = key.Length < keyBuffer.Length ? keyBuffer : new byte[2 * key.Length];
+        keyBuffer[0] = (byte)space;
+        key.CopyTo(keyBuffer.AsSpan(1));
+        return keyBuffer;
+    }
+}

@@ -1,0 +1,196 @@
+using System.Numerics;
+using ShardedKv.Raft;
+using ShardedKv.Storage.Memory;
+using ShardedKv.Storage.RocksDb;
+using ShardedKv.Storage.Scrubs;
+
+namespace ShardedKv.Storage.Stores;
+
+/// <summary>A store's rows in a RocksDB database of its own. A flush writes sorted table files, usually one, which the
+/// database verifies and then takes in whole.</summary>
+/// <remarks>Each replica has its own database, so damage in a file costs one replica and not the node, and a snapshot
+/// replaces a store with one rename.</remarks>
+internal sealed class RocksBase : IStoreBase
+{
+    private const int ScrubRowsMax = 1024;
+    private const long FirstLevelBytesMin = 8L << 20;
+
+    private static readonly TimeSpan CompactionPoll = TimeSpan.FromMilliseconds(10);
+
+    private readonly OrderedStoreOptions options;
+    private readonly Action<StoreException> fail;
+    private readonly RocksDatabase database;
+    private readonly Reclaimer reclaimer;
+    private RocksState state;
+    private long firstLevelBytes = RocksOptions.FirstLevelBytesMax;
+
+    // The table whose files are written and not ingested yet.
+    private (Memtable Table, RocksState State, Func<Waste, Waste> Add)? written;
+
+    /// <summary>Opens or creates the directory.</summary>
+    /// <param name="fail">Hears of every failed read.</param>
+    public RocksBase(string path, OrderedStoreOptions options, StoreMemory memory, Action<StoreException> fail)
+    {
+        (this.options, this.fail) = (options, fail);
+        if (!Directory.Exists(path))
+        {
+            using var load = new RocksLoad(path, memory);
+            load.Finish(LogPosition.Zero);
+        }
+
+        database = FlushFiles.OpenDatabase(path, () => RocksDatabase.Open(path, memory, options.CutsFilesAtShards));
+        try
+        {
+            using var reader = new RocksReader(database);
+            state = reader.ReadState();
+            FlushFiles.Delete(path);
+        }
+        catch
+        {
+            database.Dispose();
+            throw;
+        }
+
+        reclaimer = new Reclaimer(database, state.Waste);
+    }
+
+    public string Path => database.Path;
+
+    public long FileBytes => database.FileBytes;
+
+    public long WalBytes => 0;
+
+    public BaseView OpenView() => new RocksView(database, state, fail);
+
+    public void Write(Memtable table, MemtableQueue queue)
+    {
+        WaitForCompactions(queue);
+        options.Probe?.Invoke(FlushStep.Taken);
+        try
+        {
+            written ??= WriteFiles(table);
+            Invariant.Holds(written.Value.Table == table, "a table is flushed before the next one");
+            options.Probe?.Invoke(FlushStep.Written);
+            FitFirstLevel(queue.SavesSpace);
+            database.Ingest(FlushFiles.Left(Path));
+            state = written.Value.State;
+            reclaimer.Waste = written.Value.Add(reclaimer.Waste);
+            written = null;
+            FlushFiles.Delete(Path);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw StoreException.OfDisk(Path, failure);
+        }
+    }
+
+    /// <summary>A busy store frees space too, and its flusher may never be idle.</summary>
+    public void AfterFlush(MemtableQueue queue) => Tidy(queue);
+
+    /// <summary>Nothing: the block cache is limited as a whole.</summary>
+    public void Trim(MemtableQueue queue)
+    {
+    }
+
+    public TimeSpan Tidy(MemtableQueue queue)
+    {
+        if (queue.SavesSpace)
+        {
+            FitFirstLevel(savesSpace: true);
+        }
+
+        var next = reclaimer.Step(state.Sizes.Bytes, queue.SavesSpace, () => options.FreeBytes(Path));
+        if (next == Timeout.InfiniteTimeSpan)
+        {
+            options.Probe?.Invoke(FlushStep.Tidy);
+        }
+
+        return next;
+    }
+
+    /// <summary>Nothing: a file that the disk refused is deleted, and the database has not changed.</summary>
+    public void RollBack()
+    {
+    }
+
+    public bool ReadForScrub(ReadOnlySpan<byte> after, List<KeyValuePair<byte[], byte[]>> rows)
+    {
+        using var reader = new RocksReader(database);
+        return reader.ReadPage(
+            after.IsEmpty ? [] : [.. after, 0], ScrubReader.End, descending: false, ScrubRowsMax, rows, int.MaxValue);
+    }
+
+    public IEnumerable<long> CheckFiles() => DataFileCheck.Steps(database);
+
+    public void Close(bool hasFailed) => database.Dispose();
+
+    private (Memtable, RocksState, Func<Waste, Waste>) WriteFiles(Memtable table)
+    {
+        var changes = new TableChanges(table);
+        var sizes = state.Sizes.After(table, out var droppedBytes);
+        var worthCompacting = Array.FindAll(changes.Ranges, range => droppedBytes >= Waste.BytesMin
+            || database.StoredBytes(RocksRows.Key(KeySpace.Rows, range.First), RocksRows.Key(KeySpace.Rows, range.End))
+            >= Math.Max(Waste.BytesMin, database.FileBytes / 4));
+        var next = new RocksState(table.Applied, sizes)
+        {
+            HasLarge = state.HasLarge || changes.LargeBytes > 0,
+            Waste = Add(reclaimer.Unfinished),
+        };
+        FlushFiles.Delete(Path);
+        using var before = new RocksReader(database);
+        var runs = changes.TakeRuns(before);
+        foreach (var (place, run) in runs.Index())
+        {
+            using var own = new TableFile(database, FlushFiles.In(Path, place), database.Options);
+            run.ForEach(entry => own.PutValue(KeySpace.Rows, entry.Key, entry.Newest!.Value!.Value.Span));
+            own.Finish();
+        }
+
+        using var file = new TableFile(database, FlushFiles.In(Path, runs.Count), database.FlushOptions);
+        file.PutState(next);
+        changes.WriteTo(file, state.HasLarge ? before : null);
+        file.Finish();
+        return (table, next, Add);
+
+        Waste Add(Waste waste) => waste.AfterFlush(
+            worthCompacting, droppedBytes, sizes.Bytes, changes.LargeBytes,
+            changes.HasDeletions || table.SizeChanges.Bytes < 0);
+    }
+
+    /// <summary>RocksDB slows down only writes to its own memtables, so the flusher has to wait by itself. The
+    /// memtables then fill up, and the writer waits in turn.</summary>
+    private void WaitForCompactions(MemtableQueue queue)
+    {
+        while (!queue.IsClosing && database.Property("num-files-at-level0") >= RocksOptions.UnmergedFlushesMax)
+        {
+            // After an error no compaction may come. The ingestion then reports the error, unless it was a lack of room.
+            if (database.Property("background-errors") > 0 && database.Property("num-running-compactions") == 0)
+            {
+                return;
+            }
+
+            Thread.Sleep(CompactionPoll);
+        }
+    }
+
+    /// <summary>A compaction of flushes needs room for a copy of the whole first level. As the disk fills up, that
+    /// level is kept smaller, at the price of more rewriting.</summary>
+    private void FitFirstLevel(bool savesSpace)
+    {
+        var room = savesSpace ? 0 : options.FreeBytes(Path) / 8;
+        var bytes = 1L << BitOperations.Log2(
+            (ulong)Math.Clamp(room, FirstLevelBytesMin, RocksOptions.FirstLevelBytesMax));
+        if (bytes != firstLevelBytes)
+        {
+            firstLevelBytes = bytes;
+            try
+            {
+                database.SetOption("max_bytes_for_level_base", bytes);
+            }
+            catch (StoreException failure) when (failure.IsDiskFull)
+            {
+                // The option is in force. Only RocksDB's record of it, which the store never reads, was not written.
+            }
+        }
+    }
+}

@@ -1,0 +1,91 @@
+using ShardedKv.Core.Store;
+using ShardedKv.Storage.Memory;
+using ShardedKv.Storage.RocksDb;
+
+namespace ShardedKv.Storage.Stores;
+
+/// <summary>A RocksDB snapshot as of one flush. It may be held for any time; compactions keep the rows that it sees.
+/// </summary>
+/// <param name="failed">Told of every failed read.</param>
+#pragma warning disable CA1001 // The last user ends it.
+internal sealed class RocksView(RocksDatabase database, RocksState state, Action<StoreException> failed)
+    : BaseView(StoreEngine.RocksDb, state.Applied, KeyRanges.None)
+#pragma warning restore CA1001
+{
+    private const int SampleRows = 4096;
+
+    private readonly RocksReader reader = new(database);
+
+    public override ShardTotals Sizes => state.Sizes;
+
+    /// <summary>Snapshots are taken for a read, and last about as long.</summary>
+    public override bool IsRead => Users > 1;
+
+    public override byte[]? Get(ReadOnlySpan<byte> key)
+    {
+        try
+        {
+            return reader.Get(key);
+        }
+        catch (StoreException failure) when (failure.Failure != StoreFailure.SnapshotExpired)
+        {
+            failed(failure);
+            throw;
+        }
+    }
+
+    public override bool ReadPage(
+        ReadOnlySpan<byte> first, bool excludesFirst, ReadOnlySpan<byte> end, int rowsMax,
+        List<KeyValuePair<byte[], byte[]>> rows, int valueBytesMax) =>
+        Read(excludesFirst ? [.. first, 0] : first, end, descending: false, rowsMax, rows, valueBytesMax);
+
+    public override bool ReadPageBelow(
+        ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax, List<KeyValuePair<byte[], byte[]>> rows,
+        int valueBytesMax) => Read(first, end, descending: true, rowsMax, rows, valueBytesMax);
+
+    /// <summary>Counts the first rows, and takes the rest to be like them for each byte that it has in the files.
+    /// </summary>
+    public override RangeSize SampledSize(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end)
+    {
+        var (sample, next) = Count(first, end, SampleRows);
+        if (next is null)
+        {
+            return sample;
+        }
+
+        var from = RocksRows.Key(KeySpace.Rows, first);
+        var factor = (double)database.StoredBytes(from, RocksRows.Key(KeySpace.Rows, end))
+            / Math.Max(1, database.StoredBytes(from, RocksRows.Key(KeySpace.Rows, next)));
+        return factor > 1 ? new RangeSize((long)(sample.Rows * factor), (long)(sample.Bytes * factor)) : sample;
+    }
+
+    public override (RangeSize Size, byte[]? Next) Count(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax)
+    {
+        try
+        {
+            return reader.Count(first, end, rowsMax);
+        }
+        catch (StoreException failure) when (failure.Failure != StoreFailure.SnapshotExpired)
+        {
+            failed(failure);
+            throw;
+        }
+    }
+
+    protected override void End() => reader.Dispose();
+
+    private bool Read(
+        ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, bool descending, int rowsMax,
+        List<KeyValuePair<byte[], byte[]>> rows, int valueBytesMax)
+    {
+        try
+        {
+            return reader.ReadPage(first, end, descending, rowsMax, rows, valueBytesMax);
+        }
+        catch (StoreException failure) when (failure.Failure != StoreFailure.SnapshotExpired)
+        {
+            failed(failure);
+            throw;
+        }
+    }
+}

@@ -1,0 +1,127 @@
+using ShardedKv.Client;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.EndToEnd.Tests;
+
+/// <summary>One real node and its stores' engines. No other replica could hide a loss.</summary>
+public sealed class StoreEngineTests : IDisposable
+{
+    private const int ValueBytes = 1_024;
+
+    private readonly TestFolder _folder = new();
+    private readonly HttpClient _http = NodeHttp.Client(TimeSpan.FromSeconds(15));
+
+    public void Dispose()
+    {
+        _http.Dispose();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task Without_the_native_library_a_node_uses_SQLite_and_refuses_to_start_once_it_has_RocksDB_stores()
+    {
+        var without = ProgramWithoutRocksDb();
+        await using var nodes = await TestNodes.StartAsync(
+            _folder.Sub("nodes"), 1, "sharded-kv { shards = 4, groups = 1 }", prepare: node => node.Program = without);
+        var node = nodes[0];
+        await FillAsync(node, mebibytes: 2);
+        Assert.Contains("keeps its stores in SQLite", node.Output, StringComparison.Ordinal);
+        Assert.Equal(0, await RocksDbStoresAsync(node));
+        Assert.Equal(0, await node.StopAsync());
+
+        node.Program = SkvProcess.Program;
+        node.Start();
+        await nodes.HaveLeadersAsync();
+        await Eventually.HoldsAsync("both stores are converted", async () => await RocksDbStoresAsync(node) == 2, () => node.Output);
+        await nodes.Status.WaitForAsync(node.Address, "the sizes are exact", status => status.Shards.Sum(shard => shard.Keys) == 2_048);
+        Assert.Equal(0, await node.StopAsync());
+
+        node.Program = without;
+        node.Start();
+        Assert.NotEqual(0, await node.EndedAsync());
+        Assert.Contains("its stores are kept in RocksDB, but the library", node.Output, StringComparison.Ordinal);
+
+        node.Program = SkvProcess.Program;
+        node.Start();
+        await nodes.HaveLeadersAsync();
+        using var client = new KvClient(new KvClientOptions([node.Address]));
+        Assert.Equal(2_048, await client.ScanAsync(new Scan(KeyRange.Prefix("filler/"))).CountAsync());
+    }
+
+    /// <summary>A flush syncs its table file, and then the list of the database's files.</summary>
+    [Trait("Scenario", "20")]
+    [SkippableFact]
+    public async Task After_a_failed_sync_of_a_RocksDB_store_the_replica_comes_back_with_all_that_was_acknowledged()
+    {
+        await using var nodes = await TestNodes.StartAsync(_folder.Path, 1, """
+            sharded-kv {
+              shards = 4, groups = 1, store.memtable-age = 50ms
+              replica.compaction { entries-min = 10, tail-entries-max = 5 }
+            }
+            """);
+        var node = nodes[0];
+        var store = Path.Combine(Directory.GetDirectories(Path.Combine(node.DataDirectory, "stores"), "g1-*").Single(), "store.db");
+        using var writers = new Writers(nodes.Addresses, 1_000_000, 4);
+        await writers.RunAsync(100);
+        foreach (var (round, pattern) in ((string[])["flushing-0", "MANIFEST-*"]).Index())
+        {
+            var file = Directory.GetFiles(store, pattern).FirstOrDefault() ?? Path.Combine(store, pattern);
+            await using (await JournalFault.BeginAsync(node.ProcessId, file, JournalFault.Syncs, when: "1"))
+            {
+                await Eventually.HoldsAsync("the replica restarts", async () =>
+                {
+                    await writers.RunAsync(writers.Acknowledged + 10);
+                    return node.Output.Split("will restart from its disk").Length > round + 1;
+                }, () => node.Output);
+            }
+
+            await writers.RunAsync(writers.Acknowledged + 10);
+        }
+
+        Assert.Contains("Input/output error", node.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("withdrawn", node.Output, StringComparison.Ordinal);
+        await node.KillAsync();
+        node.Start();
+        await nodes.HaveLeadersAsync();
+        for (var key = 0; key < writers.Acknowledged; key++)
+        {
+            Assert.Equal(Writers.Value(key), await _http.GetStringAsync(Writers.Address(node.Address, key)));
+        }
+    }
+
+    internal static async Task FillAsync(TestNode node, int mebibytes)
+    {
+        using var client = new KvClient(new KvClientOptions([node.Address]));
+        foreach (var rows in Enumerable.Range(0, (mebibytes << 20) / ValueBytes).Chunk(512))
+        {
+            var answer = await client.AskAsync(
+                new PutMany([.. rows.Select(row => new Put(Key.FromText($"filler/{row}"), new byte[ValueBytes]))]));
+            Assert.All(Assert.IsType<ManyAnswered>(answer.Reply).Replies, reply => Assert.IsType<Done>(reply));
+        }
+    }
+
+    private async Task<int> RocksDbStoresAsync(TestNode node) =>
+        (await _http.GetStringAsync(new Uri(node.Address, "/metrics"))).Split('\n')
+        .Count(line => line.StartsWith("shardedkv_store_rocksdb", StringComparison.Ordinal) && line.EndsWith(" 1", StringComparison.Ordinal));
+
+    private string ProgramWithoutRocksDb()
+    {
+        var (from, to) = (Path.GetDirectoryName(SkvProcess.Program)!, _folder.Sub("program"));
+        foreach (var file in Directory.GetFiles(from, "*", SearchOption.AllDirectories))
+        {
+            var copy = Path.Combine(to, Path.GetRelativePath(from, file));
+            Directory.CreateDirectory(Path.GetDirectoryName(copy)!);
+            if (Path.GetFileName(file).Contains("rocksdb", StringComparison.OrdinalIgnoreCase))
+            {
+                File.WriteAllText(copy, "This is a library for another platform.");
+            }
+            else
+            {
+                File.Copy(file, copy);
+            }
+        }
+
+        return Path.Combine(to, Path.GetFileName(SkvProcess.Program));
+    }
+}
