@@ -50,7 +50,9 @@ internal sealed class PutManyVerb
         var (set, part) = (0L, 0);
         try
         {
-            await foreach (var puts in PartsAsync(new RowsInput(arguments.GetValue(_file)).ReadAsync(cancellation)).ConfigureAwait(false))
+            using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+            var rows = new RowsInput(arguments.GetValue(_file)).ReadAsync(ended.Token);
+            await foreach (var puts in AheadAsync(PartsAsync(rows), ended).ConfigureAwait(false))
             {
                 var code = await PutAsync(puts).ConfigureAwait(false);
                 if (code != ExitCode.Ok)
@@ -93,6 +95,30 @@ internal sealed class PutManyVerb
 
             await ErrorOutput.LineAsync(StoreVerb.Words(answer with { IdempotencyKey = null }, patience)).ConfigureAwait(false);
             return StoreVerb.Code(answer.Reply);
+        }
+    }
+
+    /// <summary>Reads each part while the one before it is sent. Parts are still sent one at a time, so that the last
+    /// row of a key wins.</summary>
+    /// <param name="ended">Is cancelled to end the reading when the caller stops early.</param>
+    private static async IAsyncEnumerable<Put[]> AheadAsync(IAsyncEnumerable<Put[]> parts, CancellationTokenSource ended)
+    {
+        var reader = parts.GetAsyncEnumerator(CancellationToken.None);
+        var next = reader.MoveNextAsync().AsTask();
+        try
+        {
+            while (await next.ConfigureAwait(false))
+            {
+                var part = reader.Current;
+                next = Task.Run(() => reader.MoveNextAsync().AsTask(), CancellationToken.None);
+                yield return part;
+            }
+        }
+        finally
+        {
+            await ended.CancelAsync().ConfigureAwait(false);
+            await ((Task)next).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await reader.DisposeAsync().ConfigureAwait(false);
         }
     }
 
