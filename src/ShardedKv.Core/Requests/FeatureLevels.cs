@@ -129,7 +129,10 @@ public static class FeatureLevels
     /// program that cannot open such a store.</summary>
     internal const int RocksDbStores = 38;
 
+    /// <summary>A shard that no client is using moves in larger pieces.</summary>
+    internal const int BulkPieces = 39;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = RocksDbStores;
+    public const int Known = BulkPieces;
 #pragma warning restore RS0016
 }

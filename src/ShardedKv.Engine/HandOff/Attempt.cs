@@ -20,6 +20,9 @@ internal sealed class Attempt(HandOffOptions options, AskedGroup group)
 
     public bool IsUnderWay => givenUpAt is not null;
 
+    /// <summary>The try before this one has failed.</summary>
+    public bool IsRetry => failures > 0;
+
     public bool IsDue(MonotonicTime now) => !IsUnderWay && now >= wakeAt;
 
     public void Begin(MonotonicTime now)

@@ -11,6 +11,10 @@ public static class HandOffBounds
     /// <remarks>Question, entry and sync cost the same whatever its size. The links cut it into smaller fragments.</remarks>
     public const int ChunkBytesMax = 256 * 1024;
 
+    /// <summary>The same for a piece that is asked for while no client is there to wait behind it. It stays below the
+    /// size from which a stand-alone node's arrays are collected as large ones.</summary>
+    internal const int BulkChunkBytesMax = ChunkBytesMax * 7 / 2;
+
     /// <summary>The longest row that there is: a session whose kept replies are at their bounds. One value may go beyond theirs.</summary>
     public const int RowBytesMax = SessionTable.ReplyValueBytesMax + StoreLimits.ValueBytesCeiling + RepliesBytesMax;
 

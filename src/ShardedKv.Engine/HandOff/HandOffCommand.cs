@@ -23,7 +23,7 @@ public abstract record HandOffCommand
 /// <summary>Target: takes rows of the source, if the copy is exactly as far as it was when they were asked for. The first makes the generation when the
 /// configuration is only announced.</summary>
 /// <param name="Expected">Null: nothing is copied yet.</param>
-/// <param name="Rows">In the order of their keys. More than one: at most <see cref="HandOffBounds.ChunkBytesMax"/> encoded.</param>
+/// <param name="Rows">In the order of their keys. More than one: at most <see cref="HandOffBounds.BulkChunkBytesMax"/> encoded.</param>
 /// <param name="SessionsFrom">The source has no session's row before this key; what was copied of them goes. Null: says nothing.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record Stage(

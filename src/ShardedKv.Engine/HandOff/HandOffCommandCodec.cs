@@ -19,10 +19,13 @@ public static class HandOffCommandCodec
 
     public static byte[] Encode(HandOffCommand command)
     {
-        var level = command is Install { Manifest.IsShardTime: true } ? FeatureLevels.ShardTimes : FeatureLevels.HandOff;
         var otherFields = WithoutRows(command).ToByteArray();
         var rows = command is Stage stage ? stage.Rows : [];
-        var size = otherFields.Length + StagedRows.SizeOf(rows);
+        var rowBytes = StagedRows.SizeOf(rows);
+        var level = command is Install { Manifest.IsShardTime: true } ? FeatureLevels.ShardTimes
+            : rows.Length > 1 && rowBytes > HandOffBounds.ChunkBytesMax ? FeatureLevels.BulkPieces
+            : FeatureLevels.HandOff;
+        var size = otherFields.Length + rowBytes;
         var bytes = new byte[
             WireWriter.SizeOfNumber(CommandCodec.Format) + WireWriter.SizeOfMessage(size) + CommandLevel.SizeOf(level)];
         var writer = new WireWriter(bytes);

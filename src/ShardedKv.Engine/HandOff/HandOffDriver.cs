@@ -32,6 +32,9 @@ public sealed class HandOffDriver
     /// <summary>Clients use the group: what is fetched ahead leaves room for them. Whether they use a source, its answers say.</summary>
     public bool IsBesideClients { get; set; }
 
+    /// <summary>Every node of the cluster knows <see cref="Groups.FeatureLevels.BulkPieces"/>.</summary>
+    internal bool KnowsBulkPieces { get; set; }
+
     /// <summary>In the order of number and shard.</summary>
     public ImmutableArray<CopyProgress> Progress => [.. copies.Values.Select(copy => copy.Progress)];
 
@@ -77,19 +80,21 @@ public sealed class HandOffDriver
     public void Answered(HandOffMessage answer, MonotonicTime now)
     {
         var key = (answer.Number, answer.Shard);
-        if (copies.TryGetValue(key, out var copy) && copy.Attempt.IsUnderWay)
+        if (copies.TryGetValue(key, out var copy) && copy.TryKeepAhead(answer))
+        {
+            copy.Attempt.Heard(answer);
+        }
+        else if (copy is { Attempt.IsUnderWay: true })
         {
             copy.Attempt.Heard(answer);
             var before = copy.Progress.Bytes;
-            if (copy.Answered(answer, now) is { } command)
+            var command = copy.Answered(answer, now);
+            if (command is not null)
             {
                 Propose(command, copy.Attempt, now);
             }
 
-            if (copy.IsAnnounced)
-            {
-                limit.Take(copy.Progress.Bytes - before);
-            }
+            AfterPiece(copy, command, before);
         }
         else if (duties.TryGetValue(key, out var duty) && duty.Attempt.IsUnderWay)
         {
@@ -200,12 +205,31 @@ public sealed class HandOffDriver
                 continue;
             }
 
+            copy.MayUseBulk = KnowsBulkPieces && !IsBesideClients;
+            var before = copy.Progress.Bytes;
             if (copy.Next(now) is { } effect)
             {
-                all++;
-                final += copy.IsAnnounced ? 0 : 1;
                 effects.Enqueue(effect);
+                AfterPiece(copy, (effect as ProposeHandOff)?.Command, before);
             }
+
+            all += copy.Attempt.IsUnderWay ? 1 : 0;
+            final += copy.Attempt.IsUnderWay && !copy.IsAnnounced ? 1 : 0;
+        }
+    }
+
+    /// <summary>Charges what a copy has just taken to the rate limit, and asks for its next rows if that allows.
+    /// </summary>
+    private void AfterPiece(ShardCopy copy, HandOffCommand? proposed, long bytesBefore)
+    {
+        if (copy.IsAnnounced)
+        {
+            limit.Take(copy.Progress.Bytes - bytesBefore);
+        }
+
+        if (proposed is not null && (!copy.IsAnnounced || limit.Allows) && copy.AskAhead(proposed) is { } question)
+        {
+            effects.Enqueue(question);
         }
     }
 

@@ -25,7 +25,11 @@ public abstract record HandOffMessage
 /// <summary>Target to source: the rows after <paramref name="After"/>.</summary>
 /// <param name="Since">Where the first of the copy's rows were read; zero: these are the first.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record PullRows(ShardId Shard, ConfigNumber Number, LogIndex Since, ReadOnlyMemory<byte> After) : HandOffMessage(Shard, Number);
+public sealed record PullRows(ShardId Shard, ConfigNumber Number, LogIndex Since, ReadOnlyMemory<byte> After) : HandOffMessage(Shard, Number)
+{
+    /// <summary>The answer may be as large as <see cref="HandOffBounds.BulkChunkBytesMax"/>.</summary>
+    internal bool IsBulk { get; init; }
+}
 
 /// <summary>Target to source: what the log has changed in (<paramref name="Since"/>, <paramref name="Until"/>], after the row <paramref name="After"/>.</summary>
 /// <param name="Until">Zero: as far as the source sees fit.</param>

@@ -42,7 +42,7 @@ public static class HandOffMessageCodec
         var refusal = (PullRefusal)wire.Refusal;
         return wire.Kind switch
         {
-            Kind.PullRows => new PullRows(shard, number, since, after),
+            Kind.PullRows => new PullRows(shard, number, since, after) { IsBulk = wire.IsBulk },
             Kind.PullChanges =>
                 new PullChanges(shard, number, since, until, after) { Changed = new Revision(wire.Changed) },
             Kind.CollectRequest => new CollectRequest(shard, number),
@@ -65,6 +65,7 @@ public static class HandOffMessageCodec
                 Kind = Kind.PullRows,
                 Since = pull.Since.Value,
                 After = UnsafeByteOperations.UnsafeWrap(pull.After),
+                IsBulk = pull.IsBulk,
             },
             PullChanges pull => new()
             {

@@ -41,7 +41,8 @@ internal static class HandOffSource
 
         // The first key behind a key is the same with a zero.
         byte[] first = pull.After.IsEmpty ? prefix : [.. prefix, .. pull.After.Span, 0];
-        var chunk = new Chunk(bytesMax);
+        var chunk = new Chunk(
+            pull.IsBulk ? (int)((long)bytesMax * HandOffBounds.BulkChunkBytesMax / HandOffBounds.ChunkBytesMax) : bytesMax);
         foreach (var (begin, end) in new[] { (prefix, StoreKeys.Join(prefix, StoreKeys.ValuesEnd)), (StoreKeys.Join(prefix, StoreKeys.TransactionsFirst), StoreKeys.Join(prefix, StoreKeys.ChangesFirst)) })
         {
             var from = first.AsSpan().SequenceCompareTo(begin) > 0 ? first : begin;

@@ -9,6 +9,8 @@ namespace ShardedKv.Core.HandOff;
 /// cursor, so that another leader goes on from there.</summary>
 internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNumber number, GroupId from, AskedGroup asked)
 {
+    private const int BulkRetriesMax = 4;
+
     // What the source said of the frozen shard, and the cursor at which that is true.
     private (HandOffManifest Manifest, CopyCursor At)? whole;
     private CopyCursor? cursor;
@@ -17,6 +19,10 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
     private long? lag;
     private MonotonicTime askedAt;
     private LogIndex sourceAt;
+    private int retries;
+
+    // The rows behind those that are being logged: asked for already, and their answer if it has come.
+    private (PullRows Question, PulledRows? Answer)? ahead;
 
     public ShardId Shard => shard;
 
@@ -38,7 +44,15 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
     /// <summary>The source has logged something between the last two pieces of rows.</summary>
     public bool IsSourceInUse { get; private set; }
 
+    /// <summary>No client uses this group, and every node of the cluster knows bulk pieces.</summary>
+    public bool MayUseBulk { get; set; }
+
     public CopyProgress Progress => new(shard, number, from, IsAnnounced, rows, bytes, lag, IsClose);
+
+    /// <summary>Large pieces, each fetched while the one before it is logged. Clients would wait behind them, and on a
+    /// slow network one may take longer than an attempt, so a copy that keeps having to try again stays with small
+    /// ones.</summary>
+    private bool IsBulk => MayUseBulk && !IsSourceInUse && !Attempt.IsRetry && retries < BulkRetriesMax;
 
     private bool IsClose => lag <= options.CloseEntriesMax;
 
@@ -76,7 +90,8 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
     }
 
     /// <summary>Begins the next attempt.</summary>
-    /// <returns>Null: nothing is to be done until the configuration is in force.</returns>
+    /// <returns>Null: nothing is to be done until the configuration is in force, or until the rows come that were
+    /// asked for ahead.</returns>
     public HandOffEffect? Next(MonotonicTime now)
     {
         if (whole is { Manifest: var manifest, At: var at } && at.Equals(cursor))
@@ -91,12 +106,48 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
         }
 
         askedAt = now;
+        var early = ahead;
+        ahead = null;
+        if (early is { Question: var question } && !Attempt.IsRetry && cursor is { Phase: CopyPhase.Rows }
+            && question.Since == cursor.Since && question.After.Span.SequenceEqual(cursor.After.Span))
+        {
+            Attempt.Begin(now);
+            return early.Value.Answer is { } answer && Answered(answer, now) is { } stage ? new ProposeHandOff(stage) : null;
+        }
+
+        retries += Attempt.IsRetry && cursor is not null ? 1 : 0;
         return Attempt.Ask(from, cursor switch
         {
             null => new PullRows(shard, number, LogIndex.Zero, default),
-            { Phase: CopyPhase.Rows } => new PullRows(shard, number, cursor.Since, cursor.After),
+            { Phase: CopyPhase.Rows } => new PullRows(shard, number, cursor.Since, cursor.After) { IsBulk = IsBulk },
             _ => new PullChanges(shard, number, cursor.Since, cursor.Until, cursor.After) { Changed = cursor.Changed },
         }, now);
+    }
+
+    /// <summary>Asks for the rows that follow a piece which is being proposed.</summary>
+    /// <returns>Null: not now.</returns>
+    public AskGroup? AskAhead(HandOffCommand proposed)
+    {
+        if (!IsBulk || proposed is not Stage { Expected: not null, Next: { Phase: CopyPhase.Rows } next })
+        {
+            return null;
+        }
+
+        ahead = (new PullRows(shard, number, next.Since, next.After.ToArray()) { IsBulk = true }, null);
+        return new AskGroup(from, Attempt.Group.Turn, ahead.Value.Question);
+    }
+
+    /// <returns>True if these are the rows that were asked for ahead. They are kept until their turn.</returns>
+    public bool TryKeepAhead(HandOffMessage answer)
+    {
+        if (ahead is not { Question: var question } || answer is not PulledRows pulled
+            || pulled.Since != question.Since || !pulled.After.Span.SequenceEqual(question.After.Span))
+        {
+            return false;
+        }
+
+        ahead = (question, pulled);
+        return true;
     }
 
     /// <returns>What to propose; null: nothing.</returns>

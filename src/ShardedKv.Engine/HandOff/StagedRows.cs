@@ -68,7 +68,7 @@ internal static class StagedRows
     /// <param name="bytes">The encoded size of all rows so far, including this one.</param>
     private static void Add(ImmutableArray<StagedRow>.Builder rows, StagedRow row, int bytes)
     {
-        if (bytes > (rows.Count == 0 ? HandOffBounds.RowBytesMax : HandOffBounds.ChunkBytesMax))
+        if (bytes > (rows.Count == 0 ? HandOffBounds.RowBytesMax : HandOffBounds.BulkChunkBytesMax))
         {
             throw new CoreFormatException(
                 $"a batch of hand-off rows is too large: {rows.Count + 1} rows, {bytes} bytes");

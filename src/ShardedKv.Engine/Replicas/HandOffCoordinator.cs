@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
@@ -45,6 +46,7 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
         {
             (view, meta) = (shards, known);
             NoteUse(now);
+            driver.KnowsBulkPieces = known.FeatureLevel >= FeatureLevels.BulkPieces;
             driver.Follow(shards, known.Planned, now);
         }
     }

@@ -99,7 +99,7 @@ public sealed class HandOffCodecTests
     [Fact]
     public void Rows_beyond_a_chunk_out_of_order_or_both_there_and_gone_are_refused()
     {
-        var half = new byte[HandOffBounds.ChunkBytesMax / 2];
+        var half = new byte[HandOffBounds.BulkChunkBytesMax / 2];
         StagedRow[] large = [new(new byte[] { 2, 1 }, half), new(new byte[] { 2, 2 }, half)];
         var both = new HandOffWireMessage { Format = 1, Kind = HandOffWireMessage.Types.Kind.PulledRows, Number = 1, At = 1 };
         both.Rows.Add(new StagedRowMessage { Key = ByteString.CopyFrom(2), Value = ByteString.CopyFrom(1), Deleted = true });
@@ -108,7 +108,7 @@ public sealed class HandOffCodecTests
         Assert.Throws<CoreFormatException>(() => Again(new PulledRows(Shard, Number, default, default, new LogIndex(1), [Gone, There], true)));
         Assert.Throws<CoreFormatException>(() => Again(new PulledRows(Shard, Number, default, default, new LogIndex(1), [There, There], true)));
         Assert.Throws<CoreFormatException>(() => HandOffMessageCodec.Decode(both.ToByteArray()));
-        Again(new PulledRows(Shard, Number, default, default, new LogIndex(1), [new(new byte[] { 2, 1 }, new byte[HandOffBounds.ChunkBytesMax * 2])], true));
+        Again(new PulledRows(Shard, Number, default, default, new LogIndex(1), [new(new byte[] { 2, 1 }, new byte[HandOffBounds.BulkChunkBytesMax * 2])], true));
     }
 
     [Fact]
