@@ -8,20 +8,24 @@ namespace ShardedKv.Actors.Threads;
 /// <remarks>Setting: <c>thread-count</c>, at least 1.</remarks>
 internal sealed class DiskExecutor(Config config, IDispatcherPrerequisites prerequisites) : ExecutorServiceConfigurator(config, prerequisites)
 {
-    public override ExecutorService Produce(string id) => new Service(id, Math.Max(1, Config.GetInt("thread-count")));
+    public override ExecutorService Produce(string id) =>
+        new Service(id, Math.Max(1, Config.GetInt("thread-count")), thread => thread.Start());
 
-    private sealed class Service : ExecutorService
+    /// <remarks>Akka creates it anew after all replicas have been down, which can be during a shortage that lets no
+    /// thread start. Its constructor must not throw then, or the dispatcher would hang for good.</remarks>
+    internal sealed class Service : ExecutorService
     {
+        private static readonly TimeSpan StartRetryPause = TimeSpan.FromMilliseconds(250);
+
         private readonly Queue<IRunnable> _work = [];
+        private readonly Action<Thread> _start;
         private bool _isOver;
 
-        public Service(string id, int threads)
+        public Service(string id, int threads, Action<Thread> start)
             : base(id)
         {
-            for (var i = 0; i < threads; i++)
-            {
-                new Thread(Work) { IsBackground = true, Name = id }.Start();
-            }
+            _start = start;
+            _ = StartAsync(threads);
         }
 
         public override void Execute(IRunnable run)
@@ -45,6 +49,30 @@ internal sealed class DiskExecutor(Config config, IDispatcherPrerequisites prere
             {
                 _isOver = true;
                 Monitor.PulseAll(_work);
+            }
+        }
+
+        private async Task StartAsync(int threads)
+        {
+            while (threads > 0 && HasUse())
+            {
+                try
+                {
+                    _start(new Thread(Work) { IsBackground = true, Name = Id });
+                    threads--;
+                }
+                catch (OutOfMemoryException)
+                {
+                    await Task.Delay(StartRetryPause).ConfigureAwait(false);
+                }
+            }
+        }
+
+        private bool HasUse()
+        {
+            lock (_work)
+            {
+                return !_isOver || _work.Count > 0;
             }
         }
 

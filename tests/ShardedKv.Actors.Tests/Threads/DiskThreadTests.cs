@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Akka.Dispatch;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -23,6 +24,23 @@ public sealed class DiskThreadTests
         onDisk(next.SetResult);
 
         await next.Task.WaitAsync(TestCluster.Patience);
+    }
+
+    [Fact]
+    public async Task Work_that_comes_while_no_thread_can_start_is_done_once_one_can()
+    {
+        var refusals = 2;
+        var service = new DiskExecutor.Service("disk", 2, thread =>
+        {
+            _ = refusals-- > 0 ? throw new InsufficientMemoryException() : 0;
+            thread.Start();
+        });
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+
+        service.Execute(new ActionRunnable(done.SetResult));
+
+        await done.Task.WaitAsync(TestCluster.Patience);
+        service.Shutdown();
     }
 
     [Fact]
