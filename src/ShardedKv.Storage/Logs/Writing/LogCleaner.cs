@@ -37,7 +37,14 @@ internal sealed class LogCleaner(ILogFiles files, SegmentedLogOptions options, S
     public void Allow() => isBlocked = false;
 
     /// <summary>Nothing is due: what was written up to here is not made up for by the first step that will be.</summary>
-    public void Rest() => writtenBefore = appender.Written;
+    public void Rest()
+    {
+        writtenBefore = appender.Written;
+
+        // An open segment would keep its disk space after it is deleted.
+        victim?.Dispose();
+        victim = null;
+    }
 
     /// <param name="batch">Empty, and empty again after it.</param>
     public void Step(LogBatch batch)
