@@ -55,6 +55,10 @@ internal static class StoreDirectories
         foreach (var replica in manifest.Replicas.Values)
         {
             Create(root, replica);
+            if (FilePath(root, replica.Group, replica.Replica) is var first && WithdrawnStore.IsMistaken(first))
+            {
+                WithdrawnStore.Unmark(first);
+            }
         }
     }
 

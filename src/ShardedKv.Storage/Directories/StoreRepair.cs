@@ -52,7 +52,15 @@ public static class StoreRepair
         var (name, first) = (Path.GetFileName(directory), Path.Combine(directory, StoreDirectories.FileName));
         if (WithdrawnStore.ReasonOf(first) is { } before)
         {
-            return new StoreFinding(name, 0, before);
+            if (!WithdrawnStore.IsMistaken(first))
+            {
+                return new StoreFinding(name, 0, before);
+            }
+
+            if (!isCheck)
+            {
+                WithdrawnStore.Unmark(first);
+            }
         }
 
         var rows = 0L;

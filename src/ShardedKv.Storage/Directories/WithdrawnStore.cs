@@ -48,5 +48,12 @@ public static class WithdrawnStore
         Durably.SyncDirectory(Path.GetDirectoryName(first)!);
     }
 
+    /// <summary>Whether the mark was made by the <c>skv repair</c> of a version before RocksDB stores. That one does
+    /// not check the directory's format, and takes a store that is a directory for a missing file.</summary>
+    internal static bool IsMistaken(string first) =>
+        ReasonOf(first) is { } reason
+        && Directory.GetDirectories(Path.GetDirectoryName(first)!).Any(store => reason.StartsWith(
+            $"The replica's store file, {Path.GetFileName(store)}, is missing", StringComparison.Ordinal));
+
     private static string PathOf(string first) => Path.ChangeExtension(Path.GetFullPath(first), Suffix);
 }

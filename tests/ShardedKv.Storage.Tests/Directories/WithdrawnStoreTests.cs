@@ -1,4 +1,7 @@
+using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Stores;
+using ShardedKv.Storage.Tests.RocksDb;
 
 namespace ShardedKv.Storage.Tests.Directories;
 
@@ -20,6 +23,37 @@ public sealed class WithdrawnStoreTests : IDisposable
 
         WithdrawnStore.Unmark(First);
         Assert.Null(WithdrawnStore.ReasonOf(First));
+    }
+
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void A_RocksDB_store_that_an_older_repair_took_for_missing_is_in_use_again(bool isRepaired)
+    {
+        var (root, replica) = (directory.Of("node"), new ReplicaId(1));
+        string first;
+        using (var data = DataDirectory.Open(root, new NodeName("n1")))
+        {
+            data.AddReplica(new HostedReplica(new GroupId(1), replica, Membership.Of([replica])));
+            first = data.StorePath(new GroupId(1), replica);
+        }
+
+        var files = ReplicaFiles.Open(first);
+        var converted = files.StageConversion();
+        ReplicaStore.Open(converted, RocksStores.Options).Dispose();
+        files.SwitchTo(converted);
+        WithdrawnStore.Mark(first, "The replica's store file, store-converted.db, is missing (store 'x', Corrupt)");
+
+        Assert.Null(Assert.Single(StoreRepair.Check(root)).Withdrawn);
+        if (isRepaired)
+        {
+            Assert.Null(Assert.Single(StoreRepair.Run(root)).Withdrawn);
+        }
+        else
+        {
+            DataDirectory.Open(root, new NodeName("n1")).Dispose();
+        }
+
+        Assert.Null(WithdrawnStore.ReasonOf(first));
     }
 
     [Fact]
