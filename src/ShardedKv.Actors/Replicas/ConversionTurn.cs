@@ -63,7 +63,7 @@ internal sealed class ConversionTurn : IConversionTurn
         {
             _log.Log(
                 _bytes >= AnnouncedBytesMin ? LogLevel.InfoLevel : LogLevel.DebugLevel,
-                $"Group {_group}: the store is now in RocksDB; {_bytes >> 20} MiB were copied");
+                $"Group {_group}: the conversion has copied {_bytes >> 20} MiB, and the store is now in RocksDB");
         }
 
         return _isSwitched;

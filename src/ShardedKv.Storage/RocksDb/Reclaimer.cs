@@ -52,6 +52,12 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste)
             return left;
         }
 
+        // A compaction keeps what an older snapshot still sees. The one that remains is the store's current view.
+        if (database.Property("num-snapshots") > 1)
+        {
+            return Poll;
+        }
+
         Begin(due, due == Reclaim.Blobs ? ShareOfBlobs(space.BlobBytes, freeBytes()) : 0);
         Waste = Waste.Without(due, liveBytes);
         return Poll;
@@ -74,18 +80,28 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste)
             Reclaim.Everything => [new StoreRange(RocksState.Key, RocksRows.EndOf(KeySpace.Large))],
             _ => [new StoreRange(RocksRows.Key(KeySpace.Large, []), RocksRows.EndOf(KeySpace.Large))],
         };
-        var thread = new Thread(() => Compact(ranges, shareOfBlobs)) { IsBackground = true, Name = "store-reclaim" };
+        var thread = new Thread(() => Compact(due, ranges, shareOfBlobs))
+        {
+            IsBackground = true,
+            Name = "store-reclaim",
+        };
         thread.Start();
         (running, changedAt) = ((thread, Waste), Stopwatch.GetTimestamp());
     }
 
-    private void Compact(StoreRange[] ranges, double shareOfBlobs)
+    private void Compact(Reclaim due, StoreRange[] ranges, double shareOfBlobs)
     {
         try
         {
             foreach (var range in ranges)
             {
-                database.Compact(range.First, range.End, shareOfBlobs);
+                database.Compact(range.First, range.End, rewritesAll: due != Reclaim.Everything, shareOfBlobs);
+            }
+
+            // Deletions stay in the last level, with the rows that they hide, if a snapshot saw those when they got there.
+            foreach (var (first, last) in due == Reclaim.Everything ? database.FilesWithOldVersions() : [])
+            {
+                database.Compact(first, last, rewritesAll: true);
             }
         }
         catch (StoreException)

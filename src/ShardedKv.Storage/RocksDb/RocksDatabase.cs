@@ -150,31 +150,60 @@ internal sealed unsafe class RocksDatabase : IDisposable
         return (long)bytes;
     }
 
-    public void SetOption(string name, long value)
+    public void SetOptions(params (string Name, long Value)[] options)
     {
         using var call = Enter();
         var error = nint.Zero;
-        rocksdb_set_options(handle, 1, [name], [$"{value}"], ref error);
+        rocksdb_set_options(
+            handle, options.Length, [.. options.Select(option => option.Name)],
+            [.. options.Select(option => $"{option.Value}")], ref error);
         Check(error);
     }
 
     /// <summary>Blocks until the range is compacted, or the database closes. A failure shows in the next
     /// <see cref="Ingest"/>.</summary>
+    /// <param name="last">The range includes it.</param>
+    /// <param name="rewritesAll">Also files of the last level that no newer file overlaps.</param>
     /// <param name="oldestBlobs">The share of the blob files, oldest first, whose values are copied to new ones.</param>
-    public void Compact(byte[] first, byte[] end, double oldestBlobs = 0)
+    public void Compact(byte[] first, byte[] last, bool rewritesAll, double oldestBlobs = 0)
     {
         using var call = Enter();
         var options = rocksdb_compactoptions_create();
         rocksdb_compactoptions_set_allow_write_stall(options, 1);
-        if (oldestBlobs > 0)
+        if (rewritesAll)
         {
             rocksdb_compactoptions_set_bottommost_level_compaction(options, RewritesLastLevel);
+        }
+
+        if (oldestBlobs > 0)
+        {
             rocksdb_compactoptions_set_blob_garbage_collection_policy(options, ForcesBlobCollection);
             rocksdb_compactoptions_set_blob_garbage_collection_age_cutoff(options, oldestBlobs);
         }
 
-        rocksdb_compact_range_opt(handle, options, first, (nuint)first.Length, end, (nuint)end.Length);
+        rocksdb_compact_range_opt(handle, options, first, (nuint)first.Length, last, (nuint)last.Length);
         rocksdb_compactoptions_destroy(options);
+    }
+
+    /// <summary>The first and the last key of each file of the last level that may hold rows for a snapshot only.
+    /// A compaction that has dropped all such rows leaves every sequence number at zero.</summary>
+    public List<(byte[] First, byte[] Last)> FilesWithOldVersions()
+    {
+        using var call = Enter();
+        var (list, files) = (rocksdb_livefiles(handle), new List<(byte[], byte[])>());
+        for (var i = 0; i < rocksdb_livefiles_count(list); i++)
+        {
+            if (rocksdb_livefiles_level(list, i) == RocksOptions.Levels - 1
+                && rocksdb_livefiles_largest_seqno(list, i) > 0)
+            {
+                files.Add((
+                    new ReadOnlySpan<byte>(rocksdb_livefiles_smallestkey(list, i, out var first), (int)first).ToArray(),
+                    new ReadOnlySpan<byte>(rocksdb_livefiles_largestkey(list, i, out var last), (int)last).ToArray()));
+            }
+        }
+
+        rocksdb_livefiles_destroy(list);
+        return files;
     }
 
     /// <summary>The files that hold rows now. A compaction may delete any of them at any time.</summary>

@@ -259,6 +259,27 @@ internal static unsafe partial class RocksNative
 
     // The list of files
     [LibraryImport(Name)]
+    public static partial nint rocksdb_livefiles(nint database);
+
+    [LibraryImport(Name)]
+    public static partial void rocksdb_livefiles_destroy(nint files);
+
+    [LibraryImport(Name)]
+    public static partial int rocksdb_livefiles_count(nint files);
+
+    [LibraryImport(Name)]
+    public static partial int rocksdb_livefiles_level(nint files, int index);
+
+    [LibraryImport(Name)]
+    public static partial ulong rocksdb_livefiles_largest_seqno(nint files, int index);
+
+    [LibraryImport(Name)]
+    public static partial byte* rocksdb_livefiles_smallestkey(nint files, int index, out nuint length);
+
+    [LibraryImport(Name)]
+    public static partial byte* rocksdb_livefiles_largestkey(nint files, int index, out nuint length);
+
+    [LibraryImport(Name)]
     public static partial nint rocksdb_livefiles_storage_info_options_create();
 
     [LibraryImport(Name)]

@@ -19,6 +19,8 @@ internal static unsafe class RocksOptions
     /// <summary>Table files that one store keeps open. A larger store opens the others when it reads them.</summary>
     public const int OpenFilesMax = 1_000;
 
+    public const int Levels = 9;
+
     public const long TableFileBytes = 32L << 20;
 
     /// <summary>With more shards in the cluster, a file for each of them would be too many small files.</summary>
@@ -27,8 +29,8 @@ internal static unsafe class RocksOptions
     // The key space, the mark of a shard's data, the keyspace and the shard.
     private const int ShardKeyBytes = 10;
 
-    // RocksDB rewrites a new file of the last level once more, to drop what only a snapshot needed. Done at once, that
-    // would double the work of a shard's move.
+    /// <summary>RocksDB rewrites a new file of the last level once more, to drop what only a snapshot needed. Done at
+    /// once, that would double the work of a shard's move. <see cref="Reclaimer"/> does not wait for it.</summary>
     private const int LastLevelRewriteSeconds = 3_600;
 
     // Above every level that RocksDB logs at. Its errors reach the node's log through the calls that fail.
@@ -43,7 +45,7 @@ internal static unsafe class RocksOptions
         allow_fallocate=false; manifest_preallocation_size=0; max_manifest_file_size=1048576; bytes_per_sync=1048576;
         stats_dump_period_sec=0; stats_persist_period_sec=0; table_cache_numshardbits=2;
         write_buffer_size=8388608; arena_block_size=4096; compression=kLZ4Compression;
-        level_compaction_dynamic_level_bytes=true; num_levels=9; max_bytes_for_level_multiplier=4;
+        level_compaction_dynamic_level_bytes=true; num_levels={Levels}; max_bytes_for_level_multiplier=4;
         max_bytes_for_level_base={FirstLevelBytesMax}; level0_file_num_compaction_trigger={FlushesPerCompaction};
         level0_slowdown_writes_trigger=100000; level0_stop_writes_trigger=100000;
         soft_pending_compaction_bytes_limit=0; hard_pending_compaction_bytes_limit=0;

@@ -14,6 +14,7 @@ internal sealed class RocksBase : IStoreBase
 {
     private const int ScrubRowsMax = 1024;
     private const long FirstLevelBytesMin = 8L << 20;
+    private const long FileBytesMin = 4L << 20;
 
     private static readonly TimeSpan CompactionPoll = TimeSpan.FromMilliseconds(10);
 
@@ -174,7 +175,7 @@ internal sealed class RocksBase : IStoreBase
     }
 
     /// <summary>A compaction of flushes needs room for a copy of the whole first level. As the disk fills up, that
-    /// level is kept smaller, at the price of more rewriting.</summary>
+    /// level, the files and the other compactions are kept smaller, at the price of more rewriting.</summary>
     private void FitFirstLevel(bool savesSpace)
     {
         var room = savesSpace ? 0 : options.FreeBytes(Path) / 8;
@@ -185,11 +186,14 @@ internal sealed class RocksBase : IStoreBase
             firstLevelBytes = bytes;
             try
             {
-                database.SetOption("max_bytes_for_level_base", bytes);
+                database.SetOptions(
+                    ("max_bytes_for_level_base", bytes),
+                    ("target_file_size_base", Math.Max(FileBytesMin, bytes / 8)),
+                    ("max_compaction_bytes", Math.Max(4 * FileBytesMin, bytes / 2)));
             }
             catch (StoreException failure) when (failure.IsDiskFull)
             {
-                // The option is in force. Only RocksDB's record of it, which the store never reads, was not written.
+                // The options are in force. Only RocksDB's record of them, which the store never reads, was not written.
             }
         }
     }

@@ -64,6 +64,27 @@ public sealed class ReclaimTests : IDisposable
         await ShrinksAsync(store, 7.5 * Mebibyte);
     }
 
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public async Task What_a_snapshot_has_kept_leaves_the_disk_after_it(bool savesSpace)
+    {
+        using var store = ReplicaStore.Open(StorePath, Options with { CutsFilesAtShards = true });
+        writer.Write(store, [.. Enumerable.Range(0, 139).Select(row => (row % 64, row, (int?)60_000))]);
+        await store.FlushAsync().WaitAsync(Patience);
+        store.SaveSpace(savesSpace);
+        using (var snapshot = store.Snapshot())
+        {
+            writer.Write(store, [.. Enumerable.Range(0, 139).Select(row => (row % 64, row, (int?)null))]);
+            await store.FlushAsync().WaitAsync(Patience);
+
+            // Time for a compaction that must not come yet.
+            await Task.Delay(1_000);
+            Assert.Equal(139, snapshot.Scan(StoreKeys.ShardsDataFirst, StoreKeys.End).Count());
+        }
+
+        await ShrinksAsync(store, Mebibyte / 2);
+    }
+
     [Fact]
     public async Task Large_values_that_are_overwritten_again_and_again_do_not_pile_up()
     {
