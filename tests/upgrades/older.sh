@@ -5,6 +5,11 @@ listed_commits() {
   sed -nE 's/^\| `([0-9a-f]{7,40})` \| yes.*/\1/p' src/docs/upgrades.md
 }
 
+# The newest of them that was released.
+last_release() {
+  sed -nE 's/^\| `([0-9a-f]{7,40})` \|.*\| yes \|$/\1/p' src/docs/upgrades.md | tail -1
+}
+
 # is_here COMMIT: the history of this clone has it.
 is_here() { git rev-parse --quiet --verify "$1^{commit}" > /dev/null; }
 
