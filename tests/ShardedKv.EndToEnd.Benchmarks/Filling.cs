@@ -2,7 +2,8 @@ using ShardedKv.Cli.Bench.Raw;
 
 namespace ShardedKv.EndToEnd.Benchmarks;
 
-/// <summary>Puts keys, several at a time, each until it is there.</summary>
+/// <summary>Puts keys, several at a time, each until it is there. Each gets random bytes of the length of
+/// the value, so that they do not compress.</summary>
 internal static class Filling
 {
     private const int Parallel = 16;
@@ -18,6 +19,7 @@ internal static class Filling
             while (Next() is { } key)
             {
                 var request = HttpRequestText.Of("PUT", address, "/v1/kv/" + key, value);
+                Random.Shared.NextBytes(request.AsSpan(^value.Length));
                 for (var tries = 1; await connection.SendAsync(request, CancellationToken.None) is { IsSuccess: false } answer; tries++)
                 {
                     if (tries == TriesMax)

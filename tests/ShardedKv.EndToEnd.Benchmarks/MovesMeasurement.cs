@@ -38,6 +38,13 @@ internal static class MovesMeasurement
         new Random(1).NextBytes(value);
         var rows = (int)((long)size * (1 << 20) / options.ValueBytes);
         await Filling.RunAsync(cluster.Addresses, ShardKeys.Of("fill", shard).Take(rows), value);
+        if (options.Others == 0)
+        {
+            await Task.Delay(Before);
+            var idle = await ShardMoves.RunAsync(cluster, shard, options.Moves);
+            return $"{size,5} without clients, s/move: "
+                + string.Join(' ', idle.Select(move => $"{Stopwatch.GetElapsedTime(move.From, move.To).TotalSeconds:f1}"));
+        }
 
         using var end = new CancellationTokenSource();
         var small = value.Take(128).ToArray();

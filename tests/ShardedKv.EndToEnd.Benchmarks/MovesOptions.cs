@@ -16,6 +16,7 @@ internal sealed record MovesOptions(
 
         Starts node processes, fills a shard with so many MiB, moves it to and fro between two groups under writes and reads, and says for
         how long its clients got no answer. Beside it, the throughput of the shards that stay, before the moves and during them.
+        With --others 0 there are no clients at all.
         """;
 
     /// <returns>Null: the arguments are none of these.</returns>
@@ -32,6 +33,7 @@ internal sealed record MovesOptions(
                 ("--moves", { } moves) => options with { Moves = moves },
                 ("--nodes", >= 3 and <= 9) => options with { Nodes = parsed },
                 ("--value", <= 1 << 20) => options with { ValueBytes = parsed },
+                ("--others", _) when value == "0" => options with { Others = 0 },
                 ("--others", { } others) => options with { Others = others },
                 ("--directory", _) => options with { Directory = value },
                 ("--set", _) => options with { Settings = [.. options.Settings, value] },

@@ -6,6 +6,7 @@ using ShardedKv.EndToEnd.Benchmarks.Entities;
 using ShardedKv.EndToEnd.Benchmarks.Etcd;
 using ShardedKv.EndToEnd.Benchmarks.Floods;
 using ShardedKv.EndToEnd.Benchmarks.Gaps;
+using ShardedKv.EndToEnd.Benchmarks.Growth;
 using ShardedKv.EndToEnd.Benchmarks.Mixed;
 using ShardedKv.EndToEnd.Benchmarks.Shops;
 using ShardedKv.EndToEnd.Benchmarks.Starts;
@@ -26,6 +27,13 @@ switch (args)
     case ["builds", .. var rest] when EtcdOptions.Read(rest, 1, 64) is { } options:
         await BuildsComparison.RunAsync(options, Console.Out, Console.Error);
         return 0;
+
+    case ["growth", .. var rest] when GrowthOptions.Read(rest) is { } options:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await GrowthMeasurement.RunAsync(options, folder.Path, Console.Out, Console.Error);
+            return 0;
+        }
 
     case ["doors"]:
         {
@@ -150,7 +158,7 @@ switch (args)
             TransactionsComparison.Usage, LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, SteadyExpiryMeasurement.Usage,
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage,
-            IdleWatchersMeasurement.Usage));
+            IdleWatchersMeasurement.Usage, GrowthOptions.Usage));
         return 1;
 }
 

@@ -1,11 +1,11 @@
 using System.Globalization;
 using ShardedKv.Storage.Benchmarks;
 
-// Figures of the storage engine. src/docs/benchmarks.md has those of beside, journal and large; the others time single parts.
+// Figures of the storage engine. src/docs/benchmarks.md has those of engines, groups, beside, journal and large; the others time single parts.
 // dotnet run -c Release --project tests/ShardedKv.Storage.Benchmarks -- memtable | store | machine | beside | journal | snapshot [directory]
-// dotnet run -c Release --project tests/ShardedKv.Storage.Benchmarks -- large GIB [directory]
+// dotnet run -c Release --project tests/ShardedKv.Storage.Benchmarks -- large GIB | engines KEYS | groups COUNT [directory]
 var what = args.Length > 0 ? args[0] : "beside";
-var parent = args.Length > (what == "large" ? 2 : 1) ? args[^1] : Path.GetTempPath();
+var parent = args.Length > (what is "large" or "engines" or "groups" ? 2 : 1) ? args[^1] : Path.GetTempPath();
 var directory = Directory.CreateDirectory(Path.Combine(parent, $"skv-bench-{Environment.ProcessId}"));
 try
 {
@@ -32,8 +32,14 @@ try
         case "large":
             await LargerThanMemory.Run(directory.FullName, double.Parse(args[1], CultureInfo.InvariantCulture));
             break;
+        case "engines":
+            await EngineComparison.Run(directory.FullName, int.Parse(args[1], CultureInfo.InvariantCulture));
+            break;
+        case "groups":
+            await ManyStores.Run(directory.FullName, int.Parse(args[1], CultureInfo.InvariantCulture));
+            break;
         default:
-            Console.Error.WriteLine("memtable, store, machine, beside, journal, snapshot or large GIB");
+            Console.Error.WriteLine("memtable, store, machine, beside, journal, snapshot, large GIB, engines KEYS or groups COUNT");
             return 1;
     }
 }

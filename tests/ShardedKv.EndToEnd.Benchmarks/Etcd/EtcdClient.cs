@@ -22,8 +22,15 @@ internal sealed class EtcdClient : IBenchConnection
         _range = new GrpcRequest(address, "/etcdserverpb.KV/Range", key);
     }
 
+    /// <summary>So many bytes at the value's end are new for each put.</summary>
+    public int RandomBytes { get; init; }
+
     /// <inheritdoc />
-    public ValueTask<string?> PutAsync(int key, CancellationToken cancellation) => CallAsync(_put, _putting, key);
+    public ValueTask<string?> PutAsync(int key, CancellationToken cancellation)
+    {
+        Random.Shared.NextBytes(_put.Message[^RandomBytes..]);
+        return CallAsync(_put, _putting, key);
+    }
 
     /// <inheritdoc />
     public ValueTask<string?> GetAsync(int key, CancellationToken cancellation) => CallAsync(_range, _getting, key);
