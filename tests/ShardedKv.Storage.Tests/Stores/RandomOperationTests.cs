@@ -148,7 +148,7 @@ public abstract class RandomOperationTests(bool isRocksDb) : EngineTests(isRocks
             3 => "",
             4 => new string('v', random.Next(8_000)),
             5 when random.Next(8) == 0 => new string('l', random.Next(32_700, 32_900)),
-        _ => $"v{random.Next()}",
+            _ => $"v{random.Next()}",
         };
     }
 
