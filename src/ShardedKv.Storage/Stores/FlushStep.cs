@@ -33,7 +33,7 @@ internal enum FlushStep
     /// <summary>There is room again after a full disk, and writes are taken.</summary>
     Recovered,
 
-    /// <summary>Nothing is left to remove, to vacuum or to compact.</summary>
+    /// <summary>Nothing is left to remove or to vacuum.</summary>
     Tidy,
 
     /// <summary>A conversion has copied some rows. After the last ones the new store is whole, and not in use yet.

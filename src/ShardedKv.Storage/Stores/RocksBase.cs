@@ -100,13 +100,7 @@ internal sealed class RocksBase : IStoreBase
             FitFirstLevel(savesSpace: true);
         }
 
-        var next = reclaimer.Step(state.Sizes.Bytes, queue.SavesSpace, () => options.FreeBytes(Path));
-        if (next == Timeout.InfiniteTimeSpan)
-        {
-            options.Probe?.Invoke(FlushStep.Tidy);
-        }
-
-        return next;
+        return reclaimer.Step(state.Sizes.Bytes, queue.SavesSpace, () => options.FreeBytes(Path));
     }
 
     /// <summary>Nothing: a file that the disk refused is deleted, and the database has not changed.</summary>
