@@ -12,9 +12,10 @@ internal sealed class EtcdStore(int keys, int nodes, string directory) : LoadedS
 
     public override async Task LoadAsync()
     {
-        using var connection = await GrpcConnection.ConnectAsync(Addresses[0]);
         await Task.WhenAll(Enumerable.Range(0, Loaders).Select(loader => Task.Run(async () =>
         {
+            // Each has its own, because a connection's window holds only a few transactions.
+            using var connection = await GrpcConnection.ConnectAsync(Addresses[0]);
             var call = new GrpcCall(_ => null);
             for (var first = loader * PutsPerTransaction; first < Keys; first += Loaders * PutsPerTransaction)
             {
