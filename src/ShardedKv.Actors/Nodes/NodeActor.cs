@@ -5,6 +5,7 @@ using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Scrubs;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Meta;
@@ -34,6 +35,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
 
     protected override void PreStart()
     {
+        DiskThreads.KeepFor(Context);
         _node = new NodeParts(Context, Timers, spec);
         Context.System.EventStream.Subscribe(Self, typeof(RegionRestarted));
         _node.Begin(Self);

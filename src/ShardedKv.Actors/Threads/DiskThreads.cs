@@ -12,6 +12,11 @@ internal static class DiskThreads
 
     public static Props OnDiskThreads(this Props props) => props.WithDispatcher(Dispatcher);
 
+    /// <summary>Keeps the threads until the context's actor stops. Akka ends a dispatcher's threads soon after its last
+    /// actor. If a shortage has stopped all replicas, no new thread could start, and they would hang in their restart.
+    /// </summary>
+    public static void KeepFor(IActorContext context) => context.ActorOf(Props.Empty.OnDiskThreads(), "disk-threads");
+
     /// <returns>Has work done there that is no actor's. What it throws is logged: on a thread of the dispatcher's it would end the process.</returns>
     public static Action<Action> Of(ActorSystem system)
     {
