@@ -7,7 +7,7 @@ using ShardedKv.Engine.Expiry;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Reads keys beside their replica, so that a store that has to go to its file holds up neither Raft nor the applier. All that one round confirmed is one task.</summary>
+/// <summary>Reads keys beside their replica, so that a store that has to go to its file holds up neither Raft nor the applier.</summary>
 /// <param name="replica">Is told of values that were read under a lease.</param>
 /// <param name="applier">Keeps what is to be answered with the next change.</param>
 internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef replica, IActorRef applier, ILoggingAdapter log)
@@ -15,11 +15,13 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
     /// <summary>Replies leave when they reach this size, before more are read.</summary>
     private const int ReplyBytesMax = 512 * 1024;
 
+    private ReadBatches<Caller> Batches => field ??= new(spec.OnDisk, Answer, TimeProvider.System);
+
     public void Read(ReadKeys<Caller> reads)
     {
         if (!reads.Reads.Any(IsLong))
         {
-            spec.OnDisk(() => Answer(reads));
+            Batches.Add(reads);
             return;
         }
 
@@ -32,7 +34,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
 
         if (scans.Length < reads.Reads.Length)
         {
-            spec.OnDisk(() => Answer(reads with { Reads = reads.Reads.RemoveAll(IsLong) }));
+            Batches.Add(reads with { Reads = reads.Reads.RemoveAll(IsLong) });
         }
     }
 

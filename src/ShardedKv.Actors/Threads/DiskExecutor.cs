@@ -11,8 +11,8 @@ internal sealed class DiskExecutor(Config config, IDispatcherPrerequisites prere
     public override ExecutorService Produce(string id) =>
         new Service(id, Math.Max(1, Config.GetInt("thread-count")), thread => thread.Start());
 
-    /// <remarks>Akka creates it anew after all replicas have been down, which can be during a shortage that lets no
-    /// thread start. Its constructor must not throw then, or the dispatcher would hang for good.</remarks>
+    /// <remarks>Akka creates it when a node starts, which can be during a shortage that lets no thread start. Its
+    /// constructor must not throw then, or the dispatcher would hang for good.</remarks>
     internal sealed class Service : ExecutorService
     {
         private static readonly TimeSpan StartRetryPause = TimeSpan.FromMilliseconds(250);
@@ -20,6 +20,8 @@ internal sealed class DiskExecutor(Config config, IDispatcherPrerequisites prere
         private readonly Queue<IRunnable> _work = [];
         private readonly Action<Thread> _start;
         private bool _isOver;
+        private int _sleeping;
+        private bool _isOneWaking;
 
         public Service(string id, int threads, Action<Thread> start)
             : base(id)
@@ -38,7 +40,7 @@ internal sealed class DiskExecutor(Config config, IDispatcherPrerequisites prere
                 }
 
                 _work.Enqueue(run);
-                Monitor.Pulse(_work);
+                WakeOne();
             }
         }
 
@@ -92,10 +94,28 @@ internal sealed class DiskExecutor(Config config, IDispatcherPrerequisites prere
                 while (!_work.TryDequeue(out run) && !_isOver)
                 {
                     // Unlike a semaphore it does not spin before it sleeps.
+                    _sleeping++;
                     Monitor.Wait(_work);
+                    (_sleeping, _isOneWaking) = (_sleeping - 1, false);
+                }
+
+                if (_work.Count > 0)
+                {
+                    WakeOne();
                 }
 
                 return run;
+            }
+        }
+
+        /// <summary>One thread is woken at a time, and it wakes the next if work is left. On a busy machine the
+        /// threads that are running have often done the work by then, which saves most of the switches.</summary>
+        private void WakeOne()
+        {
+            if (_sleeping > 0 && !_isOneWaking)
+            {
+                _isOneWaking = true;
+                Monitor.Pulse(_work);
             }
         }
     }

@@ -44,6 +44,51 @@ public sealed class DiskThreadTests
     }
 
     [Fact]
+    public async Task Work_that_blocks_never_keeps_other_work_from_a_free_thread()
+    {
+        const int Threads = 6;
+        var service = new DiskExecutor.Service("disk", Threads, thread => thread.Start());
+        for (var round = 0; round < 200; round++)
+        {
+            var (allRun, running) = (new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously), 0);
+            for (var i = 0; i < Threads; i++)
+            {
+                service.Execute(new ActionRunnable(() =>
+                {
+                    _ = Interlocked.Increment(ref running) == Threads && allRun.TrySetResult();
+                    allRun.Task.Wait(TestCluster.Patience);
+                }));
+            }
+
+            await allRun.Task.WaitAsync(TestCluster.Patience);
+        }
+
+        service.Shutdown();
+    }
+
+    [Fact]
+    public async Task The_threads_stay_while_no_replica_uses_them()
+    {
+        await using var cluster = new TestCluster(
+            3, groups: 1, "disk-dispatcher { thread-count = 1, shutdown-timeout = 10ms }");
+
+        // Alone, the node cannot begin the cluster, and so it has no replica.
+        cluster.Start(0);
+        await cluster.System(0).ActorSelection("/system/sharded-kv").ResolveOne(TestCluster.Patience);
+        var first = await DiskThreadAsync();
+        await Task.Delay(TimeSpan.FromMilliseconds(300));
+
+        Assert.Same(first, await DiskThreadAsync());
+
+        Task<Thread> DiskThreadAsync()
+        {
+            var thread = new TaskCompletionSource<Thread>(TaskCreationOptions.RunContinuationsAsynchronously);
+            DiskThreads.Of(cluster.System(0))(() => thread.SetResult(Thread.CurrentThread));
+            return thread.Task.WaitAsync(TestCluster.Patience);
+        }
+    }
+
+    [Fact]
     public async Task No_thread_of_the_pool_waits_for_a_stores_file()
     {
         // Both engines are called from the same threads, and only SQLite's calls can be watched.
