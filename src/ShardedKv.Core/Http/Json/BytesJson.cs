@@ -63,8 +63,11 @@ internal sealed class Base64Bytes(ReadOnlyMemory<byte> bytes)
 
     public static void Write(Utf8JsonWriter json, ReadOnlySpan<byte> value)
     {
-        var text = ArrayPool<byte>.Shared.Rent(Base64Url.GetEncodedLength(value.Length));
-        json.WriteStringValue(text.AsSpan(0, Base64Url.EncodeToUtf8(value, text)));
+        // Base64url has nothing to escape, so the writer need not look through it.
+        var text = ArrayPool<byte>.Shared.Rent(Base64Url.GetEncodedLength(value.Length) + 2);
+        var end = 1 + Base64Url.EncodeToUtf8(value, text.AsSpan(1));
+        text[0] = text[end] = (byte)'"';
+        json.WriteRawValue(text.AsSpan(0, end + 1), skipInputValidation: true);
         ArrayPool<byte>.Shared.Return(text);
     }
 

@@ -1,3 +1,5 @@
+using System.Text;
+using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 
 namespace ShardedKv.Core.Http;
@@ -16,6 +18,9 @@ internal sealed class DocumentReader<T>
     private readonly string[] _unlisted;
     private readonly JsonPropertyInfo[] _read;
 
+    // The names of _read, and then those of _unlisted.
+    private readonly byte[][] _utf8Names;
+
     /// <param name="owner">What messages call the object, such as "a put".</param>
     /// <param name="members">The members that the object may have; null for all that its type has.</param>
     public DocumentReader(JsonTypeInfo<T> type, string owner, IEnumerable<JsonPropertyInfo>? members = null)
@@ -25,26 +30,44 @@ internal sealed class DocumentReader<T>
         _read = [.. all.Where(member => member.Name != Selector && !FieldAttribute.Of(member)!.IsIgnored)];
         _listed = [.. _read.Select(member => member.Name)];
         _unlisted = [.. all.Except(_read).Select(member => member.Name)];
+        _utf8Names = [.. _listed.Concat(_unlisted).Select(Encoding.UTF8.GetBytes)];
     }
 
     /// <exception cref="FormatException">The object has an unknown member, or one of the wrong type.</exception>
     public T Read(JsonFields fields)
     {
         fields.MustBeObject();
-        fields.MustHaveOnly(_owner, _listed, _unlisted);
-        var document = _type.CreateObject!();
-        foreach (var member in _read)
+        Span<bool> isPresent = stackalloc bool[_utf8Names.Length];
+        foreach (var field in fields.Element.EnumerateObject())
         {
-            if (ValueOf(fields, member) is { } value)
+            var place = PlaceOf(field);
+            isPresent[place >= 0 ? place : throw fields.Unknown(field, _owner, _listed)] = true;
+        }
+
+        var document = _type.CreateObject!();
+        for (var place = 0; place < _read.Length; place++)
+        {
+            if (isPresent[place])
             {
-                member.Set!(document, value);
+                _read[place].Set!(document, ValueOf(fields, _read[place]));
             }
         }
 
         return document;
     }
 
-    /// <returns>Null if the object does not have the member.</returns>
+    /// <returns>-1 for an unknown member.</returns>
+    private int PlaceOf(JsonProperty field)
+    {
+        var place = _utf8Names.Length - 1;
+        while (place >= 0 && !field.NameEquals(_utf8Names[place]))
+        {
+            place--;
+        }
+
+        return place;
+    }
+
     private static object? ValueOf(JsonFields fields, JsonPropertyInfo member) => member.PropertyType switch
     {
         var type when type == typeof(Utf8Text) => fields.Utf8(member.Name),

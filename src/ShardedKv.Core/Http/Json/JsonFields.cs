@@ -1,5 +1,6 @@
 using System.Buffers.Text;
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using System.Text;
 using System.Text.Json;
 using ShardedKv.Core.Keys;
@@ -91,18 +92,8 @@ internal readonly struct JsonFields(JsonElement element, string what, int? place
     }
 
     /// <param name="owner">Takes the fields.</param>
-    /// <param name="other">Fields that are taken without a word.</param>
-    public void MustHaveOnly(string owner, string[] fields, params string[] other)
-    {
-        foreach (var field in element.EnumerateObject())
-        {
-            if (!fields.Contains(field.Name) && !other.Contains(field.Name))
-            {
-                throw Wrong(
-                    $"has the unknown field '{Excerpt(field.Name)}'; {owner} takes {string.Join(", ", fields)}");
-            }
-        }
-    }
+    public FormatException Unknown(JsonProperty field, string owner, string[] fields) =>
+        Wrong($"has the unknown field '{Excerpt(field.Name)}'; {owner} takes {string.Join(", ", fields)}");
 
     public Key Key(Utf8Text? text, Base64Bytes? base64) =>
         KeyOf(BytesJson.Join(text, base64) ?? throw Wrong("has no key"));
@@ -123,18 +114,29 @@ internal readonly struct JsonFields(JsonElement element, string what, int? place
             return null;
         }
 
-        return element.TryGetProperty(name + "64", out _)
-            ? throw Wrong($"has both {name} and {name}64")
-            : new Utf8Text(Encoding.UTF8.GetBytes(Text(name, text)));
+        if (element.TryGetProperty([.. name, '6', '4'], out _))
+        {
+            throw Wrong($"has both {name} and {name}64");
+        }
+
+        return new Utf8Text(IsUnescaped(text, out var raw) && System.Text.Unicode.Utf8.IsValid(raw)
+            ? raw.ToArray()
+            : Encoding.UTF8.GetBytes(Text(name, text)));
     }
 
     /// <returns>Null: there is none.</returns>
-    public Base64Bytes? Base64(string name) => Text(name) switch
+    public Base64Bytes? Base64(string name)
     {
-        null => null,
-        var text when Base64Url.IsValid(text) => new Base64Bytes(Base64Url.DecodeFromChars(text)),
-        _ => throw Wrong($"has a {name} that is not base64url (RFC 4648 §5: A-Z a-z 0-9 - _)"),
-    };
+        if (!element.TryGetProperty(name, out var member))
+        {
+            return null;
+        }
+
+        var text = IsUnescaped(member, out var raw) && Ascii.IsValid(raw) ? raw : Encoding.UTF8.GetBytes(Text(name, member));
+        return Base64Url.IsValid(text)
+            ? new Base64Bytes(Base64Url.DecodeFromUtf8(text))
+            : throw Wrong($"has a {name} that is not base64url (RFC 4648 §5: A-Z a-z 0-9 - _)");
+    }
 
     /// <returns>Null: there is none.</returns>
     public string? Text(string name) => element.TryGetProperty(name, out var text) ? Text(name, text) : null;
@@ -154,6 +156,13 @@ internal readonly struct JsonFields(JsonElement element, string what, int? place
         : throw Wrong($"has an invalid {name}: it must be true or false, not {Excerpt(flag.GetRawText())}");
 
     public FormatException Wrong(string fault) => new(place is null ? $"{what} {fault}." : $"{what} {place} {fault}.");
+
+    /// <summary>Whether a member is a string that can be read as it stands, without a copy in UTF-16.</summary>
+    private static bool IsUnescaped(JsonElement member, out ReadOnlySpan<byte> text)
+    {
+        text = member.ValueKind == JsonValueKind.String ? JsonMarshal.GetRawUtf8Value(member)[1..^1] : default;
+        return member.ValueKind == JsonValueKind.String && !text.Contains((byte)'\\');
+    }
 
     private string Text(string name, JsonElement text) =>
         text.ValueKind == JsonValueKind.String
