@@ -1,3 +1,4 @@
+using System.Buffers;
 using System.Runtime.CompilerServices;
 using System.Text;
 using ShardedKv.Core.Http;
@@ -14,6 +15,7 @@ internal sealed class RowsInput(string? file)
     private const int LineLettersMax = 8 * 1024 * 1024;
 
     private readonly char[] _buffer = new char[64 * 1024];
+    private readonly ArrayBufferWriter<byte> _utf8 = new();
     private (int At, int End) _read;
 
     /// <exception cref="UsageException">The file cannot be read, or has something else.</exception>
@@ -28,24 +30,31 @@ internal sealed class RowsInput(string? file)
         using var reader = Open();
         for (var number = 1; await LineAsync(reader, number, cancellation).ConfigureAwait(false) is { } line; number++)
         {
-            if (line.AsSpan().Trim() is not { IsEmpty: false } text)
+            if (line.Span.Trim() is not { IsEmpty: false } text)
             {
                 continue;
             }
 
             if (text[0] != '[')
             {
-                yield return Parsed(() => ManyJson.ReadRow(Encoding.UTF8.GetBytes(line), number));
+                yield return RowOf(line.Span, number);
                 continue;
             }
 
-            foreach (var put in await ListAsync(reader, line, cancellation).ConfigureAwait(false))
+            foreach (var put in await ListAsync(reader, line.ToString(), cancellation).ConfigureAwait(false))
             {
                 yield return put;
             }
 
             yield break;
         }
+    }
+
+    private Put RowOf(ReadOnlySpan<char> line, int number)
+    {
+        _utf8.ResetWrittenCount();
+        Encoding.UTF8.GetBytes(line, _utf8);
+        return Parsed(() => ManyJson.ReadRow(_utf8.WrittenMemory, number));
     }
 
     private static T Parsed<T>(Func<T> read)
@@ -68,7 +77,7 @@ internal sealed class RowsInput(string? file)
     {
         try
         {
-            return new StreamReader(file is null ? Console.OpenStandardInput() : File.OpenRead(file), new UTF8Encoding(false, throwOnInvalidBytes: true), detectEncodingFromByteOrderMarks: true);
+            return new StreamReader(file is null ? Console.OpenStandardInput() : File.OpenRead(file), new UTF8Encoding(false, throwOnInvalidBytes: true), detectEncodingFromByteOrderMarks: true, _buffer.Length);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
@@ -96,22 +105,22 @@ internal sealed class RowsInput(string? file)
         return Parsed(() => ManyJson.ReadPuts(Encoding.UTF8.GetBytes(text.ToString()))).Puts;
     }
 
-    /// <returns>Null: there is none left.</returns>
-    private async Task<string?> LineAsync(StreamReader reader, int number, CancellationToken cancellation)
+    /// <returns>It is valid until the next call. Null: there is none left.</returns>
+    private async ValueTask<ReadOnlyMemory<char>?> LineAsync(StreamReader reader, int number, CancellationToken cancellation)
     {
         StringBuilder? line = null;
         while (await FillAsync(reader, cancellation).ConfigureAwait(false))
         {
-            var rest = _buffer.AsSpan(_read.At, _read.End - _read.At);
-            var end = rest.IndexOf('\n');
+            var rest = _buffer.AsMemory(_read.At, _read.End - _read.At);
+            var end = rest.Span.IndexOf('\n');
             var text = end < 0 ? rest : rest[..end];
-            line = (line ?? new StringBuilder()).Append(text);
             _read.At += end < 0 ? text.Length : end + 1;
             if (end >= 0)
             {
-                return line.ToString();
+                return line?.Append(text).ToString().AsMemory() ?? text;
             }
 
+            line = (line ?? new StringBuilder()).Append(text);
             if (line.Length > LineLettersMax)
             {
                 throw new UsageException(
@@ -119,11 +128,11 @@ internal sealed class RowsInput(string? file)
             }
         }
 
-        return line?.ToString();
+        return line?.ToString().AsMemory();
     }
 
     /// <returns>False: the end.</returns>
-    private async Task<bool> FillAsync(StreamReader reader, CancellationToken cancellation)
+    private async ValueTask<bool> FillAsync(StreamReader reader, CancellationToken cancellation)
     {
         if (_read.At < _read.End)
         {
