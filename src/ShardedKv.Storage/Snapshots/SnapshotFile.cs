@@ -37,7 +37,7 @@ public sealed class SnapshotFile : IDisposable
         }
         catch (IOException failure)
         {
-            throw SnapshotFailures.Of(path, failure);
+            throw StoreException.OfDisk(path, failure);
         }
     }
 

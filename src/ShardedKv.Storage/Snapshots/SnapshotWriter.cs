@@ -62,7 +62,7 @@ public sealed class SnapshotWriter : IDisposable
             File.Delete(path);
             throw failure switch
             {
-                IOException disk => SnapshotFailures.Of(path, disk),
+                IOException disk => StoreException.OfDisk(path, disk),
                 UnauthorizedAccessException => new StoreException(StoreFailure.Inaccessible, path, failure.Message, failure),
                 _ => failure,
             };

@@ -121,7 +121,7 @@ public sealed class Spool : IDisposable
 
     private static Exception Named(string path, Exception failure) => failure switch
     {
-        IOException disk => SnapshotFailures.Of(path, disk),
+        IOException disk => StoreException.OfDisk(path, disk),
         UnauthorizedAccessException => new StoreException(StoreFailure.Inaccessible, path, failure.Message, failure),
         _ => failure,
     };

@@ -34,8 +34,8 @@ public sealed record OrderedStoreOptions
     /// wait at the bound, since a group would stand still for a replica that may be fetched from elsewhere.</remarks>
     public long LongSnapshotWalBytesMax { get; init; } = 1024 * 1024 * 1024;
 
-    /// <summary>Bound on the file, WAL not counted; beyond it the store is read-only with <see cref="StoreFailure.DiskFull"/>. Null:
-    /// the disk is the bound.</summary>
+    /// <summary>The largest size of a SQLite store's file, without its WAL. Beyond it the store is read-only with
+    /// <see cref="StoreFailure.DiskFull"/>. With null, and with RocksDB, only the disk limits it.</summary>
     public long? FileBytesMax { get; init; }
 
     /// <summary>Shared by all stores of a node. Null: this store has one of its own, of 64 MiB of memtables and 8 MiB of pages.</summary>
