@@ -42,8 +42,8 @@ internal static class MemtableComparison
                 var entry = table.Seek(probes[i]);
                 for (var step = 0; step < 100 && entry is not null; step++)
                 {
-                    _ = entry.At(sequence);
-                    entry = entry.Next(0);
+                    _ = entry.Value.At(sequence);
+                    entry = entry.Value.Next();
                 }
             }
         });

@@ -1,8 +1,8 @@
 using System.Globalization;
 using ShardedKv.Storage.Benchmarks;
 
-// Figures of the storage engine. src/docs/benchmarks.md has those of engines, groups, beside, journal and large; the others time single parts.
-// dotnet run -c Release --project tests/ShardedKv.Storage.Benchmarks -- memtable | store | machine | beside | journal | snapshot [directory]
+// Figures of the storage engine. src/docs/benchmarks.md has those of engines, copies, groups, beside, journal and large; the others time single parts.
+// dotnet run -c Release --project tests/ShardedKv.Storage.Benchmarks -- memtable | store | machine | beside | journal | snapshot | copies [directory]
 // dotnet run -c Release --project tests/ShardedKv.Storage.Benchmarks -- large GIB | engines KEYS | groups COUNT [directory]
 var what = args.Length > 0 ? args[0] : "beside";
 var parent = args.Length > (what is "large" or "engines" or "groups" ? 2 : 1) ? args[^1] : Path.GetTempPath();
@@ -35,11 +35,14 @@ try
         case "engines":
             await EngineComparison.Run(directory.FullName, int.Parse(args[1], CultureInfo.InvariantCulture));
             break;
+        case "copies":
+            BulkCopies.Run(directory.FullName);
+            break;
         case "groups":
             await ManyStores.Run(directory.FullName, int.Parse(args[1], CultureInfo.InvariantCulture));
             break;
         default:
-            Console.Error.WriteLine("memtable, store, machine, beside, journal, snapshot, large GIB, engines KEYS or groups COUNT");
+            Console.Error.WriteLine("memtable, store, machine, beside, journal, snapshot, copies, large GIB, engines KEYS or groups COUNT");
             return 1;
     }
 }

@@ -5,7 +5,7 @@ namespace ShardedKv.Core.Groups;
 
 /// <summary>A store as an entry found it, with the small rows that the entry's commands have read: the hashes and the times of keys ask for most of them again, and a look into the
 /// store costs more than all else that is done with a row.</summary>
-internal sealed class ReadRows(IStoreSnapshot store) : IStoreSnapshot
+internal sealed class ReadRows(IStoreSnapshot store) : IStoreSnapshot, IReadsManyKeys
 {
     /// <summary>Longer rows are read again: an entry may name a thousand of them.</summary>
     private const int RowBytesMax = 4096;
@@ -45,6 +45,21 @@ internal sealed class ReadRows(IStoreSnapshot store) : IStoreSnapshot
 
         value = known.GetValueOrDefault();
         return known is not null;
+    }
+
+    public void Read(List<byte[]> keys, RowFound found)
+    {
+        keys.RemoveAll(key =>
+        {
+            var isKnown = TryRecall(key, out var known);
+            if (known is { } row)
+            {
+                found(key, row);
+            }
+
+            return isKnown;
+        });
+        IReadsManyKeys.Read(store, keys, found);
     }
 
     public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Scan(ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end) => store.Scan(first, end);

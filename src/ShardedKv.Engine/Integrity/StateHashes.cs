@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.InteropServices;
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 
@@ -17,6 +18,9 @@ public sealed class StateHashes
     private readonly SortedDictionary<StateSection, ulong> hashes;
     private readonly HashSet<StateSection> changed = [];
     private readonly LargeRowHashes large = new();
+
+    // What the entry that is being folded in adds to each section.
+    private readonly Dictionary<StateSection, (ulong Hash, RangeSize Size)> added = [];
     private RunningRecount? recount;
 
     private StateHashes(SortedDictionary<StateSection, ulong> hashes) => this.hashes = hashes;
@@ -58,38 +62,35 @@ public sealed class StateHashes
             large.Clear();
         }
 
-        foreach (var write in batch)
+        added.Clear();
+        var unread = new List<byte[]>(batch.Count);
+        foreach (var (key, value) in batch)
         {
-            if (!StateSection.TryFind(write.Key, out var section, out var rest))
+            if (!StateSection.TryFind(key, out var section, out var rest))
             {
                 continue;
             }
 
-            var by = 0UL;
-            int? bytesBefore = null;
-            if (large.TryRemove(write.Key, out var known))
+            if (large.TryRemove(key, out var known))
             {
-                by -= known.Hash;
-                bytesBefore = known.Bytes;
+                Change(section, key, 0 - known.Hash, ShardSize.Change(key, known.Bytes, null));
             }
-            else if (before.TryGet(write.Key, out var old))
+            else
             {
-                by -= RowHash.Of(rest, old.Span);
-                bytesBefore = old.Length;
+                unread.Add(key);
             }
 
-            batch.CountSize(section, ShardSize.Change(write.Key, bytesBefore, write.Value?.Length));
+            var hash = value is { } row ? RowHash.Of(rest, row.Span) : 0;
+            large.Add(key, value.GetValueOrDefault().Span, hash);
+            Change(section, key, hash, ShardSize.Of(key, value?.Length));
+        }
 
-            if (write.Value is { } row)
-            {
-                var hash = RowHash.Of(rest, row.Span);
-                by += hash;
-                large.Add(write.Key, row.Span, hash);
-            }
-
-            hashes[section] = Of(section) + by;
+        IReadsManyKeys.Read(before, unread, TakeOut);
+        foreach (var (section, (hash, size)) in added)
+        {
+            hashes[section] = Of(section) + hash;
             changed.Add(section);
-            recount?.Changed(section, write.Key, by);
+            batch.CountSize(section, size);
         }
 
         foreach (var section in changed)
@@ -134,6 +135,19 @@ public sealed class StateHashes
     }
 
     internal IEnumerable<StateSection> Sections => hashes.Keys;
+
+    private void TakeOut(byte[] key, ReadOnlyMemory<byte> replaced)
+    {
+        StateSection.TryFind(key, out var section, out var rest);
+        Change(section, key, 0 - RowHash.Of(rest, replaced.Span), ShardSize.Change(key, replaced.Length, null));
+    }
+
+    private void Change(StateSection section, byte[] key, ulong hash, RangeSize size)
+    {
+        ref var sum = ref CollectionsMarshal.GetValueRefOrAddDefault(added, section, out _);
+        sum = (sum.Hash + hash, sum.Size.Plus(size));
+        recount?.Changed(section, key, hash);
+    }
 
     // A range is deleted without reading it, so it has to be of whole sections: what is left of one could not be known. The section itself goes:
     // shards that come and go would leave a hash of nothing behind for each generation.

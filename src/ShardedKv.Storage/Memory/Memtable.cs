@@ -1,3 +1,4 @@
+using System.Numerics;
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
@@ -9,24 +10,35 @@ namespace ShardedKv.Storage.Memory;
 /// is not here costs next to nothing; a skip list beside it gives the order for scans and for the flush. Entries and versions are
 /// never removed: the whole table goes once it is flushed and the last snapshot of it is gone. A table in which a range was deleted
 /// takes no more writes in that range (<see cref="DeletesUnder"/>), so within one table a deleted range hides all of its keys. Every read passes all tables
-/// before it reaches the file, so keys that are not here decide. An immutable sorted map takes half of the memory for a key, and 290 ns in place of 20 to find
-/// nothing.</remarks>
-internal sealed class Memtable(LogPosition begunAt)
+/// before it reaches the file, so what counts most is the time to find nothing. An immutable sorted map takes ten times as long for that.</remarks>
+internal sealed class Memtable
 {
-    // Objects, tower, index slot and array headers of one entry or version, so that Bytes bounds memory and not only payload.
-    private const int EntryOverheadBytes = 136;
-    private const int VersionOverheadBytes = 56;
+    /// <summary>With one entry in four a level higher, enough for some sixteen million entries.</summary>
+    private const int HeightMax = 12;
+
+    // A key has two to four slots in the index, so that Bytes bounds memory and not only payload.
+    private const int IndexBytesPerKey = 4 * sizeof(long);
+    private const int RangeOverheadBytes = 136;
 
     // Such a value fills pages of its own.
     private const int LargeValueBytesMin = 16 * 1024;
     private const int LargeValuesShare = 8;
 
-    private readonly MemtableEntry head = MemtableEntry.Head();
-    private readonly MemtableEntry[] predecessors = new MemtableEntry[MemtableEntry.HeightMax];
-    private MemtableEntry?[] slots = new MemtableEntry?[64];
+    private readonly MemtableArena arena = new();
+    private readonly MemtableEntry head;
+    private readonly LogPosition begunAt;
+
+    // Each has a key's hash in its upper half and the entry's address in its lower, or is 0.
+    private long[] slots = new long[64];
     private DeletedRange[] deletedRanges = [];
-    private PublishedPosition published = new(begunAt);
+    private PublishedPosition published;
     private long largeBytes;
+
+    public Memtable(LogPosition begunAt)
+    {
+        (this.begunAt, published) = (begunAt, new(begunAt));
+        head = MemtableEntry.Create(arena, [], HeightMax);
+    }
 
     /// <summary>Position of the newest batch that readers may see; where the table was begun when it holds none.</summary>
     public LogPosition Applied => Volatile.Read(ref published).Position;
@@ -52,11 +64,11 @@ internal sealed class Memtable(LogPosition begunAt)
     /// <summary>Adds a batch, then publishes it as a whole. The caller has checked that its index is above <see cref="Applied"/>.</summary>
     public void Add(StoreBatch batch)
     {
-        var (sequence, bytesBefore) = (batch.Applied.Index.Value, Bytes);
+        var (sequence, bytesBefore, arenaBefore) = (batch.Applied.Index.Value, Bytes, arena.Bytes);
         if (batch.DeletedRanges.Count > 0)
         {
             Volatile.Write(ref deletedRanges, [.. deletedRanges, .. batch.DeletedRanges.Select(range => new DeletedRange(range, sequence))]);
-            Bytes += batch.DeletedRanges.Sum(range => EntryOverheadBytes + range.First.Length + range.End.Length);
+            Bytes += batch.DeletedRanges.Sum(range => RangeOverheadBytes + range.First.Length + range.End.Length);
         }
 
         foreach (var (key, value) in batch)
@@ -70,7 +82,7 @@ internal sealed class Memtable(LogPosition begunAt)
         }
 
         // An entry that writes little, such as a put whose condition fails, still stays in the log until the flush.
-        Bytes = Math.Max(Bytes, bytesBefore + batch.EntryBytes);
+        Bytes = Math.Max(Bytes + arena.Bytes - arenaBefore, bytesBefore + batch.EntryBytes);
         Volatile.Write(ref published, new PublishedPosition(batch.Applied));
     }
 
@@ -86,7 +98,7 @@ internal sealed class Memtable(LogPosition begunAt)
             }
         }
 
-        return EntryOf(Volatile.Read(ref slots), key, hash)?.At(sequence);
+        return EntryOf(key, hash)?.At(sequence);
     }
 
     /// <summary>The ranges that are deleted at a sequence: their keys are gone from this table and from all that is older.</summary>
@@ -114,19 +126,26 @@ internal sealed class Memtable(LogPosition begunAt)
     }
 
     /// <summary>The first entry at or after a key, which may hold no version for the reader's sequence; null at the end.</summary>
-    public MemtableEntry? Seek(ReadOnlySpan<byte> first) => Predecessor(first).Next(0);
+    public MemtableEntry? Seek(ReadOnlySpan<byte> first) => Predecessor(first).Next();
 
     /// <summary>The last entry before a key; null when there is none.</summary>
-    public MemtableEntry? SeekBelow(ReadOnlySpan<byte> end) => Predecessor(end) is var entry && entry != head ? entry : null;
+    public MemtableEntry? SeekBelow(ReadOnlySpan<byte> end) =>
+        Predecessor(end) is var entry && entry.Address != head.Address ? entry : null;
 
-    private MemtableEntry Predecessor(ReadOnlySpan<byte> key)
+    /// <param name="onLevels">Gets the address of the last entry before the key, for each of the lowest levels.</param>
+    private MemtableEntry Predecessor(ReadOnlySpan<byte> key, Span<uint> onLevels = default)
     {
         var entry = head;
-        for (var level = MemtableEntry.HeightMax - 1; level >= 0; level--)
+        for (var level = HeightMax - 1; level >= 0; level--)
         {
-            while (entry.Next(level) is { } next && next.Key.AsSpan().SequenceCompareTo(key) < 0)
+            while (entry.Next(level) is { } next && next.Key.SequenceCompareTo(key) < 0)
             {
                 entry = next;
+            }
+
+            if (level < onLevels.Length)
+            {
+                onLevels[level] = entry.Address;
             }
         }
 
@@ -135,101 +154,76 @@ internal sealed class Memtable(LogPosition begunAt)
 
     private void Set(byte[] key, ReadOnlyMemory<byte>? value, long sequence)
     {
-        var kept = OwnMemory(value);
-        Bytes += VersionOverheadBytes + (kept?.Length ?? 0);
-        largeBytes += kept is { Length: >= LargeValueBytesMin } large ? large.Length : 0;
-
+        largeBytes += value is { Length: >= LargeValueBytesMin } large ? large.Length : 0;
         var hash = KeyHash.Of(key);
-        if (EntryOf(slots, key, hash) is { } entry)
+        if (EntryOf(key, hash) is { } entry)
         {
-            entry.Push(new MemtableVersion(sequence, kept, entry.Newest));
+            entry.Push(sequence, value);
             return;
         }
 
-        Bytes += EntryOverheadBytes + key.Length;
-        var added = new MemtableEntry(key, hash, new MemtableVersion(sequence, kept, null));
-        Link(added);
-        Index(added);
+        Span<uint> predecessors = stackalloc uint[HeightByChance()];
+        Predecessor(key, predecessors);
+        var added = MemtableEntry.Create(arena, key, predecessors.Length);
+        added.Push(sequence, value);
+
+        // From the bottom up, each level published after the entry's own link: a reader that meets the entry can go on from it.
+        for (var level = 0; level < predecessors.Length; level++)
+        {
+            added.InsertAfter(new MemtableEntry(arena, predecessors[level]), level);
+        }
+
+        Index(((long)hash << 32) | added.Address);
+        Bytes += IndexBytesPerKey;
         Count++;
     }
 
-    // A small value that is a slice of a large array would hold all of it: Bytes would count the slice, memory the array.
-    private static ReadOnlyMemory<byte>? OwnMemory(ReadOnlyMemory<byte>? value)
-    {
-        if (value is { } memory
-            && MemoryMarshal.TryGetArray(memory, out var segment)
-            && segment.Array!.Length > 2 * segment.Count + 64)
-        {
-            return memory.ToArray();
-        }
+    // Heights decide the speed of a search, never its result, so this chance needs no seed.
+    private static int HeightByChance() =>
+        1 + BitOperations.TrailingZeroCount((uint)Random.Shared.Next() | 1u << (2 * (HeightMax - 1))) / 2;
 
-        return value;
-    }
-
-    private void Link(MemtableEntry added)
-    {
-        var entry = head;
-        for (var level = MemtableEntry.HeightMax - 1; level >= 0; level--)
-        {
-            while (entry.Next(level) is { } next && next.Key.AsSpan().SequenceCompareTo(added.Key) < 0)
-            {
-                entry = next;
-            }
-
-            if (level < added.Height)
-            {
-                predecessors[level] = entry;
-            }
-        }
-
-        // From the bottom up, each level published after the entry's own link: a reader that meets the entry can go on from it.
-        for (var level = 0; level < added.Height; level++)
-        {
-            added.InsertAfter(predecessors[level], level);
-        }
-    }
-
-    private void Index(MemtableEntry added)
+    private void Index(long added)
     {
         if (Count * 2 >= slots.Length)
         {
-            var wider = new MemtableEntry?[slots.Length * 2];
-            foreach (var entry in slots)
+            var wider = new long[slots.Length * 2];
+            foreach (var slot in slots)
             {
-                if (entry is not null)
+                if (slot != 0)
                 {
-                    wider[FreeSlot(wider, entry.Hash)] = entry;
+                    wider[FreePlace(wider, slot)] = slot;
                 }
             }
 
             Volatile.Write(ref slots, wider);
         }
 
-        Volatile.Write(ref slots[FreeSlot(slots, added.Hash)], added);
+        Volatile.Write(ref slots[FreePlace(slots, added)], added);
     }
 
-    private static int FreeSlot(MemtableEntry?[] slots, int hash)
+    private static int FreePlace(long[] slots, long slot)
     {
-        var slot = hash & (slots.Length - 1);
-        while (slots[slot] is not null)
+        var place = (int)(slot >> 32) & (slots.Length - 1);
+        while (slots[place] != 0)
         {
-            slot = (slot + 1) & (slots.Length - 1);
+            place = (place + 1) & (slots.Length - 1);
         }
 
-        return slot;
+        return place;
     }
 
-    private static MemtableEntry? EntryOf(MemtableEntry?[] slots, ReadOnlySpan<byte> key, int hash)
+    private MemtableEntry? EntryOf(ReadOnlySpan<byte> key, int hash)
     {
-        var slot = hash & (slots.Length - 1);
-        while (Volatile.Read(ref slots[slot]) is { } entry)
+        var index = Volatile.Read(ref slots);
+        var place = hash & (index.Length - 1);
+        while (Volatile.Read(ref index[place]) is var slot and not 0)
         {
-            if (entry.Hash == hash && key.SequenceEqual(entry.Key))
+            if ((int)(slot >> 32) == hash && new MemtableEntry(arena, (uint)slot) is var entry && key.SequenceEqual(entry.Key))
             {
                 return entry;
             }
 
-            slot = (slot + 1) & (slots.Length - 1);
+            place = (place + 1) & (index.Length - 1);
         }
 
         return null;

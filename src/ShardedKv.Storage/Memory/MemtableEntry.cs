@@ -1,64 +1,71 @@
-using System.Numerics;
+using System.Runtime.InteropServices;
 
 namespace ShardedKv.Storage.Memory;
 
 /// <summary>One key with its versions, newest first, and its place in the skip list.</summary>
-internal sealed class MemtableEntry
+/// <remarks>Its record has the newest version's address (4 bytes), the key's length (4), the key, and then the next
+/// entry's address (4) for each level of the list that the entry is in.</remarks>
+internal readonly struct MemtableEntry(MemtableArena arena, uint address)
 {
-    /// <summary>With one entry in four a level higher, enough for some sixteen million entries.</summary>
-    public const int HeightMax = 12;
+    private const int KeyLengthAt = 4;
+    private const int KeyAt = 8;
 
-    private readonly MemtableEntry?[] next;
-    private MemtableVersion? newest;
+    public uint Address => address;
 
-    public MemtableEntry(byte[] key, int hash, MemtableVersion first)
-        : this(key, hash, first, HeightByChance())
+    public ReadOnlySpan<byte> Key
     {
+        get
+        {
+            var record = arena.At(address);
+            return record.Slice(KeyAt, MemoryMarshal.Read<int>(record[KeyLengthAt..]));
+        }
     }
 
-    private MemtableEntry(byte[] key, int hash, MemtableVersion? first, int height)
+    /// <summary>The last version written, published or not.</summary>
+    public MemtableVersion Newest => new(arena, Volatile.Read(ref arena.Field<uint>(address, 0)));
+
+    /// <summary>Creates an entry without versions or links.</summary>
+    public static MemtableEntry Create(MemtableArena arena, ReadOnlySpan<byte> key, int height)
     {
-        Key = key;
-        Hash = hash;
-        newest = first;
-        next = new MemtableEntry?[height];
+        var bytes = LinkAt(key.Length, height);
+        var address = arena.Allocate(bytes);
+        var record = arena.At(address)[..bytes];
+        record.Clear();
+        MemoryMarshal.Write(record[KeyLengthAt..], key.Length);
+        key.CopyTo(record[KeyAt..]);
+        return new MemtableEntry(arena, address);
     }
 
-    public byte[] Key { get; }
-
-    public int Hash { get; }
-
-    public int Height => next.Length;
-
-    /// <summary>The last version written, published or not. Null in the head only.</summary>
-    public MemtableVersion? Newest => Volatile.Read(ref newest);
-
-    /// <summary>The list's begin, before every key.</summary>
-    public static MemtableEntry Head() => new([], 0, null, HeightMax);
-
-    public MemtableEntry? Next(int level) => Volatile.Read(ref next[level]);
+    public MemtableEntry? Next(int level = 0) =>
+        Volatile.Read(ref Link(level)) is var next and not MemtableArena.None ? new(arena, next) : null;
 
     public void InsertAfter(MemtableEntry predecessor, int level)
     {
-        next[level] = predecessor.next[level];
-        Volatile.Write(ref predecessor.next[level], this);
+        Link(level) = predecessor.Link(level);
+        Volatile.Write(ref predecessor.Link(level), address);
     }
 
-    public void Push(MemtableVersion version) => Volatile.Write(ref newest, version);
+    /// <param name="value">Null: the key is deleted.</param>
+    public void Push(long sequence, ReadOnlyMemory<byte>? value) => Volatile.Write(
+        ref arena.Field<uint>(address, 0), MemtableVersion.Create(arena, sequence, value, older: Newest).Address);
 
     /// <summary>The newest version at or below a sequence.</summary>
     public MemtableVersion? At(long sequence)
     {
-        var version = Newest;
-        while (version is not null && version.Sequence > sequence)
+        MemtableVersion? version = Newest;
+        while (version?.Sequence > sequence)
         {
-            version = version.Older;
+            version = version.Value.Older;
         }
 
         return version;
     }
 
-    // Heights decide the speed of a search, never its result, so this chance needs no seed.
-    private static int HeightByChance() =>
-        1 + BitOperations.TrailingZeroCount((uint)Random.Shared.Next() | 1u << (2 * (HeightMax - 1))) / 2;
+    private static int LinkAt(int keyBytes, int level) => KeyAt + ((keyBytes + 3) & -4) + (level * sizeof(uint));
+
+    private ref uint Link(int level)
+    {
+        var record = arena.At(address);
+        return ref MemoryMarshal.AsRef<uint>(record[LinkAt(MemoryMarshal.Read<int>(record[KeyLengthAt..]), level)..]);
+    }
 }

@@ -38,6 +38,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
                 ? rocksdb_open_for_read_only(Options, path, 0, ref error)
                 : rocksdb_open(Options, path, ref error);
             Check(error);
+            Family = rocksdb_get_default_column_family_handle(handle);
         }
         catch
         {
@@ -53,6 +54,9 @@ internal sealed unsafe class RocksDatabase : IDisposable
     }
 
     public string Path { get; }
+
+    /// <summary>The only column family, for the calls that need it named.</summary>
+    public nint Family { get; }
 
     /// <summary>Also for the table files of a bulk load.</summary>
     public nint Options { get; }
@@ -255,6 +259,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
             snapshots.Clear();
         }
 
+        rocksdb_column_family_handle_destroy(Family);
         rocksdb_close(handle);
         FreeOptions();
     }

@@ -58,7 +58,7 @@ internal sealed class RocksLoad : IStoreLoad
 
         foreach (var entry in changes.Entries)
         {
-            sizes.Add(entry.Key, ShardSize.Change(entry.Key, lengthBefore(entry.Key), entry.Newest!.Value?.Length));
+            sizes.Add(entry.Key, ShardSize.Change(entry.Key, lengthBefore(entry.Key.ToArray()), entry.Newest.Length));
         }
 
         sizes.Remove(changes.Ranges);

@@ -131,6 +131,17 @@ internal static unsafe partial class RocksNative
     public static partial nint rocksdb_get_pinned(
         nint database, nint options, ReadOnlySpan<byte> key, nuint length, ref nint error);
 
+    [LibraryImport(Name)]
+    public static partial void rocksdb_batched_multi_get_cf(
+        nint database, nint options, nint family, nuint count, ReadOnlySpan<nint> keys, ReadOnlySpan<nuint> lengths,
+        Span<nint> slices, Span<nint> errors, byte isSorted);
+
+    [LibraryImport(Name)]
+    public static partial nint rocksdb_get_default_column_family_handle(nint database);
+
+    [LibraryImport(Name)]
+    public static partial void rocksdb_column_family_handle_destroy(nint family);
+
     [LibraryImport(Name), SuppressGCTransition]
     public static partial byte* rocksdb_pinnableslice_value(nint slice, out nuint length);
 

@@ -57,14 +57,17 @@ internal static unsafe class RocksOptions
     // Indexes and filters are in the cache too, so that memory does not grow with the data. The format version is
     // fixed, so that a newer library does not write what the previous release cannot read.
     private const string Tables = """
-        format_version=6; block_size=4096; filter_policy=bloomfilter:10; cache_index_and_filter_blocks=true;
+        format_version=6; block_size=4096; cache_index_and_filter_blocks=true;
         metadata_cache_options={top_level_index_pinning=kAll; partition_pinning=kFlushedAndSimilar;
         unpartitioned_pinning=kFlushedAndSimilar};
         """;
 
-    // A read loads only the part of a large file's index and filter that it needs. The small files of flushes, into
-    // all of which every read looks, are faster to search without parts.
-    private const string InParts = "index_type=kTwoLevelIndexSearch; partition_filters=true;";
+    // A read loads only the part of a large file's index and filter that it needs.
+    private const string OfLevels = "filter_policy=bloomfilter:10; index_type=kTwoLevelIndexSearch; partition_filters=true;";
+
+    // Every read looks into all files of flushes. They are faster to search without parts, and their filters' false
+    // positives add up, so those are made rarer.
+    private const string OfFlushes = "filter_policy=bloomfilter:16;";
 
     /// <param name="cutsAtShards">No compaction puts rows of two shards into one file. That leaves a gap in the last
     /// level for a shard that arrives later.</param>
@@ -79,7 +82,7 @@ internal static unsafe class RocksOptions
 
         var error = nint.Zero;
         var text = $"{Database}create_if_missing={(createsDatabase ? "true" : "false")};"
-            + $"block_based_table_factory={{{Tables}{(isForFlushes ? "" : InParts)}}};";
+            + $"block_based_table_factory={{{Tables}{(isForFlushes ? OfFlushes : OfLevels)}}};";
         rocksdb_get_options_from_string(defaults, text.ReplaceLineEndings(" "), options, ref error);
         rocksdb_options_destroy(defaults);
         if (error != 0)

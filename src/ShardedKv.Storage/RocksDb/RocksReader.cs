@@ -45,6 +45,25 @@ internal sealed unsafe class RocksReader : IDisposable
         return row.Exists ? Value(key, row.Bytes, int.MaxValue) : null;
     }
 
+    /// <summary>As <see cref="Get"/> for each key. Most of a lookup's time goes into reaching each file's bloom filter,
+    /// and here many keys share that.</summary>
+    public void GetEach(ReadOnlySpan<byte[]> keys, RowFound found)
+    {
+        using var call = database.Enter();
+        for (var first = 0; first < keys.Length; first += RocksRowsFound.KeysMax)
+        {
+            var some = keys.Slice(first, Math.Min(RocksRowsFound.KeysMax, keys.Length - first));
+            using var rows = new RocksRowsFound(database, call, options, some);
+            for (var place = 0; place < some.Length; place++)
+            {
+                if (rows.TryGet(place, out var stored))
+                {
+                    found(some[place], Value(some[place], stored, int.MaxValue));
+                }
+            }
+        }
+    }
+
     /// <summary>Asks the bloom filters. False is certain.</summary>
     public bool MayHaveLarge(ReadOnlySpan<byte> key)
     {

@@ -20,21 +20,21 @@ internal sealed class TableChanges
             .. hidden.All.Where(range => IsBelow(range.First))
                 .Select(range => IsBelow(range.End) ? range : range with { End = below! }),
         ];
-        for (var entry = table.Seek([]); entry is not null && IsBelow(entry.Key); entry = entry.Next(0))
+        for (var next = table.Seek([]); next is { } entry && IsBelow(entry.Key); next = entry.Next())
         {
             // What was written before its range was deleted is not written at all.
             if (hidden.Containing(entry.Key) is null)
             {
                 entries.Add(entry);
-                var value = entry.Newest!.Value;
-                HasDeletions |= value is null;
-                LargeBytes += value is { Length: var length } && RocksRows.IsLarge(length) ? length : 0;
+                var length = entry.Newest.Length;
+                HasDeletions |= length is null;
+                LargeBytes += RocksRows.IsLarge(length ?? 0) ? length!.Value : 0;
             }
         }
 
         HasDeletions |= Ranges.Length > 0;
 
-        bool IsBelow(byte[] key) => below is null || key.AsSpan().SequenceCompareTo(below) < 0;
+        bool IsBelow(ReadOnlySpan<byte> key) => below is null || key.SequenceCompareTo(below) < 0;
     }
 
     public StoreRange[] Ranges { get; }
@@ -59,7 +59,7 @@ internal sealed class TableChanges
             var (first, bytes) = (end, 0L);
             for (; first > 0 && IsOfRun(entries[first - 1], entries[end - 1]); first--)
             {
-                bytes += entries[first - 1].Key.Length + entries[first - 1].Newest!.Value!.Value.Length;
+                bytes += entries[first - 1].Key.Length + entries[first - 1].Newest.Value.Length;
             }
 
             if (bytes >= RunBytesMin
@@ -75,8 +75,8 @@ internal sealed class TableChanges
         return runs;
 
         static bool IsOfRun(MemtableEntry entry, MemtableEntry last) =>
-            entry.Newest!.Value is { } value && !RocksRows.IsLarge(value.Length)
-            && entry.Key.AsSpan().CommonPrefixLength(last.Key) > StoreKeys.ShardPrefixBytes;
+            entry.Newest.Length is { } length && !RocksRows.IsLarge(length)
+            && entry.Key.CommonPrefixLength(last.Key) > StoreKeys.ShardPrefixBytes;
     }
 
     /// <param name="before">The database without these changes; null if it has never held a large value.</param>
@@ -93,9 +93,9 @@ internal sealed class TableChanges
 
         foreach (var entry in entries)
         {
-            if (entry.Newest!.Value is { } value)
+            if (entry.Newest is { Length: not null } version)
             {
-                file.PutValue(KeySpace.Rows, entry.Key, value.Span);
+                file.PutValue(KeySpace.Rows, entry.Key, version.Value);
             }
             else
             {
@@ -103,11 +103,11 @@ internal sealed class TableChanges
             }
         }
 
-        foreach (var entry in entries)
+        foreach (var entry in before is null && LargeBytes == 0 ? [] : entries)
         {
-            if (entry.Newest!.Value is { } value && RocksRows.IsLarge(value.Length))
+            if (RocksRows.IsLarge(entry.Newest.Length ?? 0))
             {
-                file.PutValue(KeySpace.Large, entry.Key, value.Span);
+                file.PutValue(KeySpace.Large, entry.Key, entry.Newest.Value);
             }
             else if (before?.MayHaveLarge(entry.Key) == true)
             {

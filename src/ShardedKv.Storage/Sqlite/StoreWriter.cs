@@ -60,7 +60,7 @@ internal sealed class StoreWriter : IDisposable
         begin.Run();
         var ranges = table.DeletedRangesAt(long.MaxValue);
         var hidden = KeyRanges.None.With(ranges);
-        for (var entry = table.Seek([]); entry is not null; entry = entry.Next(0))
+        for (var next = table.Seek([]); next is { } entry; next = entry.Next())
         {
             // What was written before its range was deleted is not written at all.
             if (hidden.Containing(entry.Key) is not null)
@@ -68,9 +68,9 @@ internal sealed class StoreWriter : IDisposable
                 continue;
             }
 
-            if (entry.Newest!.Value is { } value)
+            if (entry.Newest is { Length: not null } version)
             {
-                rows.Put(entry.Key, value.Span);
+                rows.Put(entry.Key, version.Value);
             }
             else
             {

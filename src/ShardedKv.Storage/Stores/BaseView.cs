@@ -63,6 +63,18 @@ internal abstract class BaseView(StoreEngine engine, LogPosition applied, KeyRan
     /// <returns>A copy of the value, or null.</returns>
     public abstract byte[]? Get(ReadOnlySpan<byte> key);
 
+    /// <summary>As <see cref="Get"/> for each of the keys.</summary>
+    public virtual void GetEach(List<byte[]> keys, RowFound found)
+    {
+        foreach (var key in keys)
+        {
+            if (Get(key) is { } row)
+            {
+                found(key, row);
+            }
+        }
+    }
+
     /// <summary>Adds copies of the next rows of [first, end), bounded in bytes too.</summary>
     /// <param name="excludesFirst">The range begins after <paramref name="first"/>.</param>
     /// <param name="valueBytesMax">A longer value may be cut.</param>

@@ -137,7 +137,7 @@ internal sealed class RocksBase : IStoreBase
         foreach (var (place, run) in runs.Index())
         {
             using var own = new TableFile(database, FlushFiles.In(Path, place), database.Options);
-            run.ForEach(entry => own.PutValue(KeySpace.Rows, entry.Key, entry.Newest!.Value!.Value.Span));
+            run.ForEach(entry => own.PutValue(KeySpace.Rows, entry.Key, entry.Newest.Value));
             own.Finish();
         }
 

@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using ShardedKv.Core.Store;
 using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
@@ -14,6 +15,9 @@ internal sealed class RocksView(RocksDatabase database, RocksState state, Action
 {
     private const int SampleRows = 4096;
 
+    // Fewer keys are looked up faster one by one.
+    private const int KeysTogetherMin = 3;
+
     private readonly RocksReader reader = new(database);
 
     public override ShardTotals Sizes => state.Sizes;
@@ -26,6 +30,25 @@ internal sealed class RocksView(RocksDatabase database, RocksState state, Action
         try
         {
             return reader.Get(key);
+        }
+        catch (StoreException failure) when (failure.Failure != StoreFailure.SnapshotExpired)
+        {
+            failed(failure);
+            throw;
+        }
+    }
+
+    public override void GetEach(List<byte[]> keys, RowFound found)
+    {
+        if (keys.Count < KeysTogetherMin)
+        {
+            base.GetEach(keys, found);
+            return;
+        }
+
+        try
+        {
+            reader.GetEach(CollectionsMarshal.AsSpan(keys), found);
         }
         catch (StoreException failure) when (failure.Failure != StoreFailure.SnapshotExpired)
         {

@@ -80,11 +80,11 @@ internal sealed class SnapshotMerge
         }
 
         var least = row < page.Count ? page[row].Key : null;
-        foreach (var entry in entries)
+        foreach (var next in entries)
         {
-            if (entry is not null && (least is null || entry.Key.AsSpan().SequenceCompareTo(least) < 0))
+            if (next is { } entry && (least is null || entry.Key.SequenceCompareTo(least) < 0))
             {
-                least = entry.Key;
+                least = entry.Key.ToArray();
             }
         }
 
@@ -97,41 +97,41 @@ internal sealed class SnapshotMerge
         MemtableVersion? newest = null;
         for (var i = 0; i < entries.Length; i++)
         {
-            if (entries[i] is { } entry && entry.Key.AsSpan().SequenceEqual(key))
+            if (entries[i] is { } entry && entry.Key.SequenceEqual(key))
             {
                 newest ??= entry.At(sequence);
-                entries[i] = Visible(i, entry.Next(0));
+                entries[i] = Visible(i, entry.Next());
             }
         }
 
         if (row == page.Count || !page[row].Key.AsSpan().SequenceEqual(key))
         {
-            return newest!.Value;
+            return newest!.Value.Read(valueBytesMax);
         }
 
         var stored = page[row++].Value;
-        return newest is null ? stored : newest.Value;
+        return newest is { } version ? version.Read(valueBytesMax) : stored;
     }
 
-    private MemtableEntry? Visible(int table, MemtableEntry? entry)
+    private MemtableEntry? Visible(int table, MemtableEntry? next)
     {
-        while (entry is not null)
+        while (next is { } entry && entry.Key.SequenceCompareTo(end.Span) < 0)
         {
             if (hidden[table].Containing(entry.Key) is { } range)
             {
-                entry = state.Tables[table].Seek(range.End);
+                next = state.Tables[table].Seek(range.End);
             }
             else if (entry.At(sequence) is null)
             {
-                entry = entry.Next(0);
+                next = entry.Next();
             }
             else
             {
-                break;
+                return entry;
             }
         }
 
-        return entry is null || entry.Key.AsSpan().SequenceCompareTo(end.Span) >= 0 ? null : entry;
+        return null;
     }
 
     // Hidden ranges are stepped over: their rows may be many, and are being removed.

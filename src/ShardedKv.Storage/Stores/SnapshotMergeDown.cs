@@ -60,11 +60,11 @@ internal sealed class SnapshotMergeDown
         }
 
         var greatest = row < page.Count ? page[row].Key : null;
-        foreach (var entry in entries)
+        foreach (var next in entries)
         {
-            if (entry is not null && (greatest is null || entry.Key.AsSpan().SequenceCompareTo(greatest) > 0))
+            if (next is { } entry && (greatest is null || entry.Key.SequenceCompareTo(greatest) > 0))
             {
-                greatest = entry.Key;
+                greatest = entry.Key.ToArray();
             }
         }
 
@@ -77,7 +77,7 @@ internal sealed class SnapshotMergeDown
         MemtableVersion? newest = null;
         for (var i = 0; i < entries.Length; i++)
         {
-            if (entries[i] is { } entry && entry.Key.AsSpan().SequenceEqual(key))
+            if (entries[i] is { } entry && entry.Key.SequenceEqual(key))
             {
                 newest ??= entry.At(sequence);
                 entries[i] = VisibleBelow(i, key);
@@ -86,25 +86,25 @@ internal sealed class SnapshotMergeDown
 
         if (row == page.Count || !page[row].Key.AsSpan().SequenceEqual(key))
         {
-            return newest!.Value;
+            return newest!.Value.Read(valueBytesMax);
         }
 
         var stored = page[row++].Value;
-        return newest is null ? stored : newest.Value;
+        return newest is { } version ? version.Read(valueBytesMax) : stored;
     }
 
     private MemtableEntry? VisibleBelow(int table, ReadOnlySpan<byte> end)
     {
-        var entry = state.Tables[table].SeekBelow(end);
-        while (entry is not null && entry.Key.AsSpan().SequenceCompareTo(first.Span) >= 0)
+        var next = state.Tables[table].SeekBelow(end);
+        while (next is { } entry && entry.Key.SequenceCompareTo(first.Span) >= 0)
         {
             if (hidden[table].Containing(entry.Key) is { } range)
             {
-                entry = state.Tables[table].SeekBelow(range.First);
+                next = state.Tables[table].SeekBelow(range.First);
             }
             else if (entry.At(sequence) is null)
             {
-                entry = state.Tables[table].SeekBelow(entry.Key);
+                next = state.Tables[table].SeekBelow(entry.Key);
             }
             else
             {

@@ -6,7 +6,7 @@ namespace ShardedKv.Storage.Stores;
 
 /// <summary>The memtables up to one batch, over one view of the file.</summary>
 /// <param name="isLong">As the state's view was entered.</param>
-internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool isLong) : IStoreSnapshot
+internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool isLong) : IStoreSnapshot, IReadsManyKeys
 {
     private readonly long sequence = applied.Index.Value;
     private int disposed;
@@ -16,19 +16,32 @@ internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
         ObjectDisposedException.ThrowIf(disposed != 0, this);
-        var hash = KeyHash.Of(key);
-        foreach (var table in state.Tables)
+        if (FindInMemory(key) is { } version)
         {
-            if (table.Find(key, hash, sequence) is { } version)
-            {
-                value = version.Value.GetValueOrDefault();
-                return version.Value.HasValue;
-            }
+            var read = version.Read();
+            value = read.GetValueOrDefault();
+            return read.HasValue;
         }
 
-        var stored = state.View.Deleted.Containing(key) is null ? state.View.Get(key) : null;
+        var stored = state.View.Get(key);
         value = stored;
         return stored is not null;
+    }
+
+    public void Read(List<byte[]> keys, RowFound found)
+    {
+        ObjectDisposedException.ThrowIf(disposed != 0, this);
+        keys.RemoveAll(key =>
+        {
+            var version = FindInMemory(key);
+            if (version?.Read() is { } row)
+            {
+                found(key, row);
+            }
+
+            return version is not null;
+        });
+        state.View.GetEach(keys, found);
     }
 
     public IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Scan(
@@ -96,5 +109,20 @@ internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool 
         {
             state.View.Leave(isLong);
         }
+    }
+
+    /// <returns>Null if only the disk can tell.</returns>
+    private MemtableVersion? FindInMemory(ReadOnlySpan<byte> key)
+    {
+        var hash = KeyHash.Of(key);
+        foreach (var table in state.Tables)
+        {
+            if (table.Find(key, hash, sequence) is { } version)
+            {
+                return version;
+            }
+        }
+
+        return state.View.Deleted.Containing(key) is null ? null : MemtableVersion.InDeletedRange;
     }
 }

@@ -1,4 +1,6 @@
+using System.Text;
 using ShardedKv.Core.Failures;
+using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Stores;
@@ -57,6 +59,21 @@ public sealed class RocksDamageTests : IDisposable
         Flip(Directory.GetFiles(StorePath, "*.sst").MaxBy(file => new FileInfo(file).Length)!, 2_000);
 
         var found = Assert.Throws<StoreException>(() => Scrub(store));
+
+        Assert.Equal(StoreFailure.Corrupt, found.Failure);
+        Assert.Same(found, store.Failure);
+    }
+
+    [Fact]
+    public async Task A_damaged_row_among_many_that_are_read_together_is_not_taken_for_absent()
+    {
+        await MakeAsync();
+        Flip(Directory.GetFiles(StorePath, "*.sst").MaxBy(file => new FileInfo(file).Length)!, 6_000);
+        using var store = ReplicaStore.Open(StorePath, Options);
+        using var snapshot = store.Snapshot();
+        List<byte[]> keys = [.. Enumerable.Range(0, 200).Select(key => Encoding.UTF8.GetBytes($"key{key:d3}"))];
+
+        var found = Assert.Throws<StoreException>(() => IReadsManyKeys.Read(snapshot, keys, (_, _) => { }));
 
         Assert.Equal(StoreFailure.Corrupt, found.Failure);
         Assert.Same(found, store.Failure);

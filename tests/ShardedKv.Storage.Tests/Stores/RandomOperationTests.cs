@@ -121,6 +121,13 @@ public abstract class RandomOperationTests(bool isRocksDb) : EngineTests(isRocks
                 Assert.Equal(value is null ? null : Encoding.UTF8.GetString(value), StoreModel.Get(snapshot, key));
             }
 
+            byte[][] keys = [.. Enumerable.Range(0, random.Next(300)).Select(_ => RandomKey()).Distinct().Select(Encoding.UTF8.GetBytes)];
+            var found = new SortedDictionary<byte[], byte[]>(StoreKeyComparer.Instance);
+            IReadsManyKeys.Read(snapshot, [.. keys], (key, row) => found.Add(key, row.ToArray()));
+            Assert.Equal(
+                StoreModel.Text(keys.Where(expected.ContainsKey).Order(StoreKeyComparer.Instance).Select(key => (key, expected[key]))),
+                StoreModel.Text(found.Select(row => (row.Key, row.Value))));
+
             if (random.Next(3) == 0)
             {
                 Assert.Equal(StoreModel.Text(expected), StoreModel.Text(snapshot));

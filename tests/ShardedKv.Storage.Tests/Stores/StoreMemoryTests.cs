@@ -27,13 +27,13 @@ public abstract class StoreMemoryTests(bool isRocksDb) : EngineTests(isRocksDb),
         large.DurableAdvanced += _ => flushed.TrySetResult();
 
         Write(large, 1, 15_000);
-        Assert.Equal(15_200, memory.MemtableBytes);
+        Assert.InRange(memory.MemtableBytes, 15_050, 15_200);
         Write(small, 1, 8_000);
         await flushed.Task.WaitAsync(Patience);
 
         Assert.Equal(1, large.Durable.Index.Value);
         Assert.Equal(0, small.Durable.Index.Value);
-        Assert.Equal(8_200, memory.MemtableBytes);
+        Assert.InRange(memory.MemtableBytes, 8_050, 8_200);
     }
 
     [Theory]

@@ -41,7 +41,9 @@ internal static class BatchCodec
         operations = [];
         try
         {
-            foreach (var item in Items(bytes))
+            var items = Items(bytes);
+            operations.Capacity = items.Count;
+            foreach (var item in items)
             {
                 operations.Add(RequestView.Of(item));
             }
