@@ -83,6 +83,12 @@ public sealed class HandOffDriver
         if (copies.TryGetValue(key, out var copy) && copy.TryKeepAhead(answer))
         {
             copy.Attempt.Heard(answer);
+            var before = copy.Progress.Bytes;
+            if (copy.StageSecond() is { } second)
+            {
+                effects.Enqueue(new ProposeHandOff(second));
+                AfterPiece(copy, second, before);
+            }
         }
         else if (copy is { Attempt.IsUnderWay: true })
         {
@@ -117,7 +123,12 @@ public sealed class HandOffDriver
     public void Replied(HandOffCommand command, HandOffReply? reply, MonotonicTime now)
     {
         var key = (command.Number, command.Shard);
-        if (copies.TryGetValue(key, out var copy) && copy.Attempt.IsUnderWay)
+        if (copies.TryGetValue(key, out var copy) && reply is not HandOffDone && copy.TryForgetSecond(command))
+        {
+            return;
+        }
+
+        if (copy is { Attempt.IsUnderWay: true })
         {
             if (copy.Replied(command, reply, now) is { } instead)
             {

@@ -7,7 +7,7 @@ namespace ShardedKv.Core.HandOff;
 public sealed record HandOffOptions
 {
     /// <summary>Shards fetched at a time that are the group's already, and as many of those that are announced while there are none. Each has one
-    /// question and one entry under way at most, so it bounds memory, too.</summary>
+    /// question and two entries under way at most, so it bounds memory, too.</summary>
     public int CopiesMax { get; init; } = 4;
 
     /// <summary>Groups told at a time that they may delete a shard.</summary>

@@ -22,7 +22,10 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
     private int retries;
 
     // The rows behind those that are being logged: asked for already, and their answer if it has come.
-    private (PullRows Question, PulledRows? Answer)? ahead;
+    private (CopyCursor At, PullRows Question, PulledRows? Answer)? ahead;
+
+    // A second piece that is being logged, behind that of the attempt.
+    private Stage? second;
 
     public ShardId Shard => shard;
 
@@ -49,9 +52,9 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
 
     public CopyProgress Progress => new(shard, number, from, IsAnnounced, rows, bytes, lag, IsClose);
 
-    /// <summary>Large pieces, each fetched while the one before it is logged. Clients would wait behind them, and on a
-    /// slow network one may take longer than an attempt, so a copy that keeps having to try again stays with small
-    /// ones.</summary>
+    /// <summary>Large pieces, each fetched and proposed while the one before it is logged. Clients would wait behind
+    /// them, and on a slow network one may take longer than an attempt, so a copy that keeps having to try again stays
+    /// with small ones.</summary>
     private bool IsBulk => MayUseBulk && !IsSourceInUse && !Attempt.IsRetry && retries < BulkRetriesMax;
 
     private bool IsClose => lag <= options.CloseEntriesMax;
@@ -106,10 +109,17 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
         }
 
         askedAt = now;
+        var isProposed = !Attempt.IsRetry && second is { Expected: var expected } && Equals(expected, cursor);
+        second = null;
+        if (isProposed)
+        {
+            Attempt.Begin(now);
+            return StageSecond() is { } piece ? new ProposeHandOff(piece) : null;
+        }
+
         var early = ahead;
         ahead = null;
-        if (early is { Question: var question } && !Attempt.IsRetry && cursor is { Phase: CopyPhase.Rows }
-            && question.Since == cursor.Since && question.After.Span.SequenceEqual(cursor.After.Span))
+        if (early is not null && !Attempt.IsRetry && early.Value.At.Equals(cursor))
         {
             Attempt.Begin(now);
             return early.Value.Answer is { } answer && Answered(answer, now) is { } stage ? new ProposeHandOff(stage) : null;
@@ -133,7 +143,8 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
             return null;
         }
 
-        ahead = (new PullRows(shard, number, next.Since, next.After.ToArray()) { IsBulk = true }, null);
+        var at = next with { After = next.After.ToArray() };
+        ahead = (at, new PullRows(shard, number, at.Since, at.After) { IsBulk = true }, null);
         return new AskGroup(from, Attempt.Group.Turn, ahead.Value.Question);
     }
 
@@ -146,7 +157,34 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
             return false;
         }
 
-        ahead = (question, pulled);
+        ahead = ahead.Value with { Answer = pulled };
+        return true;
+    }
+
+    /// <summary>Makes a piece of the rows that were fetched ahead, to be proposed behind the one that is under way. The
+    /// disks then write one piece while the processors apply another.</summary>
+    /// <returns>Null: not now.</returns>
+    public Stage? StageSecond()
+    {
+        if (second is not null || !IsBulk || !Attempt.IsUnderWay
+            || ahead is not (var at, _, { IsEnd: false, Rows.IsEmpty: false } pulled))
+        {
+            return null;
+        }
+
+        ahead = null;
+        return second = StageRows(pulled, at);
+    }
+
+    /// <returns>True if the command was the second piece. Its failure does not end the attempt of the first.</returns>
+    public bool TryForgetSecond(HandOffCommand failed)
+    {
+        if (!ReferenceEquals(failed, second))
+        {
+            return false;
+        }
+
+        (second, ahead) = (null, null);
         return true;
     }
 
@@ -156,14 +194,7 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
         switch (answer)
         {
             case PulledRows pulled when Asked(pulled):
-                Count(pulled.Rows);
-                IsSourceInUse = sourceAt != LogIndex.Zero && pulled.At > sourceAt;
-                sourceAt = pulled.At;
-                var since = cursor?.Since ?? pulled.At;
-                return Stage(
-                    With(pulled.Rows, pulled.IsEnd ? CopyCursor.ChangesFrom(since) : new CopyCursor(CopyPhase.Rows, since, LogIndex.Zero, pulled.Rows[^1].Key)),
-                    pulled.Rows,
-                    sessionsFrom: null);
+                return StageRows(pulled, cursor);
             case PulledChanges pulled when Asked(pulled):
                 Count(pulled.Rows);
                 return Take(pulled, now);
@@ -195,9 +226,22 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
         return null;
     }
 
+    /// <param name="at">Where the copy is, or will be, before these rows.</param>
+    private Stage StageRows(PulledRows pulled, CopyCursor? at)
+    {
+        Count(pulled.Rows);
+        IsSourceInUse = sourceAt != LogIndex.Zero && pulled.At > sourceAt;
+        sourceAt = pulled.At;
+        var since = at?.Since ?? pulled.At;
+        var next = pulled.IsEnd
+            ? CopyCursor.ChangesFrom(since)
+            : new CopyCursor(CopyPhase.Rows, since, LogIndex.Zero, pulled.Rows[^1].Key);
+        return new Stage(shard, number, at, With(pulled.Rows, at, next), pulled.Rows, SessionsFrom: null);
+    }
+
     private HandOffCommand? Take(PulledChanges pulled, MonotonicTime now)
     {
-        var next = With(pulled.Rows, pulled.IsEnd
+        var next = With(pulled.Rows, cursor, pulled.IsEnd
             ? CopyCursor.ChangesFrom(pulled.Until)
             : new CopyCursor(CopyPhase.Changes, pulled.Since, pulled.Until, pulled.Rows[^1].Key));
         lag = pulled.At.Value - (pulled.IsEnd ? pulled.Until : pulled.Since).Value;
@@ -208,7 +252,7 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
 
         if (!next.Equals(cursor))
         {
-            return Stage(next, pulled.Rows, pulled.SessionsFrom);
+            return new Stage(shard, number, cursor, next, pulled.Rows, pulled.SessionsFrom);
         }
 
         if (whole is not null)
@@ -226,12 +270,9 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
         return null;
     }
 
-    private Stage Stage(CopyCursor next, ImmutableArray<StagedRow> staged, ReadOnlyMemory<byte>? sessionsFrom) =>
-        new(shard, number, cursor, next, staged, sessionsFrom);
-
     /// <summary>With the last change for watchers that is copied once these rows are.</summary>
-    private CopyCursor With(ImmutableArray<StagedRow> copied, CopyCursor next) =>
-        next with { Changed = (copied.IsEmpty ? null : StoreKeys.ChangesOf(copied[^1].Key.Span)) ?? cursor?.Changed ?? default };
+    private static CopyCursor With(ImmutableArray<StagedRow> copied, CopyCursor? before, CopyCursor next) =>
+        next with { Changed = (copied.IsEmpty ? null : StoreKeys.ChangesOf(copied[^1].Key.Span)) ?? before?.Changed ?? default };
 
     /// <summary>An answer to an earlier question says so.</summary>
     private bool Asked(PulledRows pulled) =>

@@ -57,6 +57,64 @@ public sealed class BulkPieceTests
         Assert.Equal((Rows / 2, (Rows / 2) + 4), (pieces.Count, questions));
     }
 
+    [Fact]
+    public void The_next_piece_is_proposed_before_the_one_ahead_of_it_is_applied_but_never_a_third()
+    {
+        Assert.Equal(2, MoveWithSlowLog(loses: null));
+        Assert.Equal((6, 6), (pieces.Count, questions));
+    }
+
+    [Theory]
+    [InlineData(2), InlineData(3), InlineData(4), InlineData(5)]
+    public void A_piece_that_does_not_reach_the_log_is_fetched_again_without_a_wait_for_the_timeout(int piece)
+    {
+        Assert.Equal(2, MoveWithSlowLog(loses: piece));
+        Assert.InRange(questions, 7, 9);
+    }
+
+    /// <summary>The source answers at once, and the log takes its commands one at a time when nothing else is to do.
+    /// </summary>
+    /// <param name="loses">The number of a proposal that fails.</param>
+    /// <returns>The most commands that were under way at once.</returns>
+    private int MoveWithSlowLog(int? loses)
+    {
+        var driver = new HandOffDriver(new HandOffOptions()) { KnowsBulkPieces = true };
+        var (now, log, proposals, most) = (new MonotonicTime(0), new Queue<HandOffCommand>(), 0, 0);
+        driver.Follow(target.Machine.HandOffs, null, now);
+        while (target.Shards() != "s0 c2 Serving")
+        {
+            Assert.True(now.Milliseconds < 500, "the move waits for a timeout");
+            if (!driver.TryNextEffect(out var effect))
+            {
+                if (log.TryDequeue(out var logged))
+                {
+                    var isDone = target.Apply(logged) == "done";
+                    pieces.AddRange(isDone && logged is Stage { Rows.IsEmpty: false } piece ? [piece] : []);
+                    driver.Replied(logged, isDone ? new HandOffDone() : new HandOffRefused(HandOffRefusal.CursorMoved), now);
+                    driver.Follow(target.Machine.HandOffs, null, now);
+                }
+
+                driver.Tick(now = new MonotonicTime(now.Milliseconds + 5));
+            }
+            else if (effect is not ProposeHandOff { Command: var command })
+            {
+                CarryOut(driver, effect, now, losesBulk: false);
+            }
+            else if (++proposals == loses)
+            {
+                driver.Replied(command, null, now);
+            }
+            else
+            {
+                log.Enqueue(command);
+                most = Math.Max(most, log.Count);
+            }
+        }
+
+        Assert.Equal(source.Hash(0, 1), target.Hash(0, 2));
+        return most;
+    }
+
     private static int LevelOf(Stage piece) => CommandLevel.Of(HandOffCommandCodec.Encode(piece));
 
     private void Move(HandOffDriver driver, bool comesEarly, bool losesBulk = false)
