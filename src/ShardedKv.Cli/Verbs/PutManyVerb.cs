@@ -8,6 +8,11 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary><c>skv put-many</c>: sets the keys of a file, whatever its size.</summary>
 internal sealed class PutManyVerb
 {
+    private static readonly KvAnswer SetEarlier = new(new ManyAnswered([]));
+
+    // Short sessions leave nearly the whole hour for continuing a run.
+    private readonly WriteNumbers _numbers = new(TimeProvider.System) { SessionTime = TimeSpan.FromSeconds(30) };
+
     private readonly Option<string?> _file = new("--file", "-f")
     {
         Description = "Read the rows from this file instead of standard input.",
@@ -42,13 +47,14 @@ internal sealed class PutManyVerb
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
-        var name = _write.Key(arguments) ?? Guid.NewGuid().ToString("n");
+        var given = ImportKey.Of(_write.Key(arguments));
         using var client = new KvClient(_connection.Read(arguments) with { Timeout = patience });
-        var set = 0L;
+        var (set, reached) = (0L, given.AtStart());
         try
         {
             var input = new RowsInput(arguments.GetValue(_file));
-            var answers = PutChunks.SendAsync(input.ReadAsync, PutAsync, cancellation);
+            var answers = PutChunks.SendAsync(
+                input.ReadAsync, (puts, chunk, ended) => PutAsync(client, given, puts, chunk, ended), cancellation);
             await foreach (var (puts, answer) in answers.ConfigureAwait(false))
             {
                 var code = await ReportAsync(puts, answer, patience).ConfigureAwait(false);
@@ -56,12 +62,16 @@ internal sealed class PutManyVerb
                 {
                     await ErrorOutput.LineAsync(
                         $"The first {set} keys were set, and some later ones may be. To continue within an hour "
-                        + $"without setting a key twice, run the same command with --idempotency-key {name}")
+                        + $"without setting a key twice, run the same command with --idempotency-key {reached}")
                         .ConfigureAwait(false);
                     return (int)code;
                 }
 
-                set += puts.Length;
+                (set, reached) = (set + puts.Length, reached.After(puts));
+                if (reached.Chunks == given.Chunks && reached != given)
+                {
+                    break;
+                }
             }
         }
         catch (UsageException fault) when (set > 0)
@@ -69,20 +79,38 @@ internal sealed class PutManyVerb
             throw new UsageException($"{fault.Message} The first {set} keys were set.", fault.Code);
         }
 
+        if (reached.Chunks <= given.Chunks && reached != given)
+        {
+            throw new UsageException(
+                "The rows are not those of the run that printed this --idempotency-key, so nothing was written. "
+                + "Give it the same rows, or leave out the option to set all of them.",
+                ExitCode.Refused);
+        }
+
         await Output.LineAsync(set.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);
         return (int)ExitCode.Ok;
+    }
 
-        async Task<KvAnswer?> PutAsync(Put[] puts, int chunk, CancellationToken ended)
+    /// <returns>Null if it was cancelled.</returns>
+    private async Task<KvAnswer?> PutAsync(KvClient client, ImportKey key, Put[] puts, int chunk, CancellationToken ended)
+    {
+        if (chunk <= key.Chunks)
         {
-            try
-            {
-                var with = new AskOptions { IdempotencyKey = $"{name}/{chunk}" };
-                return await client.AskAsync(new PutMany([.. puts]), with, ended).ConfigureAwait(false);
-            }
-            catch (WriteCanceledException)
-            {
-                return null;
-            }
+            return SetEarlier;
+        }
+
+        using var number = key.IsGenerated ? _numbers.Take() : null;
+        try
+        {
+            var request = new PutMany([.. puts]) { Number = number?.Number };
+            var with = new AskOptions { IdempotencyKey = $"{key.Name}/{chunk}" };
+            var answer = await client.AskAsync(request, with, ended).ConfigureAwait(false);
+            number?.IsAnswered = answer.Reply is ManyAnswered many && many.Replies.All(StoreVerb.IsDone);
+            return answer;
+        }
+        catch (WriteCanceledException)
+        {
+            return null;
         }
     }
 

@@ -21,11 +21,14 @@ internal sealed class WriteNumbers(TimeProvider time)
     /// later, because each new one takes a place in every shard for an hour.</summary>
     private readonly List<Session> _sessions = [];
 
+    /// <summary>A shorter time leaves more of the hour for retries, and takes more places in the shards.</summary>
+    public TimeSpan SessionTime { get; init; } = SessionTimeMax;
+
     public Taken Take()
     {
         lock (_lock)
         {
-            _sessions.RemoveAll(session => time.GetElapsedTime(session.Began) > SessionTimeMax);
+            _sessions.RemoveAll(session => time.GetElapsedTime(session.Began) > SessionTime);
             if (_sessions.Find(static session => session.Span < SpanMax) is not { } free)
             {
                 _sessions.Add(free = new Session(Guid.NewGuid(), time.GetTimestamp()));

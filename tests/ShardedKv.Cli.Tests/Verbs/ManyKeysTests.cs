@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using System.Text;
 using ShardedKv.Cli.Tests.Processes;
 using ShardedKv.Core.Requests;
@@ -48,6 +49,44 @@ public sealed class ManyKeysTests : IAsyncLifetime
 
         await File.WriteAllTextAsync(Path.Combine(_skv.Folder, "list"), "\uFEFF[\n{\"key\":\"a\",\"value\":\"1\"},\r\n{\"key\":\"b\",\"value\":\"2\"}]\n");
         Assert.Equal((0, "2\n", ""), await _skv.RunAsync("put-many", "-f", "list"));
+    }
+
+    [Fact]
+    public async Task The_key_that_a_failed_run_prints_continues_it_and_fits_no_other_rows()
+    {
+        var (asked, refuses) = (new ConcurrentQueue<PutMany>(), true);
+        _store.Instead = request =>
+        {
+            var chunk = (PutMany)request;
+            asked.Enqueue(chunk);
+            return new ManyAnswered([.. chunk.Puts.Select(put => refuses && put.Key.Span.SequenceEqual("k10500"u8)
+                ? new Rejected(RejectReason.ValueBounds, "the value is too long")
+                : (KvReply)new Done(new Revision(1)))]);
+        };
+        string[] rows = [.. Enumerable.Range(0, 13_000).Select(row => $"{{\"key\":\"k{row}\",\"value\":\"v\"}}")];
+        await File.WriteAllLinesAsync(Path.Combine(_skv.Folder, "rows"), rows);
+        await File.WriteAllLinesAsync(Path.Combine(_skv.Folder, "other"), rows[1..]);
+        await File.WriteAllLinesAsync(Path.Combine(_skv.Folder, "fewer"), rows[..4_000]);
+
+        var failed = await _skv.RunAsync("put-many", "-f", "rows");
+        var (key, first) = (failed.Error.Split(' ')[^1].Trim(), asked.Single(chunk => chunk.Number!.Value == 6));
+
+        // The shards may forget the answers to the chunks that were set, but not the one that failed.
+        Assert.Contains("The first 10000 keys were set", failed.Error, StringComparison.Ordinal);
+        Assert.InRange(asked.Max(chunk => chunk.Number!.Done), 2, 5);
+
+        refuses = false;
+        foreach (var file in (string[])["other", "fewer"])
+        {
+            var refused = await _skv.RunAsync("put-many", "-f", file, "--idempotency-key", key);
+            Assert.Equal((3, ""), (refused.Code, refused.Output));
+            Assert.Contains("nothing was written", refused.Error, StringComparison.Ordinal);
+        }
+
+        Assert.Equal((0, "13000\n", ""), await _skv.RunAsync("put-many", "-f", "rows", "--idempotency-key", key));
+        var again = asked.Where(chunk => chunk.Number!.Client != first.Number!.Client && chunk.Id == first.Id);
+        Assert.Equal(first.Puts[0].Key, Assert.Single(again).Puts[0].Key);
+        Assert.Single(asked, chunk => chunk.Puts[0].Key.Span.SequenceEqual("k8000"u8));
     }
 
     [Fact]
