@@ -35,6 +35,13 @@ switch (args)
             return 0;
         }
 
+    case ["bulk", .. var rest] when GrowthOptions.Read(rest) is { } options:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await BulkMeasurement.RunAsync(options, folder.Path, Console.Out);
+            return 0;
+        }
+
     case ["doors"]:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);

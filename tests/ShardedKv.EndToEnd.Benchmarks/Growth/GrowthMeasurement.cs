@@ -8,7 +8,8 @@ namespace ShardedKv.EndToEnd.Benchmarks.Growth;
 /// ratios do not depend on how the machine changes over the time of the loading.</summary>
 internal static class GrowthMeasurement
 {
-    private const string Ours = "RocksDB";
+    public const string Ours = "RocksDB";
+
     private const long MemoryBytesMin = 400L << 20;
 
     private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(6);
@@ -54,7 +55,7 @@ internal static class GrowthMeasurement
         }
     }
 
-    private static IEnumerable<LoadedStore> StoresOf(GrowthOptions options, string folder)
+    public static IEnumerable<LoadedStore> StoresOf(GrowthOptions options, string folder)
     {
         foreach (var keys in options.Keys)
         {

@@ -15,6 +15,10 @@ internal sealed record GrowthOptions(
         Loads one cluster for each number of keys, with RocksDB, with SQLite and with etcd, and then has 64 clients put
         and get at all of them in turn. It also times a restart after kill -9, and runs the largest store with a tenth
         of its data as memory. It needs Linux and etcd, and root for the memory limit.
+
+        bulk [the options of growth]
+
+        Times only the loading of the same clusters, and a backup and a restore of those with RocksDB.
         """;
 
     /// <returns>Null if the arguments are not these options.</returns>

@@ -26,6 +26,22 @@ internal sealed class SkvStore(string name, int keys, int nodes, string director
         }
     }
 
+    /// <summary>Runs a command of skv against the first node.</summary>
+    public async Task RunSkvAsync(params string[] arguments)
+    {
+        using var command = Process.Start(new ProcessStartInfo(program, [.. arguments, "--address", Addresses[0].Authority])
+        {
+            RedirectStandardOutput = true,
+            RedirectStandardError = true,
+        })!;
+        var said = await Task.WhenAll(command.StandardOutput.ReadToEndAsync(), command.StandardError.ReadToEndAsync());
+        await command.WaitForExitAsync();
+        if (command.ExitCode != 0)
+        {
+            throw new InvalidOperationException($"skv {arguments[0]} failed: {string.Concat(said)}");
+        }
+    }
+
     public override Task<BenchResult> RunAsync(BenchOperation operation, TimeSpan time) => new BenchRun(
         SettingsOf(operation, time),
         (address, value) => new HttpBenchConnection(address, new RandomValues(new SkvForm(address, value))),
