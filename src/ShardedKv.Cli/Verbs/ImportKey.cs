@@ -11,7 +11,7 @@ namespace ShardedKv.Cli.Verbs;
 /// chunk for an hour, in memory. A generated key instead says how far the run has come, and the shards keep only the
 /// answers to the last few chunks.</remarks>
 /// <param name="Name">The beginning of each chunk's own key.</param>
-/// <param name="Chunks">So many were set.</param>
+/// <param name="Chunks">How many chunks it stands behind.</param>
 /// <param name="Checksum">Of their rows.</param>
 internal sealed partial record ImportKey(string Name, bool IsGenerated, int Chunks = 0, uint Checksum = 0)
 {
@@ -40,6 +40,11 @@ internal sealed partial record ImportKey(string Name, bool IsGenerated, int Chun
 
         return this with { Chunks = Chunks + 1, Checksum = checksum };
     }
+
+    /// <summary>The idempotency key of the last chunk that it counts. That of a generated key depends on all rows so
+    /// far, so that a run can be continued with rows that the user has corrected, and the last row of a key still wins.
+    /// </summary>
+    public string OfLastChunk() => IsGenerated ? ToString() : string.Create(CultureInfo.InvariantCulture, $"{Name}/{Chunks}");
 
     public override string ToString() =>
         IsGenerated ? string.Create(CultureInfo.InvariantCulture, $"{Name}+{Chunks}+{Checksum:x8}") : Name;

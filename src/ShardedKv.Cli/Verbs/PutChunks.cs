@@ -19,20 +19,25 @@ internal static class PutChunks
     /// <summary>Yields each chunk with its answer, in the order of the rows. A chunk that repeats a key waits until the
     /// caller has accepted the earlier one's answer, so the last row of a key wins. A failure to read a row is thrown
     /// after the answers to the chunks before it.</summary>
-    /// <param name="send">Gets a chunk and its number, from 1. It is cancelled if the caller stops early.</param>
+    /// <remarks>Nothing is sent behind a chunk that the store may well refuse, because the user will then edit the rows
+    /// and continue.</remarks>
+    /// <param name="underWayMax">At most <see cref="UnderWayMax"/>.</param>
+    /// <param name="send">Gets the chunks in their order. It is cancelled if the caller stops early.</param>
     public static async IAsyncEnumerable<(Put[] Puts, T Answer)> SendAsync<T>(
         Func<CancellationToken, IAsyncEnumerable<Put>> read,
-        Func<Put[], int, CancellationToken, Task<T>> send,
+        int underWayMax,
+        Func<Put[], CancellationToken, Task<T>> send,
         [EnumeratorCancellation] CancellationToken cancellation)
     {
         using var ended = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         var chunks = CutAsync(read(ended.Token)).GetAsyncEnumerator(CancellationToken.None);
         var underWay = new Queue<(Put[] Puts, Task<T> Answer)>();
         var keys = new HashSet<Key>();
+        var (longestKey, longestValue, isDoubtful) = (0, 0, false);
         var next = ReadNextAsync();
         try
         {
-            for (var number = 1; ; number++)
+            while (true)
             {
                 while (underWay.TryPeek(out var oldest) && !await MaySendNextAsync(oldest.Answer).ConfigureAwait(false))
                 {
@@ -47,8 +52,18 @@ internal static class PutChunks
 
                 var puts = chunks.Current;
                 next = ReadNextAsync();
+                isDoubtful = false;
+                foreach (var put in puts)
+                {
+                    // The cluster's limits are not known here, but what it has taken before is within them.
+                    isDoubtful |= put.Key.Span.Length > longestKey || put.Value.Length > longestValue
+                        || ObjectHead.IsHead(put.Value.Span);
+                    longestKey = Math.Max(longestKey, put.Key.Span.Length);
+                    longestValue = Math.Max(longestValue, put.Value.Length);
+                }
+
                 keys.UnionWith(puts.Select(put => put.Key));
-                underWay.Enqueue((puts, send(puts, number, ended.Token)));
+                underWay.Enqueue((puts, send(puts, ended.Token)));
             }
         }
         finally
@@ -64,7 +79,7 @@ internal static class PutChunks
         async Task<bool> MaySendNextAsync(Task oldest)
         {
             await Task.WhenAny(oldest, next).ConfigureAwait(false);
-            return !oldest.IsCompleted && underWay.Count < UnderWayMax && next.IsCompletedSuccessfully
+            return !oldest.IsCompleted && !isDoubtful && underWay.Count < underWayMax && next.IsCompletedSuccessfully
                 && await next.ConfigureAwait(false) && !Array.Exists(chunks.Current, put => keys.Contains(put.Key));
         }
     }

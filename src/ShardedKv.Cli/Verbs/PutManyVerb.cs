@@ -8,7 +8,7 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary><c>skv put-many</c>: sets the keys of a file, whatever its size.</summary>
 internal sealed class PutManyVerb
 {
-    private static readonly KvAnswer SetEarlier = new(new ManyAnswered([]));
+    private static readonly Task<KvAnswer?> SetEarlier = Task.FromResult<KvAnswer?>(new(new ManyAnswered([])));
 
     // Short sessions leave nearly the whole hour for continuing a run.
     private readonly WriteNumbers _numbers = new(TimeProvider.System) { SessionTime = TimeSpan.FromSeconds(30) };
@@ -32,7 +32,7 @@ internal sealed class PutManyVerb
             "Set many keys from JSON rows and print how many were set. The input is a JSON list, "
             + "or one row per line as 'skv scan --json' prints them, such as {\"key\":\"owner\",\"value\":\"dave\"}. "
             + "Use key64 and value64 for base64url, and expiresAfterMs for a TTL. Rows are sent in chunks, "
-            + "a few at a time, and the last row of a key wins. "
+            + "and the last row of a key wins. "
             + "If a row fails, skv exits with that row's code and does not send the remaining chunks.")
         {
             verb._file,
@@ -49,12 +49,14 @@ internal sealed class PutManyVerb
         var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
         var given = ImportKey.Of(_write.Key(arguments));
         using var client = new KvClient(_connection.Read(arguments) with { Timeout = patience });
-        var (set, reached) = (0L, given.AtStart());
+        var (set, sent, reached) = (0L, given.AtStart(), given.AtStart());
         try
         {
             var input = new RowsInput(arguments.GetValue(_file));
-            var answers = PutChunks.SendAsync(
-                input.ReadAsync, (puts, chunk, ended) => PutAsync(client, given, puts, chunk, ended), cancellation);
+
+            // With the user's own key, a chunk that was sent ahead would be refused once its rows were edited.
+            var underWayMax = given.IsGenerated ? PutChunks.UnderWayMax : 1;
+            var answers = PutChunks.SendAsync(input.ReadAsync, underWayMax, SendAsync, cancellation);
             await foreach (var (puts, answer) in answers.ConfigureAwait(false))
             {
                 var code = await ReportAsync(puts, answer, patience).ConfigureAwait(false);
@@ -76,7 +78,10 @@ internal sealed class PutManyVerb
         }
         catch (UsageException fault) when (set > 0)
         {
-            throw new UsageException($"{fault.Message} The first {set} keys were set.", fault.Code);
+            throw new UsageException(
+                $"{fault.Message} The first {set} keys were set. To continue after them, "
+                + $"run the same command with --idempotency-key {reached}",
+                fault.Code);
         }
 
         if (reached.Chunks <= given.Chunks && reached != given)
@@ -89,21 +94,22 @@ internal sealed class PutManyVerb
 
         await Output.LineAsync(set.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);
         return (int)ExitCode.Ok;
+
+        Task<KvAnswer?> SendAsync(Put[] puts, CancellationToken ended)
+        {
+            sent = sent.After(puts);
+            return sent.Chunks > given.Chunks ? PutAsync(client, sent, puts, ended) : SetEarlier;
+        }
     }
 
     /// <returns>Null if it was cancelled.</returns>
-    private async Task<KvAnswer?> PutAsync(KvClient client, ImportKey key, Put[] puts, int chunk, CancellationToken ended)
+    private async Task<KvAnswer?> PutAsync(KvClient client, ImportKey key, Put[] puts, CancellationToken ended)
     {
-        if (chunk <= key.Chunks)
-        {
-            return SetEarlier;
-        }
-
         using var number = key.IsGenerated ? _numbers.Take() : null;
         try
         {
             var request = new PutMany([.. puts]) { Number = number?.Number };
-            var with = new AskOptions { IdempotencyKey = $"{key.Name}/{chunk}" };
+            var with = new AskOptions { IdempotencyKey = key.OfLastChunk() };
             var answer = await client.AskAsync(request, with, ended).ConfigureAwait(false);
             number?.IsAnswered = answer.Reply is ManyAnswered many && many.Replies.All(StoreVerb.IsDone);
             return answer;

@@ -87,6 +87,11 @@ public sealed class ManyKeysTests : IAsyncLifetime
         var again = asked.Where(chunk => chunk.Number!.Client != first.Number!.Client && chunk.Id == first.Id);
         Assert.Equal(first.Puts[0].Key, Assert.Single(again).Puts[0].Key);
         Assert.Single(asked, chunk => chunk.Puts[0].Key.Span.SequenceEqual("k8000"u8));
+
+        // A chunk whose rows were edited is another write.
+        await File.WriteAllLinesAsync(Path.Combine(_skv.Folder, "edited"), [.. rows[..10_500], .. rows[10_501..]]);
+        Assert.Equal((0, "12999\n", ""), await _skv.RunAsync("put-many", "-f", "edited", "--idempotency-key", key));
+        Assert.Equal(2, asked.Count(chunk => chunk.Id == first.Id));
     }
 
     [Fact]
