@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Net;
 using Akka.Actor;
 using Akka.Configuration;
@@ -14,6 +15,8 @@ public sealed class EmptyingTests : IDisposable
     // Writes stop below 128 MiB and resume above 160 MiB.
     private const string Reserve = "sharded-kv.disk.free-bytes-min = 128MiB";
     private const int DiskMebibytes = 210;
+    private const int BytesThatKeepDisksFull = (DiskMebibytes - 160) << 20;
+    private static readonly TimeSpan TimeToFreeSpace = TimeSpan.FromSeconds(5);
 
     private readonly TestFolder _folder = new();
     private readonly HttpClient _http = new();
@@ -99,17 +102,25 @@ public sealed class EmptyingTests : IDisposable
         }
     }
 
-    /// <summary>Writes until every group refuses.</summary>
+    /// <summary>Writes until every group refuses and keeps refusing. The first refusals may end by themselves: a value
+    /// is on disk twice until its node has dropped it from the Raft log.</summary>
     /// <returns>The keys that were written.</returns>
     private async Task<List<string>> FillAsync(TestNodes nodes, int valueBytes)
     {
         var (keys, next) = (new List<string>(), 0);
+        var refusing = Stopwatch.StartNew();
         await Eventually.HoldsAsync("writes are refused", async () =>
         {
             var some = Enumerable.Range(0, 2_000_000 / valueBytes).Select(_ => $"{valueBytes}-{next++}").ToList();
             var answers = await Task.WhenAll(some.Select(key => PutAsync(key, Incompressible(valueBytes))));
             keys.AddRange(some.Where((_, at) => answers[at] == HttpStatusCode.NoContent));
-            return answers.All(answer => answer == HttpStatusCode.InsufficientStorage);
+            if (answers.Any(answer => answer != HttpStatusCode.InsufficientStorage))
+            {
+                refusing.Restart();
+                return false;
+            }
+
+            return (long)keys.Count * valueBytes > BytesThatKeepDisksFull || refusing.Elapsed > TimeToFreeSpace;
         }, () => nodes[0].Output);
         return keys;
     }
