@@ -82,7 +82,7 @@ public sealed class CompactionTests
         Assert.Equal(ReplicaDisk.Rows(ReplicaDisk.StoreOf(cluster, 1)), ReplicaDisk.Rows(ReplicaDisk.StoreOf(cluster, 2)));
         Assert.All([0, 1, 2], node => Assert.False(
             Directory.Exists(Path.Combine(ReplicaDisk.DirectoryOf(cluster, node), "snapshots"))
-                && Directory.GetFiles(Path.Combine(ReplicaDisk.DirectoryOf(cluster, node), "snapshots")).Length > 0));
+                && Directory.GetFileSystemEntries(Path.Combine(ReplicaDisk.DirectoryOf(cluster, node), "snapshots")).Length > 0));
     }
 
     /// <returns>The number of writes.</returns>

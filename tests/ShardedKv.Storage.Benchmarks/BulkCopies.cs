@@ -7,19 +7,20 @@ using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage.Benchmarks;
 
-/// <summary>How fast a snapshot of a RocksDB store is written and installed, beside a copy of the store's files.
-/// </summary>
+/// <summary>How fast a snapshot of a RocksDB store is created and installed, as a checkpoint and as rows, beside a
+/// copy of the store's files.</summary>
 internal static class BulkCopies
 {
     private const long StoreBytes = 256L << 20;
     private const int Rounds = 3;
+    private const int ChunkBytes = 64 * 1024;
 
     private static readonly OrderedStoreOptions Options = new() { Engine = () => StoreEngine.RocksDb };
 
     public static void Run(string directory)
     {
         Console.WriteLine($"MiB/s for a store of {StoreBytes >> 20} MiB with random values; medians of {Rounds} rounds");
-        Console.WriteLine($"{"value bytes",-12}{"copy files",12}{"write snapshot",16}{"install it",12}");
+        Console.WriteLine($"{"value bytes",-12}{"copy files",12}{"checkpoint",12}{"install it",12}{"write rows",12}{"install them",14}");
         foreach (var valueBytes in (int[])[256, 16 * 1024])
         {
             var path = Path.Combine(directory, $"{valueBytes}.db");
@@ -27,7 +28,7 @@ internal static class BulkCopies
             using var store = ReplicaStore.Open(path, Options);
             var rounds = Enumerable.Range(0, Rounds + 1).Select(_ => Round(store, Path.Combine(directory, "copy"))).ToArray()[1..];
             double Median(int column) => rounds.Select(round => round[column]).Order().ElementAt(Rounds / 2);
-            Console.WriteLine($"{valueBytes,-12:n0}{Median(0),12:n0}{Median(1),16:n0}{Median(2),12:n0}");
+            Console.WriteLine($"{valueBytes,-12:n0}{Median(0),12:n0}{Median(1),12:n0}{Median(2),12:n0}{Median(3),12:n0}{Median(4),14:n0}");
         }
     }
 
@@ -49,13 +50,18 @@ internal static class BulkCopies
     {
         Directory.CreateDirectory(folder);
         SnapshotFile? snapshot = null;
+        CheckpointSnapshot? checkpoint = null;
         double[] rates =
         [
             Rate(() => CopyFiles(store.Path, folder)),
+            Rate(() => checkpoint = CheckpointSnapshot.Create(
+                store, new SnapshotId(1), new GroupId(1), Path.Combine(folder, "checkpoint"), ChunkBytes, CancellationToken.None)),
+            Rate(() => Install(checkpoint!, new CheckpointStaging(checkpoint!.Manifest, Path.Combine(folder, "files.db"), Options))),
             Rate(() => snapshot = Write(store, Path.Combine(folder, "snapshot"))),
-            Rate(() => Install(snapshot!, Path.Combine(folder, "store.db"))),
+            Rate(() => Install(snapshot!, new SnapshotStaging(snapshot!.Manifest, Path.Combine(folder, "rows.db"), Options))),
         ];
         snapshot!.Dispose();
+        checkpoint!.Dispose();
         Directory.Delete(folder, recursive: true);
         return rates;
     }
@@ -74,18 +80,20 @@ internal static class BulkCopies
     private static SnapshotFile Write(ReplicaStore store, string path)
     {
         using var held = store.LongSnapshot();
-        return SnapshotWriter.Write(held, new SnapshotId(1), new GroupId(1), path, 64 * 1024, CancellationToken.None);
+        return SnapshotWriter.Write(held, new SnapshotId(1), new GroupId(1), path, ChunkBytes, CancellationToken.None);
     }
 
-    private static void Install(SnapshotFile snapshot, string path)
+    private static void Install(ISnapshotChunks snapshot, ISnapshotStaging staging)
     {
-        using var staging = new SnapshotStaging(snapshot.Manifest, path, Options);
-        while (!staging.IsWhole)
+        using (staging)
         {
-            _ = staging.TryAdd(snapshot.Read(staging.Next));
-        }
+            for (var chunk = 0; chunk < snapshot.Manifest.Chunks; chunk++)
+            {
+                _ = staging.TryAdd(snapshot.Read(chunk));
+            }
 
-        staging.Finish();
+            staging.Finish();
+        }
     }
 
     private static double Rate(Action work)

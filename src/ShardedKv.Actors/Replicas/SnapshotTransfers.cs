@@ -108,6 +108,13 @@ internal sealed class SnapshotTransfers
                 EndFetch(null);
                 replica.SnapshotFailed(failed.Id);
                 break;
+            case StoreEvent.NotInstalled { NeedsRows: true } failed:
+                _log.Info(
+                    "Replica {0} of {1} has asked for a snapshot in another format, because {2}",
+                    _spec.Replica, _spec.Group, failed.Reason);
+                EndFetch(null);
+                replica.SnapshotFailed(failed.Id);
+                break;
             case StoreEvent.NotInstalled failed:
                 _log.Error(
                     "Replica {0} of {1} could not install {2}; its store is unchanged: {3}",

@@ -3,7 +3,9 @@ using Akka.Event;
 using ShardedKv.Core.Snapshots;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
+using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Snapshots;
+using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Actors.Snapshots;
 
@@ -20,7 +22,8 @@ internal sealed class SnapshotFetcher(
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly SnapshotFetch _fetch = new(settings.Fetch);
-    private SnapshotStaging? _staging;
+    private readonly bool _takesCheckpoint = store.Engine() == StoreEngine.RocksDb;
+    private ISnapshotStaging? _staging;
     private DiskRoom.Claimed? _claim;
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -77,7 +80,10 @@ internal sealed class SnapshotFetcher(
         switch (effect)
         {
             case FetchEffect.Ask ask:
-                link.Tell(new SendSnapshot(group, self, snapshot.Source, snapshot.Id, ask.Question));
+                var question = ask.Question is SnapshotStep.AskManifest && _takesCheckpoint
+                    ? new SnapshotStep.AskManifest { CheckpointFormat = RocksState.Format }
+                    : ask.Question;
+                link.Tell(new SendSnapshot(group, self, snapshot.Source, snapshot.Id, question));
                 return null;
             case FetchEffect.Begin begin:
                 return Begin(begin.Manifest);
@@ -114,8 +120,18 @@ internal sealed class SnapshotFetcher(
             return new FetchEffect.Fail($"the source replica sent a different snapshot, {manifest}");
         }
 
+        if (manifest.IsCheckpoint && !_takesCheckpoint)
+        {
+            // The source has seen that in the question, and its next snapshot has rows.
+            Context.Parent.Tell(new StoreEvent.NotInstalled(snapshot.Id, "this node does not use RocksDB") { NeedsRows = true });
+            Context.Stop(Self);
+            return null;
+        }
+
         _claim = room.Claim(stagedPath, manifest.Bytes, $"receive a copy of group {group}");
-        _staging = new SnapshotStaging(manifest, stagedPath, store);
+        _staging = manifest.IsCheckpoint
+            ? new CheckpointStaging(manifest, stagedPath, store)
+            : new SnapshotStaging(manifest, stagedPath, store);
         _log.Info(
             "Replica {0} of {1} is fetching {2}: {3} bytes in {4} chunks",
             self, group, snapshot, manifest.Bytes, manifest.Chunks);

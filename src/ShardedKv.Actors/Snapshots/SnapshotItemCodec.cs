@@ -19,8 +19,8 @@ internal static class SnapshotItemCodec
         };
         switch (sent.Step)
         {
-            case SnapshotStep.AskManifest:
-                item.AskManifest = new AskManifest();
+            case SnapshotStep.AskManifest ask:
+                item.AskManifest = new AskManifest { CheckpointFormat = (uint)ask.CheckpointFormat };
                 break;
             case SnapshotStep.AskChunks ask:
                 item.AskChunks = new AskChunks { First = (uint)ask.First, Count = (uint)ask.Count };
@@ -57,7 +57,8 @@ internal static class SnapshotItemCodec
     {
         SnapshotStep? step = item.StepCase switch
         {
-            SnapshotItem.StepOneofCase.AskManifest => SnapshotStep.AskManifest.Instance,
+            SnapshotItem.StepOneofCase.AskManifest =>
+                new SnapshotStep.AskManifest { CheckpointFormat = (int)item.AskManifest.CheckpointFormat },
             SnapshotItem.StepOneofCase.AskChunks => new SnapshotStep.AskChunks((int)item.AskChunks.First, (int)item.AskChunks.Count),
             SnapshotItem.StepOneofCase.Manifest => new SnapshotStep.Manifest(item.Manifest.Memory),
             SnapshotItem.StepOneofCase.Chunk => new SnapshotStep.Chunk((int)item.Chunk.Number, item.Chunk.Record.Memory),

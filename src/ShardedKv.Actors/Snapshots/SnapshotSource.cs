@@ -1,9 +1,11 @@
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Replicas;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Snapshots;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
+using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Snapshots;
 
 namespace ShardedKv.Actors.Snapshots;
@@ -21,13 +23,17 @@ internal sealed class SnapshotSource(
 {
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly CancellationTokenSource _stop = new();
-    private readonly Dictionary<SnapshotId, SnapshotFile> _made = [];
+    private readonly Dictionary<SnapshotId, ISnapshotChunks> _made = [];
     private readonly SnapshotServer<IActorRef> _questions = new();
     private readonly AskedSnapshot _asked = new();
     private readonly Queue<SnapshotId> _toMake = new();
     private Task? _making;
     private bool _serves;
     private bool _waitsForRoom;
+
+    // Every node can install rows. The meta group always sends them, because a new node learns from that group's store
+    // whether it may use RocksDB. Another group sends them once a replica has asked that cannot install a checkpoint.
+    private bool _sendsRows = group == MetaState.MetaGroup;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
@@ -84,16 +90,22 @@ internal sealed class SnapshotSource(
             return;
         }
 
-        var (self, stop) = (Self, _stop.Token);
+        var (self, asRows, stop) = (Self, _sendsRows, _stop.Token);
         _making = Task.Factory.StartNew(
-            () => self.Tell(Write(id, stop)), CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
+            () => self.Tell(Write(id, asRows, stop)),
+            CancellationToken.None, TaskCreationOptions.LongRunning, TaskScheduler.Default);
     }
 
-    private Written Write(SnapshotId id, CancellationToken stop)
+    private Written Write(SnapshotId id, bool asRows, CancellationToken stop)
     {
         try
         {
             using var held = hold();
+            if (!asRows && TryCheckpoint(held, id, stop) is { } checkpoint)
+            {
+                return new Written(id, checkpoint, null);
+            }
+
             using var claim = room.Claim(held.Generation.Store.Path, CopySize.OfStore(held), $"send a copy of group {group}");
             var file = SnapshotWriter.Write(held.Snapshot, id, group, pathOf(id), settings.ChunkBytes, claim, stop);
             return new Written(id, file, null);
@@ -106,6 +118,24 @@ internal sealed class SnapshotSource(
         {
             // Whatever it is, the life waits for an answer.
             return new Written(id, null, failure.Message);
+        }
+    }
+
+    /// <returns>Null if the rows are to be sent instead.</returns>
+    private CheckpointSnapshot? TryCheckpoint(HeldStore held, SnapshotId id, CancellationToken stop)
+    {
+        try
+        {
+            return CheckpointSnapshot.Suits(held.Generation.Store)
+                ? CheckpointSnapshot.Create(held.Generation.Store, id, group, pathOf(id), settings.ChunkBytes, stop)
+                : null;
+        }
+        catch (StoreException failure)
+        {
+            _log.Warning(
+                "Group {0}: {1} could not take a checkpoint of its store, and sends the rows instead: {2}",
+                group, self, failure.Message);
+            return null;
         }
     }
 
@@ -179,6 +209,7 @@ internal sealed class SnapshotSource(
             Timers.StartSingleTimer(nameof(AskedIsOver), AskedIsOver.Instance, AskedSnapshot.SilenceMax);
         }
 
+        _sendsRows |= asked.Sent.Step is SnapshotStep.AskManifest { CheckpointFormat: not RocksState.Format };
         _questions.Ask(asked.Link, asked.Sent.From, asked.Sent.Id, asked.Sent.Step);
         ServeSoon();
     }
@@ -194,9 +225,9 @@ internal sealed class SnapshotSource(
         ServeSoon();
     }
 
-    private SnapshotStep Answer(SnapshotFile file, int? chunk) => chunk is { } number ? Read(file, number) : new SnapshotStep.Manifest(file.Manifest.Encode());
+    private SnapshotStep Answer(ISnapshotChunks file, int? chunk) => chunk is { } number ? Read(file, number) : new SnapshotStep.Manifest(file.Manifest.Encode());
 
-    private SnapshotStep Read(SnapshotFile file, int chunk)
+    private SnapshotStep Read(ISnapshotChunks file, int chunk)
     {
         try
         {
@@ -223,7 +254,7 @@ internal sealed class SnapshotSource(
 
     internal sealed record Drop(SnapshotId Id);
 
-    private sealed record Written(SnapshotId Id, SnapshotFile? File, string? Reason, bool LacksRoom = false);
+    private sealed record Written(SnapshotId Id, ISnapshotChunks? File, string? Reason, bool LacksRoom = false);
 
     private sealed class PauseIsOver
     {

@@ -22,7 +22,11 @@ internal abstract record StoreEvent : IDeadLetterSuppression
     /// <param name="Path">Of the staged store.</param>
     internal sealed record Staged(SnapshotId Id, string Path) : StoreEvent;
 
-    internal sealed record NotInstalled(SnapshotId Id, string Reason, bool LacksRoom = false) : StoreEvent;
+    internal sealed record NotInstalled(SnapshotId Id, string Reason, bool LacksRoom = false) : StoreEvent
+    {
+        /// <summary>The snapshot was a RocksDB checkpoint, which this node cannot use.</summary>
+        public bool NeedsRows { get; init; }
+    }
 
     internal sealed record Swapped(SnapshotId Id) : StoreEvent;
 }

@@ -10,6 +10,9 @@ internal abstract record SnapshotStep
     internal sealed record AskManifest : SnapshotStep
     {
         public static readonly AskManifest Instance = new();
+
+        /// <summary>The format of the RocksDB stores whose files the receiver can install; 0 if it needs rows.</summary>
+        public int CheckpointFormat { get; init; }
     }
 
     /// <summary>Chunks [<paramref name="First"/>, First + <paramref name="Count"/>).</summary>

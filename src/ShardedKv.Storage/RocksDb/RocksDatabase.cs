@@ -239,6 +239,21 @@ internal sealed unsafe class RocksDatabase : IDisposable
         return files;
     }
 
+    /// <summary>Creates a directory that holds the database as it is now. Its table and blob files are hard links.
+    /// </summary>
+    public void CreateCheckpoint(string directory)
+    {
+        using var call = Enter();
+        var error = nint.Zero;
+        var checkpoints = rocksdb_checkpoint_object_create(handle, ref error);
+        Check(error);
+        rocksdb_checkpoint_create(checkpoints, directory, logBytesForFlush: ulong.MaxValue, ref error);
+        rocksdb_checkpoint_object_destroy(checkpoints);
+        Check(error);
+        PrivateFiles.CloseToOthers(directory);
+        PrivateFiles.CloseContentsToOthers(directory);
+    }
+
     /// <summary>Ends the compactions, waits for the calls that are under way, and closes.</summary>
     public void Dispose()
     {

@@ -268,6 +268,17 @@ internal static unsafe partial class RocksNative
     [LibraryImport(Name)]
     public static partial void rocksdb_disable_manual_compaction(nint database);
 
+    // Checkpoints
+    [LibraryImport(Name)]
+    public static partial nint rocksdb_checkpoint_object_create(nint database, ref nint error);
+
+    [LibraryImport(Name, StringMarshalling = StringMarshalling.Utf8)]
+    public static partial void rocksdb_checkpoint_create(
+        nint checkpoints, string directory, ulong logBytesForFlush, ref nint error);
+
+    [LibraryImport(Name)]
+    public static partial void rocksdb_checkpoint_object_destroy(nint checkpoints);
+
     // The list of files
     [LibraryImport(Name)]
     public static partial nint rocksdb_livefiles(nint database);

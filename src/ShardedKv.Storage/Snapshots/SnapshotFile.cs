@@ -7,7 +7,7 @@ namespace ShardedKv.Storage.Snapshots;
 /// <remarks>It takes the store's size on disk once more. Rejected: a stream from the living store, whose moment would have to be held open over every lost
 /// connection while the WAL grows.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed class SnapshotFile : IDisposable
+public sealed class SnapshotFile : IDisposable, ISnapshotChunks
 {
     private readonly string path;
     private readonly SafeFileHandle handle;

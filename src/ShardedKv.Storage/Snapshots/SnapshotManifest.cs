@@ -9,7 +9,8 @@ namespace ShardedKv.Storage.Snapshots;
 /// <param name="Position">Of the last entry in it.</param>
 /// <param name="ChunkBytes">Of every chunk's body but the last one's, which is the rest.</param>
 /// <param name="Bytes">Of all bodies together.</param>
-/// <param name="Hash">SHA-256 of all bodies in order, in hexadecimal digits.</param>
+/// <param name="Hash">SHA-256 of all bodies in order, in hexadecimal digits. For a checkpoint it is of the files'
+/// headers, which hold their checksums.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SnapshotManifest(SnapshotId Id, GroupId Group, LogPosition Position, int ChunkBytes, long Bytes, string Hash)
 {
@@ -19,10 +20,14 @@ public sealed record SnapshotManifest(SnapshotId Id, GroupId Group, LogPosition 
     public const int ChunkBytesMin = 4 * 1024;
 
     // What the manifest says and how chunks and rows are laid out: one version for all three.
-    private const byte Format = 1;
+    private const byte RowsFormat = 1;
+    private const byte CheckpointFormat = 2;
 
     // format 1, id 8, group 4, index 8, term 8, chunk bytes 4, bytes 8, hash 32, CRC-32C of all before 4; little-endian.
     private const int EncodedBytes = 77;
+
+    /// <summary>The chunks hold the files of a RocksDB store, and not rows.</summary>
+    internal bool IsCheckpoint { get; init; }
 
     public int Chunks => (int)((Bytes + ChunkBytes - 1) / ChunkBytes);
 
@@ -33,7 +38,7 @@ public sealed record SnapshotManifest(SnapshotId Id, GroupId Group, LogPosition 
     public byte[] Encode()
     {
         var bytes = new byte[EncodedBytes];
-        bytes[0] = Format;
+        bytes[0] = IsCheckpoint ? CheckpointFormat : RowsFormat;
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(1), Id.Value);
         BinaryPrimitives.WriteInt32LittleEndian(bytes.AsSpan(9), Group.Value);
         BinaryPrimitives.WriteInt64LittleEndian(bytes.AsSpan(13), Position.Index.Value);
@@ -50,15 +55,15 @@ public sealed record SnapshotManifest(SnapshotId Id, GroupId Group, LogPosition 
     public static SnapshotManifest Decode(ReadOnlySpan<byte> bytes)
     {
         // A newer format may be longer, so its number is looked at first.
-        if (bytes.Length > 0 && bytes[0] > Format)
+        if (bytes.Length > 0 && bytes[0] > CheckpointFormat)
         {
             throw new StoreException(
                 StoreFailure.UnknownFormat, "",
-                $"The snapshot has format {bytes[0]}, but this version reads format {Format}");
+                $"The snapshot has format {bytes[0]}, but this version reads formats up to {CheckpointFormat}");
         }
 
         if (bytes.Length != EncodedBytes
-            || bytes[0] != Format
+            || bytes[0] < RowsFormat
             || BinaryPrimitives.ReadUInt32LittleEndian(bytes[73..]) != Crc32C.Of(bytes[..73]))
         {
             throw new StoreException(StoreFailure.Corrupt, "", "The manifest of a snapshot fails its checksum");
@@ -71,7 +76,10 @@ public sealed record SnapshotManifest(SnapshotId Id, GroupId Group, LogPosition 
                 new LogIndex(BinaryPrimitives.ReadInt64LittleEndian(bytes[13..])), new Term(BinaryPrimitives.ReadInt64LittleEndian(bytes[21..]))),
             BinaryPrimitives.ReadInt32LittleEndian(bytes[29..]),
             BinaryPrimitives.ReadInt64LittleEndian(bytes[33..]),
-            Convert.ToHexString(bytes.Slice(41, SHA256.HashSizeInBytes)));
+            Convert.ToHexString(bytes.Slice(41, SHA256.HashSizeInBytes)))
+        {
+            IsCheckpoint = bytes[0] == CheckpointFormat,
+        };
         return manifest.ChunkBytes is >= ChunkBytesMin and <= ChunkBytesMax && manifest.Bytes >= 0 && manifest.Bytes <= (long)int.MaxValue * manifest.ChunkBytes
             ? manifest
             : throw new StoreException(

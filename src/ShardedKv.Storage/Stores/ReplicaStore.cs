@@ -2,6 +2,7 @@ using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;
+using ShardedKv.Storage.RocksDb;
 
 namespace ShardedKv.Storage.Stores;
 
@@ -158,6 +159,15 @@ internal sealed class ReplicaStore : IOrderedStore
 
     /// <summary>Completes when all that is written now is durable; fails when the store fails.</summary>
     public Task FlushAsync() => queue.WhenFlushed(() => Durable);
+
+    /// <summary>Flushes a RocksDB store, and then does as <see cref="RocksBase.CreateCheckpoint"/>.</summary>
+    public RocksCheckpoint CreateCheckpoint(string directory, CancellationToken stop)
+    {
+        FlushAsync().WaitAsync(stop).GetAwaiter().GetResult();
+        return flusher.Base is RocksBase rocks
+            ? rocks.CreateCheckpoint(directory, stop)
+            : throw new StoreException(StoreFailure.Unexpected, Path, "A SQLite store has no checkpoints");
+    }
 
     /// <summary>Flushes, then closes. A failure to flush is in <see cref="Failure"/>. Snapshots that are still held can
     /// no longer read the disk.</summary>

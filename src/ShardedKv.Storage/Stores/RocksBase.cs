@@ -20,6 +20,7 @@ internal sealed class RocksBase : IStoreBase
 
     private readonly OrderedStoreOptions options;
     private readonly Action<StoreException> fail;
+    private readonly StoreMemory memory;
     private readonly RocksDatabase database;
     private readonly Reclaimer reclaimer;
     private RocksState state;
@@ -32,7 +33,7 @@ internal sealed class RocksBase : IStoreBase
     /// <param name="fail">Hears of every failed read.</param>
     public RocksBase(string path, OrderedStoreOptions options, StoreMemory memory, Action<StoreException> fail)
     {
-        (this.options, this.fail) = (options, fail);
+        (this.options, this.memory, this.fail) = (options, memory, fail);
         if (!Directory.Exists(path))
         {
             using var load = new RocksLoad(path, memory);
@@ -116,6 +117,24 @@ internal sealed class RocksBase : IStoreBase
     }
 
     public IEnumerable<long> CheckFiles() => DataFileCheck.Steps(database);
+
+    /// <summary>From any thread. A flush is in it wholly or not at all, together with its position.</summary>
+    /// <param name="directory">It must not exist yet. The caller deletes it, also after a failure.</param>
+    /// <exception cref="StoreException">RocksDB refused, or a file is damaged. Damage also stops the store.</exception>
+    /// <exception cref="IOException">A file cannot be read.</exception>
+    public RocksCheckpoint CreateCheckpoint(string directory, CancellationToken stop)
+    {
+        database.CreateCheckpoint(directory);
+        var checkpoint = RocksCheckpoint.Read(directory, memory);
+        if (checkpoint.FindDamage(stop) is { } name)
+        {
+            var damage = StoreException.Damaged(Path, $"{name} fails its checksum");
+            fail(damage);
+            throw damage;
+        }
+
+        return checkpoint;
+    }
 
     public void Close(bool hasFailed) => database.Dispose();
 

@@ -88,6 +88,9 @@ internal sealed class ShardWriter(int seed)
         }
     }
 
+    public static int CountRows(IStoreSnapshot snapshot, int shard) =>
+        snapshot.Scan(PrefixOf(shard), StoreKeys.EndOf(PrefixOf(shard))).Count();
+
     private static byte[] PrefixOf(int shard) =>
         StoreKeys.ValuePrefix(KeyspaceId.Default, new ShardId(shard), new ConfigNumber(1));
 

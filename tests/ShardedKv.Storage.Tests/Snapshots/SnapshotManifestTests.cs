@@ -43,7 +43,7 @@ public sealed class SnapshotManifestTests
     public void A_newer_format_is_named_and_not_taken_for_damage()
     {
         var bytes = Manifest.Encode();
-        bytes[0] = 2;
+        bytes[0] = 3;
 
         var refused = Assert.Throws<StoreException>(() => SnapshotManifest.Decode([.. bytes, 0]));
 
