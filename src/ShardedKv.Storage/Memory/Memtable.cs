@@ -71,9 +71,14 @@ internal sealed class Memtable
             Bytes += batch.DeletedRanges.Sum(range => RangeOverheadBytes + range.First.Length + range.End.Length);
         }
 
-        foreach (var (key, value) in batch)
+        // In key order, each search of the skip list goes on from where the one before it ended.
+        StoreWrite[] writes = [.. batch];
+        writes.AsSpan().Sort(static (one, other) => one.Key.AsSpan().SequenceCompareTo(other.Key));
+        Span<uint> predecessors = stackalloc uint[HeightMax];
+        predecessors.Fill(head.Address);
+        foreach (var (key, value) in writes)
         {
-            Set(key, value, sequence);
+            Set(key, value, sequence, predecessors);
         }
 
         foreach (var (shard, change) in CollectionsMarshal.AsSpan(batch.SizeChanges))
@@ -132,11 +137,28 @@ internal sealed class Memtable
     public MemtableEntry? SeekBelow(ReadOnlySpan<byte> end) =>
         Predecessor(end) is var entry && entry.Address != head.Address ? entry : null;
 
-    /// <param name="onLevels">Gets the address of the last entry before the key, for each of the lowest levels.</param>
-    private MemtableEntry Predecessor(ReadOnlySpan<byte> key, Span<uint> onLevels = default)
+    private MemtableEntry Predecessor(ReadOnlySpan<byte> key) => Descend(head, HeightMax - 1, key, default);
+
+    /// <summary>Moves the predecessors of a smaller key on to this one. Only the lowest levels change.</summary>
+    private void Advance(Span<uint> predecessors, ReadOnlySpan<byte> key)
     {
-        var entry = head;
-        for (var level = HeightMax - 1; level >= 0; level--)
+        var levels = 0;
+        while (levels < HeightMax && new MemtableEntry(arena, predecessors[levels]).Next(levels) is { } next
+            && next.Key.SequenceCompareTo(key) < 0)
+        {
+            levels++;
+        }
+
+        if (levels > 0)
+        {
+            Descend(new MemtableEntry(arena, predecessors[levels - 1]), levels - 1, key, predecessors);
+        }
+    }
+
+    /// <param name="onLevels">Gets the address of the last entry before the key, for each level that is searched.</param>
+    private static MemtableEntry Descend(MemtableEntry entry, int topLevel, ReadOnlySpan<byte> key, Span<uint> onLevels)
+    {
+        for (var level = topLevel; level >= 0; level--)
         {
             while (entry.Next(level) is { } next && next.Key.SequenceCompareTo(key) < 0)
             {
@@ -152,7 +174,9 @@ internal sealed class Memtable
         return entry;
     }
 
-    private void Set(byte[] key, ReadOnlyMemory<byte>? value, long sequence)
+    /// <param name="predecessors">For each level, the last entry that is not above the key which was inserted last.
+    /// </param>
+    private void Set(byte[] key, ReadOnlyMemory<byte>? value, long sequence, Span<uint> predecessors)
     {
         largeBytes += value is { Length: >= LargeValueBytesMin } large ? large.Length : 0;
         var hash = KeyHash.Of(key);
@@ -162,15 +186,16 @@ internal sealed class Memtable
             return;
         }
 
-        Span<uint> predecessors = stackalloc uint[HeightByChance()];
-        Predecessor(key, predecessors);
-        var added = MemtableEntry.Create(arena, key, predecessors.Length);
+        Advance(predecessors, key);
+        var height = HeightByChance();
+        var added = MemtableEntry.Create(arena, key, height);
         added.Push(sequence, value);
 
         // From the bottom up, each level published after the entry's own link: a reader that meets the entry can go on from it.
-        for (var level = 0; level < predecessors.Length; level++)
+        for (var level = 0; level < height; level++)
         {
             added.InsertAfter(new MemtableEntry(arena, predecessors[level]), level);
+            predecessors[level] = added.Address;
         }
 
         Index(((long)hash << 32) | added.Address);

@@ -95,9 +95,13 @@ internal static unsafe class RocksOptions
         rocksdb_options_set_info_log(options, logger);
         rocksdb_logger_destroy(logger);
 
-        var checksums = rocksdb_file_checksum_gen_crc32c_factory_create();
-        rocksdb_options_set_file_checksum_gen_factory(options, checksums);
-        rocksdb_file_checksum_gen_factory_destroy(checksums);
+        // The database computes the checksum of a flush's file when it ingests it, so the writer need not.
+        if (!isForFlushes)
+        {
+            var checksums = rocksdb_file_checksum_gen_crc32c_factory_create();
+            rocksdb_options_set_file_checksum_gen_factory(options, checksums);
+            rocksdb_file_checksum_gen_factory_destroy(checksums);
+        }
 
         if (cutsAtShards)
         {
