@@ -60,11 +60,17 @@ internal static class MovesMeasurement
         await Task.Delay(Before);
         var moving = Stopwatch.GetTimestamp();
         var moves = await ShardMoves.RunAsync(cluster, shard, options.Moves);
+
+        // The time before the moves alone would flatter them, because the nodes are still warming up then.
+        await Task.Delay(Before);
+        var after = Stopwatch.GetTimestamp();
+        await Task.Delay(Warmup);
+        (long, long)[] withoutMoves = [(quiet, moving), (after, Stopwatch.GetTimestamp())];
         await end.CancelAsync();
         await running;
 
         var (written, read, stayed) = (new Timeline(writers), new Timeline(readers), new Timeline(beside));
-        var (before, during) = (stayed.Rate([(quiet, moving)]), stayed.Rate(moves));
+        var (before, during) = (stayed.Rate(withoutMoves), stayed.Rate(moves));
         return string.Create(
             CultureInfo.InvariantCulture,
             $"{size,5} {Gaps(written, moves),11} {Gaps(read, moves),10} {writers.Concat(readers).Concat(beside).Sum(client => client.Errors),7} "

@@ -15,7 +15,7 @@ internal sealed record MovesOptions(
         moves [--sizes 1,64,256] [--moves 30] [--nodes 3] [--value 4096] [--others 4] [--directory DIR] [--set KEY=VALUE]...
 
         Starts node processes, fills a shard with so many MiB, moves it to and fro between two groups under writes and reads, and says for
-        how long its clients got no answer. Beside it, the throughput of the shards that stay, before the moves and during them.
+        how long its clients got no answer. Beside it, the throughput of the shards that stay, during the moves and around them.
         With --others 0 there are no clients at all.
         """;
 
