@@ -1,6 +1,7 @@
 namespace ShardedKv.Core.Keys;
 
-/// <summary>Keys that the store uses itself, for the parts of large values. Nobody lists or watches them who does not ask for them by this prefix, which no key of a user has.</summary>
+/// <summary>Keys that the store uses itself, for the parts of large values and for <see cref="PersistenceKeys"/>. A
+/// listing shows them only if its range begins with this prefix, which no key of a user has.</summary>
 internal static class ReservedKeys
 {
     /// <summary>Of keys that are stored.</summary>

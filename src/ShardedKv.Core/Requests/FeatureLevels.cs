@@ -132,7 +132,11 @@ public static class FeatureLevels
     /// <summary>A shard that no client is using moves in larger pieces.</summary>
     internal const int BulkPieces = 39;
 
+    /// <summary>Watches can report the keys of Akka.Persistence. No entry needs it: an older replica would leave those
+    /// changes out.</summary>
+    internal const int PersistenceWatches = 40;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = BulkPieces;
+    public const int Known = PersistenceWatches;
 #pragma warning restore RS0016
 }

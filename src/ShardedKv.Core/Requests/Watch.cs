@@ -68,6 +68,9 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
 
     internal override RequestType Type => RequestTypes.Watch;
 
+    internal override int NeededLevel =>
+        PersistenceKeys.AreWatchedBy(Range) ? Groups.FeatureLevels.PersistenceWatches : 0;
+
     internal override KvRequest WithPrefix(KeyPrefix prefix) => this with { Range = prefix.Add(Range) };
 
     internal override IEnumerable<Touch> OwnFootprint => [Touch.OfRange(Range, Access.Read)];

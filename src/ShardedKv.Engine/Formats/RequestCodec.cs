@@ -24,7 +24,8 @@ public static class RequestCodec
         Scan scan => ScanCodec.AddTo(EncodeFields(scan), scan, null, 0),
         ScanShard part => ScanCodec.AddTo(EncodeFields(part), part.Scan, part.Shard, part.BytesMax),
         Watch watch => WatchCodec.AddTo(EncodeFields(watch), watch.Range, null, watch.From),
-        PollChanges poll => WatchCodec.AddTo(EncodeFields(poll), poll.Range, poll.Shard, poll.From),
+        PollChanges poll =>
+            WatchCodec.AddTo(EncodeFields(poll), poll.Range, poll.Shard, poll.From, poll.WantsPersistence),
         ProbeShard probe => WatchCodec.AddTo(EncodeFields(probe), probe.Range, probe.Shard, null),
         _ => EncodeFields(request),
     };

@@ -15,6 +15,7 @@ internal static class RequestRules
         RequestPlans.Refusal(request)
         ?? LockRequestRules.Refusal(request)
         ?? ObjectRules.Refusal(request)
+        ?? PersistenceRules.Refusal(request)
         ?? (limits is null ? null : Bounds(request, limits));
 
     /// <summary>Once the cluster is known.</summary>

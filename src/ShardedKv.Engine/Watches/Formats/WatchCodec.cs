@@ -31,14 +31,20 @@ internal static class WatchCodec
 
     /// <param name="request">The encoded fields that all requests have.</param>
     /// <param name="shard">Null for a client's watch of all shards.</param>
-    public static byte[] AddTo(ReadOnlySpan<byte> request, KeyRange range, RoutingRange? shard, SessionToken? from)
+    public static byte[] AddTo(
+        ReadOnlySpan<byte> request,
+        KeyRange range,
+        RoutingRange? shard,
+        SessionToken? from,
+        bool wantsPersistence = false)
     {
         var token = from?.Encode() ?? [];
         var size = WireWriter.SizeOfBytes(Bytes(range.From).Length)
             + WireWriter.SizeOfBytes(Bytes(range.To).Length)
             + WireWriter.SizeOfBytes(token.Length)
             + WireWriter.SizeOfNumber(shard?.First ?? 0)
-            + WireWriter.SizeOfNumber(shard?.End ?? 0);
+            + WireWriter.SizeOfNumber(shard?.End ?? 0)
+            + WireWriter.SizeOfNumber(wantsPersistence ? 1 : 0);
         var bytes = new byte[request.Length + WireWriter.SizeOfMessage(size)];
         var writer = new WireWriter(bytes);
         writer.Raw(request);
@@ -48,6 +54,7 @@ internal static class WatchCodec
         writer.Bytes(3, token);
         writer.Number(4, shard?.First ?? 0);
         writer.Number(5, shard?.End ?? 0);
+        writer.Number(6, wantsPersistence ? 1 : 0);
         return bytes;
     }
 
@@ -57,6 +64,7 @@ internal static class WatchCodec
     {
         ReadOnlyMemory<byte> first = default, last = default, from = default;
         long start = 0, end = 0;
+        var wantsPersistence = false;
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
         {
@@ -77,6 +85,9 @@ internal static class WatchCodec
                 case 5:
                     end = reader.ReadNumber(type);
                     break;
+                case 6:
+                    wantsPersistence = reader.ReadNumber(type) != 0;
+                    break;
                 default:
                     reader.Skip(type);
                     break;
@@ -92,6 +103,6 @@ internal static class WatchCodec
         var token = from.IsEmpty ? null : SessionToken.Decode(from);
         return end == 0 ? new Watch(range) { From = token }
             : token is null ? new ProbeShard(range, new RoutingRange(start, end))
-            : new PollChanges(range, new RoutingRange(start, end), token);
+            : new PollChanges(range, new RoutingRange(start, end), token) { WantsPersistence = wantsPersistence };
     }
 }

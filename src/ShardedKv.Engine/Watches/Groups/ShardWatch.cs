@@ -45,7 +45,9 @@ internal static class ShardWatch
 
                 told = told.Next();
                 var key = Key.Of(change.Key);
-                if (change.Kind != ChangesCodec.LockGiven && !ReservedKeys.Contains(key.Span) && watch.Range.Contains(key))
+                var isShown = !ReservedKeys.Contains(key.Span)
+                    || (watch.WantsPersistence && PersistenceKeys.IsWatchable(key.Span));
+                if (change.Kind != ChangesCodec.LockGiven && isShown && watch.Range.Contains(key))
                 {
                     var value = change is { Kind: ChangeKind.Put, Value: null } ? StillThere(key, told, shard, snapshot) : change.Value;
                     changes.Add(new KeyChange(change.Kind, key, value, new ShardMark(shard.Shard, told)));

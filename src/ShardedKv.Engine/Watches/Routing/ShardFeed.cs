@@ -27,7 +27,8 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
     public ShardId Shard => shard.Shard;
 
     /// <summary>Asks for the next changes.</summary>
-    public PollChanges Question => new(KeyRange.All, shard.Range, SessionToken.Empty.With(KvReply.MarkOf(Shard, Tip)));
+    public PollChanges Question =>
+        new(KeyRange.All, shard.Range, SessionToken.Empty.With(KvReply.MarkOf(Shard, Tip))) { WantsPersistence = true };
 
     /// <summary>Asks the leader for the shard's revision.</summary>
     public ProbeShard Probe => new(KeyRange.All, shard.Range);

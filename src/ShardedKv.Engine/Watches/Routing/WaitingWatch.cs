@@ -19,6 +19,8 @@ internal sealed class WaitingWatch<TClient>(PendingRequest<TClient> request, Imm
 
     public KeyRange Range => _watch.Range;
 
+    public bool WantsPersistence => PersistenceKeys.AreWatchedBy(Range);
+
     public SessionToken From => _watch.From!;
 
     public ImmutableArray<ShardAssignment> Shards => shards;
@@ -40,5 +42,6 @@ internal sealed class WaitingWatch<TClient>(PendingRequest<TClient> request, Imm
 
     /// <summary>Whether the client has yet to be told of this change.</summary>
     public bool Wants(KeyChange change) =>
-        change.Revision > From.Of(change.At.Shard) && Range.Contains(change.Key);
+        change.Revision > From.Of(change.At.Shard) && Range.Contains(change.Key)
+        && (WantsPersistence || !ReservedKeys.Contains(change.Key.Span));
 }

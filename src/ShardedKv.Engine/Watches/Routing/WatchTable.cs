@@ -198,7 +198,10 @@ internal sealed class WatchTable<TClient>
     private void AskFor(WaitingWatch<TClient> watch, ShardId shard, MonotonicTime now)
     {
         var from = SessionToken.Empty.With(KvReply.MarkOf(shard, watch.Behind[shard]));
-        var question = new PollChanges(watch.Range, _feeds[shard].Assignment.Range, from);
+        var question = new PollChanges(watch.Range, _feeds[shard].Assignment.Range, from)
+        {
+            WantsPersistence = watch.WantsPersistence,
+        };
         watch.AskedAt = now.Milliseconds;
         _missed.Add((watch, shard), question, now);
     }

@@ -1,0 +1,24 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Engine.Routing;
+
+/// <summary>Protects the data of Akka.Persistence from puts and deletes. Its plugin writes only by transactions.
+/// </summary>
+internal static class PersistenceRules
+{
+    private static readonly Rejected Protected = new(
+        RejectReason.Malformed,
+        "the key holds data of Akka.Persistence, and only the plugin may change it; nothing was changed");
+
+    public static Rejected? Refusal(KvRequest request)
+    {
+        var isRefused = request.Type.IsOperation
+            ? ChangesProtectedKey(request)
+            : !request.Type.Has(RequestTraits.MayLockKeys) && request.Parts.Any(ChangesProtectedKey);
+        return isRefused ? Protected : null;
+    }
+
+    private static bool ChangesProtectedKey(KvRequest operation) =>
+        operation.IsWrite && PersistenceKeys.IsProtected(operation.Key.Span);
+}
