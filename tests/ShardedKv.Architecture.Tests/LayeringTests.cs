@@ -20,6 +20,7 @@ public sealed class LayeringTests
         ["ShardedKv.Actors"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Hocon", "Akka.Streams", .. ActorRuntime],
         ["ShardedKv.Cluster"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Cluster.Sharding", "Akka.Cluster.Tools", "Akka.DistributedData", "Akka.Hosting", "Akka.DependencyInjection"],
         ["ShardedKv.Hosting"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Discovery", "Akka.Hosting", "Akka.DependencyInjection"],
+        ["ShardedKv.Persistence"] = ["ShardedKv.Core", "ShardedKv.Actors", "Akka", "Akka.Streams", "Akka.Persistence", "Akka.Persistence.Query", "Akka.Persistence.Hosting", "Akka.Hosting"],
         ["ShardedKv.TestKit"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka"],
 
         // The engine is only for obsolete members that take or return its MetaState. DoorTests keeps HTTP free of it.

@@ -1,0 +1,27 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Persistence.Access;
+
+/// <summary>Wakes a reader when keys may have changed.</summary>
+internal sealed class ChangeSignal(StoreCalls store, KeyRange range)
+{
+    private SessionToken? _position;
+
+    /// <summary>Call it after each read. It completes when the keys should be read again. The first call only starts
+    /// the watch, so a reader that never has to wait costs no watch.</summary>
+    public async Task WaitAsync()
+    {
+        while (_position is not null)
+        {
+            var reply = await store.AskAsync(new Watch(range) { From = _position }).ConfigureAwait(false);
+            _position = (reply as Watched)?.Next;
+            if (reply is Watched { Changes.IsEmpty: false })
+            {
+                return;
+            }
+        }
+
+        _position = (await store.ExpectAsync<Watched>(new Watch(range)).ConfigureAwait(false)).Next;
+    }
+}

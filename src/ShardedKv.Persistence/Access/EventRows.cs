@@ -1,0 +1,106 @@
+using System.Runtime.CompilerServices;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Formats;
+
+namespace ShardedKv.Persistence.Access;
+
+/// <summary>Reads the events of one persistence ID.</summary>
+internal static class EventRows
+{
+    private const int PageRowsMax = 1000;
+
+    /// <summary>Yields the events from <paramref name="from"/> to <paramref name="to"/> inclusive, a page of rows or a
+    /// blob at a time. No list is empty.</summary>
+    public static async IAsyncEnumerable<List<NumberedEvent>> ReadAsync(
+        StoreCalls store,
+        EntityKeys entity,
+        long from,
+        long to,
+        long max = long.MaxValue,
+        [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        from = Math.Max(from, 1);
+        if (from > to || max <= 0)
+        {
+            yield break;
+        }
+
+        // A row's key has its last number, so the row with the last wanted event may lie beyond that number.
+        var limit = (int)Math.Min(PageRowsMax, Math.Min(max, to - from + 1));
+        var scan = new Scan(entity.Events.Between(from)) { Limit = limit };
+        for (var asked = store.ExpectAsync<Scanned>(scan); asked is not null;)
+        {
+            cancellation.ThrowIfCancellationRequested();
+            var page = await asked.ConfigureAwait(false);
+            asked = page.Next is { } next && NumberedKeys.NumberOf(next) < to && page.Rows.Length < max
+                ? store.ExpectAsync<Scanned>(scan with { After = next })
+                : null;
+            var events = new List<NumberedEvent>();
+            foreach (var stored in page.Rows)
+            {
+                var row = EventRow.Parser.ParseFrom(stored.Value.Span);
+                var wanted = (await EventsOfAsync(store, entity.Partition, stored.Key, row).ConfigureAwait(false))
+                    .Where(numbered => numbered.SequenceNr >= from && numbered.SequenceNr <= to);
+                var before = events.Count;
+                events.AddRange(wanted.Take((int)Math.Min(max, int.MaxValue)));
+                max -= events.Count - before;
+                if (max == 0 || NumberedKeys.NumberOf(stored.Key) >= to)
+                {
+                    asked = null;
+                    break;
+                }
+
+                if (row.HasBlob && events.Count > 0)
+                {
+                    yield return events;
+                    events = [];
+                }
+            }
+
+            if (events.Count > 0)
+            {
+                yield return events;
+            }
+        }
+    }
+
+    /// <returns>Nothing if the row has been deleted since it was read.</returns>
+    public static async ValueTask<NumberedEvent[]> EventsOfAsync(
+        StoreCalls store, PartitionKeys partition, Key key, EventRow row)
+    {
+        while (row.HasBlob)
+        {
+            if (await Blobs.DownloadAsync(store, partition.Blob(row.Blob.Span)).ConfigureAwait(false) is { } content)
+            {
+                return Numbered(EventList.Parser.ParseFrom(content), key);
+            }
+
+            if (await store.GetAsync(key).ConfigureAwait(false) is not { } again)
+            {
+                return [];
+            }
+
+            var now = EventRow.Parser.ParseFrom(again.Value.Span);
+            row = now.Equals(row)
+                ? throw new KvPersistenceException(
+                    $"The large value that holds event {NumberedKeys.NumberOf(key)} of "
+                    + $"'{partition.IdOfEventRow(key)}' is missing from the store.")
+                : now;
+        }
+
+        return Numbered(row.Inline, key);
+    }
+
+    private static NumberedEvent[] Numbered(EventList list, Key key)
+    {
+        var first = NumberedKeys.NumberOf(key) - list.Events.Count + 1;
+        var events = new NumberedEvent[list.Events.Count];
+        for (var place = 0; place < events.Length; place++)
+        {
+            events[place] = new NumberedEvent(first + place, list.Events[place]);
+        }
+
+        return events;
+    }
+}

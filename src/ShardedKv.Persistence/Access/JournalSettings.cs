@@ -1,0 +1,87 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
+using Akka.Configuration;
+using ShardedKv.Persistence.Formats;
+
+namespace ShardedKv.Persistence.Access;
+
+internal enum StoreStart
+{
+    None,
+    Node,
+    Client,
+}
+
+/// <summary>The settings of one journal. The package's reference.conf describes them.</summary>
+internal sealed partial record JournalSettings(
+    string Name,
+    StoreStart Start,
+    int Partitions,
+    TimeSpan Timeout,
+    int InlineBytesMax,
+    long PendingBytesMax,
+    TimeSpan IndexInterval,
+    TimeSpan IndexCleaningInterval)
+{
+    public const string DefaultPath = "akka.persistence.sharded-kv";
+    public const string NameRule = "1 to 64 letters, digits, hyphens and underscores";
+
+    /// <exception cref="ConfigurationException">A setting is unknown or invalid.</exception>
+    public static JournalSettings Read(Config root, string path)
+    {
+        if (!root.HasPath(path))
+        {
+            throw new ConfigurationException($"A plugin's 'settings' names the section {path}, which does not exist.");
+        }
+
+        var known = ShardedKvPersistence.DefaultConfiguration().GetConfig(DefaultPath);
+        var config = root.GetConfig(path).WithFallback(root.GetConfig(DefaultPath)).WithFallback(known);
+        if (config.AsEnumerable().Select(setting => setting.Key).FirstOrDefault(key => !known.HasPath(key)) is { } unknown)
+        {
+            var names = string.Join(", ", known.AsEnumerable().Select(setting => setting.Key));
+            throw new ConfigurationException($"{path}.{unknown} is not a setting. The settings are: {names}.");
+        }
+
+        return new JournalSettings(
+            Checked("name", key => config.GetString(key), IsName, NameRule),
+            Checked(
+                "start",
+                key => Enum.GetValues<StoreStart>()
+                    .Single(start => $"{start}".Equals(config.GetString(key), StringComparison.OrdinalIgnoreCase)),
+                _ => true,
+                "none, node or client"),
+            Checked(
+                "partitions",
+                key => int.Parse(config.GetString(key), CultureInfo.InvariantCulture),
+                number => number is >= 1 and <= JournalKeys.PartitionsMax,
+                $"a number from 1 to {JournalKeys.PartitionsMax}"),
+            Time("timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "100ms to 1h"),
+            (int)Size("inline-size-max", 32 << 10, 512 << 10, "32KiB to 512KiB"),
+            Size("pending-size-max", 1 << 20, long.MaxValue, "at least 1MiB"),
+            Time("index-interval", TimeSpan.Zero, TimeSpan.FromSeconds(5), "0s to 5s"),
+            Time("index-cleaning-interval", TimeSpan.FromMilliseconds(100), TimeSpan.FromDays(30), "100ms to 30d"));
+
+        TimeSpan Time(string key, TimeSpan least, TimeSpan most, string range) => Checked(
+            key, _ => config.GetTimeSpan(key), time => time >= least && time <= most, $"a time of {range}");
+
+        long Size(string key, long least, long most, string range) => Checked(
+            key, _ => config.GetByteSize(key) ?? 0, size => size >= least && size <= most, $"a size of {range}");
+
+        T Checked<T>(string key, Func<string, T> read, Func<T, bool> isValid, string expected)
+        {
+            try
+            {
+                return read(key) is { } value && isValid(value) ? value : throw new FormatException();
+            }
+            catch (Exception e) when (e is FormatException or OverflowException or InvalidOperationException or ArgumentException)
+            {
+                throw new ConfigurationException($"{path}.{key} must be {expected}, but is '{config.GetString(key)}'.");
+            }
+        }
+    }
+
+    public static bool IsName(string name) => NamePattern().IsMatch(name);
+
+    [GeneratedRegex(@"\A[A-Za-z0-9_-]{1,64}\z")]
+    private static partial Regex NamePattern();
+}

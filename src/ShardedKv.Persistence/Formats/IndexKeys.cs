@@ -1,0 +1,36 @@
+using ShardedKv.Core.Keys;
+
+namespace ShardedKv.Persistence.Formats;
+
+/// <summary>The keys of the index, which gives every event its offset.</summary>
+internal sealed class IndexKeys(KeySpace space)
+{
+    public const int TagBytesMax = 512;
+
+    /// <summary>Holds the <see cref="Formats.Layout"/>.</summary>
+    public Key Layout { get; } = space.Stored('l');
+
+    /// <summary>The lock of the process that updates the index.</summary>
+    public Key Lock { get; } = space.Stored('k');
+
+    /// <summary>Holds the sum of the revisions of <see cref="PartitionKeys.LastDeletion"/> when the index was last
+    /// cleaned.</summary>
+    public Key Cleaned { get; } = space.Stored('c');
+
+    /// <summary>Holds the <see cref="IndexState"/>.</summary>
+    public Key State { get; } = space.Watchable('x');
+
+    /// <summary>The pages that point to all events.</summary>
+    public NumberedKeys AllEvents { get; } = new(space.Watchable('e', [0, 0]));
+
+    /// <summary>The pages that list the persistence IDs.</summary>
+    public NumberedKeys Ids { get; } = new(space.Watchable('i'));
+
+    /// <summary>The pages of <see cref="AllEvents"/> and of every tag.</summary>
+    public KeyRange EventPages => KeyRange.Prefix(space.Watchable('e'));
+
+    /// <summary>The pages that point to the events with a tag.</summary>
+    /// <exception cref="ArgumentException">The tag is empty, too long or not valid Unicode.</exception>
+    public NumberedKeys Tagged(string tag) =>
+        new(space.Watchable('e', JournalKeys.WithLength(JournalKeys.BytesOf(tag, TagBytesMax, "tag"))));
+}

@@ -1,0 +1,67 @@
+using System.Buffers.Binary;
+using System.Collections.Immutable;
+using System.Text;
+using ShardedKv.Core.Keys;
+
+namespace ShardedKv.Persistence.Formats;
+
+/// <summary>The keys of one journal. They are part of the stored format.</summary>
+/// <remarks>Each key consists of the reserved prefix, a letter of <see cref="PersistenceKeys"/>, the journal's name, a
+/// hash tag that selects the shard, a letter for the kind of row, and what identifies the row.</remarks>
+internal sealed class JournalKeys
+{
+    public const int PartitionsMax = 256;
+    public const int IdBytesMax = 1024;
+
+    /// <summary>Throws for half a surrogate pair, which would otherwise give two texts the same key.</summary>
+    private static readonly UTF8Encoding Utf8 = new(encoderShouldEmitUTF8Identifier: false, throwOnInvalidBytes: true);
+
+    public JournalKeys(string name, int partitions)
+    {
+        Index = new IndexKeys(new KeySpace(name, "index"));
+        Partitions = [.. Enumerable.Range(0, partitions)
+            .Select(number => new PartitionKeys(number, new KeySpace(name, TagOf(number, partitions))))];
+    }
+
+    public IndexKeys Index { get; }
+
+    public ImmutableArray<PartitionKeys> Partitions { get; }
+
+    /// <exception cref="ArgumentException">The ID is empty, too long or not valid Unicode.</exception>
+    public EntityKeys Of(string persistenceId)
+    {
+        var id = BytesOf(persistenceId, IdBytesMax, "persistence ID");
+        return new EntityKeys(persistenceId, id, Partitions[(int)(RoutingKey.Of(id).Value % (uint)Partitions.Length)]);
+    }
+
+    /// <exception cref="ArgumentException">The text is empty, too long or not valid Unicode.</exception>
+    public static byte[] BytesOf(string text, int bytesMax, string what)
+    {
+        var bytes = Utf8.GetBytes(text ?? "");
+        return bytes.Length > 0 && bytes.Length <= bytesMax
+            ? bytes
+            : throw new ArgumentException($"A {what} must have 1 to {bytesMax} bytes, but this one has {bytes.Length}.");
+    }
+
+    /// <summary>Puts the length first, so that the rows of one text never lie among those of a longer one.</summary>
+    public static byte[] WithLength(ReadOnlySpan<byte> text) => [(byte)(text.Length >> 8), (byte)text.Length, .. text];
+
+    public static byte[] BytesOf(long number)
+    {
+        var bytes = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, number);
+        return bytes;
+    }
+
+    /// <summary>The number at the end of a key or value.</summary>
+    public static long NumberOf(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadInt64BigEndian(bytes[^sizeof(long)..]);
+
+    /// <summary>Finds a tag whose hash lies in the partition's share of all hashes, so that partitions are in different
+    /// shards. The quarter of the share varies, or they could all be in the same of two or four groups.</summary>
+    private static string TagOf(int partition, int partitions)
+    {
+        var quarter = (4L * partition) + ((partition + (partition / 4)) % 4);
+        return Enumerable.Range(0, int.MaxValue).Select(attempt => $"{partition}.{attempt}")
+            .First(tag => (RoutingKey.Of(Utf8.GetBytes(tag)).Value * 4L * partitions) >> 32 == quarter);
+    }
+}

@@ -1,0 +1,41 @@
+using System.Text;
+using ShardedKv.Core.Keys;
+
+namespace ShardedKv.Persistence.Formats;
+
+/// <summary>The keys of a partition, which holds everything about some of the persistence IDs.</summary>
+internal sealed class PartitionKeys(int number, KeySpace space)
+{
+    public int Number => number;
+
+    /// <summary>An empty value that is written just before the newest outbox row. The outbox has been read to its end
+    /// once a later revision than this key's has been read.</summary>
+    public Key Tip { get; } = space.Stored('t');
+
+    /// <summary>Holds the revision up to which outbox rows may have been deleted.</summary>
+    public Key Trimmed { get; } = space.Stored('r');
+
+    /// <summary>An empty value that is written after each deletion of events.</summary>
+    public Key LastDeletion { get; } = space.Stored('c');
+
+    public KeyRange Outbox => KeyRange.Prefix(space.Watchable('o'));
+
+    public KeyRange EventRows => KeyRange.Prefix(space.Stored('e'));
+
+    /// <param name="unique">Separates the rows of different processes, and the rows of one transaction.</param>
+    public Key OutboxRow(long stamp, long unique) =>
+        space.Watchable('o', [.. JournalKeys.BytesOf(stamp), .. JournalKeys.BytesOf(unique)]);
+
+    public Key Blob(ReadOnlySpan<byte> id) => space.Uploaded('b', id);
+
+    public Key Head(byte[] id) => space.Watchable('h', id);
+
+    public Key DeletedTo(byte[] id) => space.Stored('d', id);
+
+    public NumberedKeys Events(byte[] id) => new(space.Stored('e', JournalKeys.WithLength(id)));
+
+    public NumberedKeys Snapshots(byte[] id) => new(space.Stored('s', JournalKeys.WithLength(id)));
+
+    public string IdOfEventRow(Key row) =>
+        Encoding.UTF8.GetString(row.Span[(Tip.Span.Length + sizeof(short))..^sizeof(long)]);
+}

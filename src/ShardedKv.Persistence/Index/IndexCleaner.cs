@@ -1,0 +1,76 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using Google.Protobuf;
+using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Formats;
+
+namespace ShardedKv.Persistence.Index;
+
+/// <summary>Removes the pointers to deleted events from the index. Queries skip them anyway, but they take space and
+/// show persistence IDs and tags.</summary>
+internal static class IndexCleaner
+{
+    private const int PagesAtOnce = 32;
+
+    /// <summary>After each step it rests this many times as long, to leave the store to its clients.</summary>
+    private const int RestFactor = 9;
+
+    /// <summary>Runs until it is cancelled or fails.</summary>
+    public static async Task RunAsync(StoreCalls store, JournalKeys keys, TimeSpan interval)
+    {
+        while (true)
+        {
+            await Task.Delay(interval, store.Cancellation).ConfigureAwait(false);
+            var marks = await store.GetManyAsync([.. keys.Partitions.Select(partition => partition.LastDeletion)])
+                .ConfigureAwait(false);
+            var deletions = marks.Sum(mark => mark?.Revision.Value ?? 0);
+            if (deletions == (await store.GetNumberAsync(keys.Index.Cleaned).ConfigureAwait(false) ?? 0))
+            {
+                continue;
+            }
+
+            // The deleted events may not have reached the index yet.
+            await IndexProgress.CurrentAsync(store, keys).ConfigureAwait(false);
+            var began = Stopwatch.GetTimestamp();
+            await foreach (var pages in store.PagesAsync(new Scan(keys.Index.EventPages) { Limit = PagesAtOnce }).ConfigureAwait(false))
+            {
+                await CleanAsync(store, keys, pages).ConfigureAwait(false);
+                await Task.Delay(Stopwatch.GetElapsedTime(began) * RestFactor, store.Cancellation).ConfigureAwait(false);
+                began = Stopwatch.GetTimestamp();
+            }
+
+            await store.CommitAsync([], [new Put(keys.Index.Cleaned, JournalKeys.BytesOf(deletions))]).ConfigureAwait(false);
+        }
+    }
+
+    private static async Task CleanAsync(StoreCalls store, JournalKeys keys, ImmutableArray<ScannedRow> rows)
+    {
+        var pages = rows.Select(row => (row.Key, IndexPage.Parser.ParseFrom(row.Value.Span).Pointers)).ToArray();
+        var deletedTo = new Dictionary<string, long>();
+        var ids = pages.SelectMany(page => page.Pointers).Select(pointer => pointer.PersistenceId).Distinct();
+        foreach (var some in ids.Chunk(GetMany.MomentKeysMax))
+        {
+            var found = await store.GetManyAsync([.. some.Select(id => keys.Of(id).DeletedTo)]).ConfigureAwait(false);
+            foreach (var (id, mark) in some.Zip(found))
+            {
+                deletedTo[id] = mark is null ? 0 : JournalKeys.NumberOf(mark.Value.Span);
+            }
+        }
+
+        var operations = new List<KvRequest>();
+        foreach (var (key, pointers) in pages)
+        {
+            var kept = new IndexPage { Pointers = { pointers.Where(one => one.LastSequenceNr > deletedTo[one.PersistenceId]) } };
+            if (kept.Pointers.Count < pointers.Count)
+            {
+                operations.Add(kept.Pointers.Count == 0 ? new Delete(key) : new Put(key, kept.ToByteArray()));
+            }
+        }
+
+        if (operations.Count > 0)
+        {
+            await store.CommitAsync([], operations).ConfigureAwait(false);
+        }
+    }
+}

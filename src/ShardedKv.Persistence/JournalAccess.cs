@@ -1,0 +1,96 @@
+using Akka.Actor;
+using Akka.Event;
+using Akka.Persistence;
+using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Index;
+using ShardedKv.Persistence.Writes;
+
+namespace ShardedKv.Persistence;
+
+/// <summary>A journal whose store has been found and checked.</summary>
+internal sealed record OpenJournal(StoreCalls Store, EventWriter Writer);
+
+/// <summary>What the plugins of one journal share in an actor system.</summary>
+/// <remarks>It writes nothing before its first use, so that a backup can be restored into a running cluster.</remarks>
+internal sealed class JournalAccess
+{
+    private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(2);
+
+    private readonly ActorSystem _system;
+    private readonly CancellationToken _terminated;
+    private readonly CancellationToken _stopsIndexing;
+    private readonly Lock _lock = new();
+    private Task<OpenJournal>? _opening;
+    private Task _indexing = Task.CompletedTask;
+
+    public JournalAccess(ActorSystem system, JournalSettings settings, string path)
+    {
+        (_system, Settings, Keys) = (system, settings, new JournalKeys(settings.Name, settings.Partitions));
+        var terminated = new CancellationTokenSource();
+        var stopsIndexing = CancellationTokenSource.CreateLinkedTokenSource(terminated.Token);
+        (_terminated, _stopsIndexing) = (terminated.Token, stopsIndexing.Token);
+        system.WhenTerminated.ContinueWith(_ => terminated.Cancel(), TaskScheduler.Default);
+
+        // Entities have stopped by then, and the store still serves, so the index's lock passes on at once.
+        CoordinatedShutdown.Get(system).AddTask(CoordinatedShutdown.PhaseClusterShutdown, $"{path}.index", async () =>
+        {
+            await stopsIndexing.CancelAsync().ConfigureAwait(false);
+            await Task.WhenAny(_indexing, Task.Delay(HealthTimeout)).ConfigureAwait(false);
+            return Akka.Done.Instance;
+        });
+    }
+
+    public JournalSettings Settings { get; }
+
+    public JournalKeys Keys { get; }
+
+    /// <summary>The writes of events, by persistence ID.</summary>
+    public KeyedQueue<string> Writes { get; } = new();
+
+    /// <summary>The calls for snapshots, by persistence ID.</summary>
+    public KeyedQueue<string> Snapshots { get; } = new();
+
+    /// <summary>After a failure, the next call tries again.</summary>
+    public Task<OpenJournal> OpenAsync()
+    {
+        lock (_lock)
+        {
+            return _opening is null or { IsFaulted: true } ? _opening = Task.Run(PrepareAsync) : _opening;
+        }
+    }
+
+    public async Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellation)
+    {
+        if (StoreSearch.Find(_system, Settings.Start) is not { } store)
+        {
+            return new(PersistenceHealthStatus.Unhealthy, StoreSearch.NoStore);
+        }
+
+        if (_opening is { Exception.InnerException: KvPersistenceException { IsTemporary: false } failure })
+        {
+            _ = OpenAsync();
+            return new(PersistenceHealthStatus.Unhealthy, failure.Message, failure);
+        }
+
+        var replies = await Task.WhenAll(Keys.Partitions.Select(
+            partition => store.AskAsync(new Get(partition.Tip), HealthTimeout, cancellation))).ConfigureAwait(false);
+        var silent = replies.Count(reply => reply is not (Found or NotFound));
+        return silent == 0
+            ? new(PersistenceHealthStatus.Healthy, "All partitions of the journal are available.")
+            : new(
+                silent < replies.Length ? PersistenceHealthStatus.Degraded : PersistenceHealthStatus.Unhealthy,
+                $"{silent} of the journal's {replies.Length} partitions are unavailable.");
+    }
+
+    private async Task<OpenJournal> PrepareAsync()
+    {
+        var found = await StoreSearch.WaitAsync(_system, Settings, _terminated).ConfigureAwait(false);
+        var store = new StoreCalls(found, Settings.Timeout, _terminated);
+        await JournalLayout.PrepareAsync(store, Keys).ConfigureAwait(false);
+        var log = Logging.GetLogger(_system, typeof(Indexer));
+        _indexing = Indexer.RunAsync(store with { Cancellation = _stopsIndexing }, Keys, Settings, log);
+        return new OpenJournal(store, new EventWriter(store, Keys, Settings));
+    }
+}

@@ -1,0 +1,151 @@
+using System.Runtime.CompilerServices;
+using Akka;
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
+using Akka.Streams;
+using Akka.Streams.Dsl;
+using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Queries;
+
+namespace ShardedKv.Persistence;
+
+/// <summary>The queries of Akka.Persistence.Query over the store's journal.</summary>
+/// <remarks>
+/// A live query never completes by itself, is told of new events without polling, and waits through outages. A
+/// <c>Current</c> query has everything that was acknowledged before it began, and fails if the store is unavailable for
+/// longer than the setting <c>timeout</c>.
+/// </remarks>
+public sealed class KvReadJournal :
+    IPersistenceIdsQuery,
+    ICurrentPersistenceIdsQuery,
+    IEventsByPersistenceIdQuery,
+    ICurrentEventsByPersistenceIdQuery,
+    IEventsByTagQuery,
+    ICurrentEventsByTagQuery,
+    IAllEventsQuery,
+    ICurrentAllEventsQuery
+{
+    /// <summary>The plugin ID for <c>PersistenceQuery.ReadJournalFor</c>.</summary>
+    public const string Identifier = "akka.persistence.query.journal.sharded-kv";
+
+    private readonly JournalAccess _journal;
+    private readonly Payloads _payloads;
+    private readonly EventAdapters _adapters;
+
+    internal KvReadJournal(ExtendedActorSystem system, JournalAccess journal, string writePlugin)
+    {
+        (_journal, _payloads) = (journal, new Payloads(system, defaultSerializer: null));
+        _adapters = Akka.Persistence.Persistence.Instance.Apply(system).AdaptersFor(writePlugin);
+    }
+
+    /// <inheritdoc cref="ShardedKvPersistence.DefaultConfiguration"/>
+    public static Config DefaultConfiguration() => ShardedKvPersistence.DefaultConfiguration();
+
+    /// <summary>Each persistence ID that has, or once had, an event or a snapshot, and then each new one.</summary>
+    public Source<string, NotUsed> PersistenceIds() => Ids(isLive: true);
+
+    /// <summary>Each persistence ID that has, or once had, an event or a snapshot.</summary>
+    public Source<string, NotUsed> CurrentPersistenceIds() => Ids(isLive: false);
+
+    /// <summary>The events of one persistence ID between two numbers, both inclusive. It waits for those that do not
+    /// exist yet. An envelope's offset is its sequence number.</summary>
+    /// <exception cref="ArgumentException">The ID is empty or longer than 1,024 bytes.</exception>
+    public Source<EventEnvelope, NotUsed> EventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
+        OfOneId(persistenceId, fromSequenceNr, toSequenceNr, isLive: true);
+
+    /// <summary>The stored events of one persistence ID between two numbers, both inclusive. An envelope's offset is its
+    /// sequence number.</summary>
+    /// <exception cref="ArgumentException">The ID is empty or longer than 1,024 bytes.</exception>
+    public Source<EventEnvelope, NotUsed> CurrentEventsByPersistenceId(string persistenceId, long fromSequenceNr, long toSequenceNr) =>
+        OfOneId(persistenceId, fromSequenceNr, toSequenceNr, isLive: false);
+
+    /// <summary>The events with a tag that follow an offset, and then each new one.</summary>
+    /// <param name="offset">A <see cref="Sequence"/>, which is exclusive, <see cref="NoOffset"/> or <see cref="FromEnd"/>.
+    /// </param>
+    /// <exception cref="ArgumentException">The tag is empty or too long, or the offset is of another type.</exception>
+    public Source<EventEnvelope, NotUsed> EventsByTag(string tag, Offset offset) => Indexed(tag ?? "", offset, isLive: true);
+
+    /// <summary>The stored events with a tag that follow an offset.</summary>
+    /// <inheritdoc cref="EventsByTag"/>
+    public Source<EventEnvelope, NotUsed> CurrentEventsByTag(string tag, Offset offset) => Indexed(tag ?? "", offset, isLive: false);
+
+    /// <summary>All events that follow an offset, and then each new one.</summary>
+    /// <inheritdoc cref="EventsByTag"/>
+    public Source<EventEnvelope, NotUsed> AllEvents(Offset offset) => Indexed(null, offset, isLive: true);
+
+    /// <summary>All stored events that follow an offset.</summary>
+    /// <inheritdoc cref="EventsByTag"/>
+    public Source<EventEnvelope, NotUsed> CurrentAllEvents(Offset offset) => Indexed(null, offset, isLive: false);
+
+    private Source<string, NotUsed> Ids(bool isLive) =>
+        SourceOf(isLive, reader => reader.IdsAsync(), pointer => new[] { pointer.PersistenceId });
+
+    private Source<EventEnvelope, NotUsed> OfOneId(string persistenceId, long from, long to, bool isLive)
+    {
+        var entity = _journal.Keys.Of(persistenceId);
+        return SourceOf(isLive, reader => reader.EventsOfAsync(entity, from, to), EnvelopesOf);
+    }
+
+    private Source<EventEnvelope, NotUsed> Indexed(string? tag, Offset? offset, bool isLive)
+    {
+        var list = new IndexList(tag is null ? _journal.Keys.Index.AllEvents : _journal.Keys.Index.Tagged(tag), tag);
+        return SourceOf<IndexedEvent, EventEnvelope>(
+            isLive,
+            offset switch
+            {
+                null or NoOffset => reader => reader.EventsAfterAsync(list, 0),
+                Sequence sequence => reader => reader.EventsAfterAsync(list, sequence.Value),
+                FromEnd last => reader => reader.LastEventsAsync(list, last.Count),
+                _ => throw new ArgumentException(
+                    $"This journal's offsets are of the type Sequence, not {offset.GetType().Name}.", nameof(offset)),
+            },
+            EnvelopesOf);
+    }
+
+    private IEnumerable<EventEnvelope> EnvelopesOf(IndexedEvent indexed)
+    {
+        var (persistenceId, (sequenceNr, stored), offset) = indexed;
+        var payload = _payloads.Deserialize(stored.Type, stored.Payload.ToByteArray());
+        return _adapters.Get(payload.GetType()).FromJournal(payload, stored.AdapterManifest).Events.Select(
+            adapted => new EventEnvelope(Offset.Sequence(offset), persistenceId, sequenceNr, adapted, stored.Timestamp, [.. stored.Tags]));
+    }
+
+    /// <remarks>The buffer asks for the first element at once, so a current query ends at what was there when it was
+    /// started, and completes without further demand.</remarks>
+    private Source<TOut, NotUsed> SourceOf<TRead, TOut>(
+        bool isLive, Func<QueryReader, IAsyncEnumerable<List<TRead>>> query, Func<TRead, IEnumerable<TOut>> convert) =>
+        Source.From(() => RunAsync(isLive, query))
+            .SelectMany(page => page.SelectMany(convert))
+            .Buffer(1, OverflowStrategy.Backpressure);
+
+    private async IAsyncEnumerable<List<T>> RunAsync<T>(
+        bool isLive,
+        Func<QueryReader, IAsyncEnumerable<List<T>>> query,
+        [EnumeratorCancellation] CancellationToken cancellation = default)
+    {
+        var open = await OpenAsync(isLive, cancellation).ConfigureAwait(false);
+        using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, open.Store.Cancellation);
+        var store = (isLive ? open.Store.WithoutTimeout : open.Store) with { Cancellation = end.Token };
+        await foreach (var page in query(new QueryReader(store, _journal.Keys, isLive)).ConfigureAwait(false))
+        {
+            yield return page;
+        }
+    }
+
+    private async Task<OpenJournal> OpenAsync(bool isLive, CancellationToken cancellation)
+    {
+        while (true)
+        {
+            try
+            {
+                return await _journal.OpenAsync().WaitAsync(cancellation).ConfigureAwait(false);
+            }
+            catch (KvPersistenceException failure) when (isLive && failure.IsTemporary)
+            {
+                // The attempt has waited for the whole timeout, so the next needs no pause.
+            }
+        }
+    }
+}

@@ -1,0 +1,123 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Index;
+
+namespace ShardedKv.Persistence.Queries;
+
+/// <summary>The pages of the index that point to the events with a tag, or to all events if it is null.</summary>
+internal sealed record IndexList(NumberedKeys Pages, string? Tag);
+
+internal readonly record struct IndexedEvent(string PersistenceId, NumberedEvent Numbered, long Offset);
+
+/// <summary>Runs one query. It reads a page only when the one before has been consumed.</summary>
+/// <param name="isLive">Whether it waits for more at the end.</param>
+internal sealed class QueryReader(StoreCalls store, JournalKeys keys, bool isLive)
+{
+    private const int PagesAtOnce = 32;
+
+    private readonly PointedEvents _events = new(store, keys);
+
+    public async IAsyncEnumerable<List<RowPointer>> IdsAsync()
+    {
+        var last = isLive ? long.MaxValue : (await IndexProgress.CurrentAsync(store, keys).ConfigureAwait(false)).Ids;
+        await foreach (var pointers in PointersAsync(keys.Index.Ids, 0, last).ConfigureAwait(false))
+        {
+            yield return pointers;
+        }
+    }
+
+    public async IAsyncEnumerable<List<IndexedEvent>> EventsOfAsync(EntityKeys entity, long from, long to)
+    {
+        var changed = new ChangeSignal(store, KeyRange.Only(entity.Head));
+        for (from = Math.Max(from, 1); from <= to;)
+        {
+            var last = Math.Min(to, await store.GetNumberAsync(entity.Head).ConfigureAwait(false) ?? 0);
+            await foreach (var events in EventRows.ReadAsync(store, entity, from, last).ConfigureAwait(false))
+            {
+                yield return events.ConvertAll(numbered => new IndexedEvent(entity.Id, numbered, numbered.SequenceNr));
+            }
+
+            if (!isLive || last == to)
+            {
+                yield break;
+            }
+
+            from = Math.Max(from, last + 1);
+            await changed.WaitAsync().ConfigureAwait(false);
+        }
+    }
+
+    public async IAsyncEnumerable<List<IndexedEvent>> EventsAfterAsync(IndexList list, long after, long? currentEnd = null)
+    {
+        var last = isLive
+            ? long.MaxValue
+            : currentEnd ?? (await IndexProgress.CurrentAsync(store, keys).ConfigureAwait(false)).LastOffset;
+        await foreach (var pointers in PointersAsync(list.Pages, Math.Max(0, after), last).ConfigureAwait(false))
+        {
+            await foreach (var events in _events.ReadAsync(pointers, list.Tag).ConfigureAwait(false))
+            {
+                events.RemoveAll(indexed => indexed.Offset <= after);
+                yield return events;
+            }
+        }
+    }
+
+    public async IAsyncEnumerable<List<IndexedEvent>> LastEventsAsync(IndexList list, int count)
+    {
+        var end = (await IndexProgress.CurrentAsync(store, keys).ConfigureAwait(false)).LastOffset;
+        var after = await OffsetBeforeLastAsync(list, count, end).ConfigureAwait(false);
+        await foreach (var events in EventsAfterAsync(list, after, end).ConfigureAwait(false))
+        {
+            yield return events;
+        }
+    }
+
+    private async Task<long> OffsetBeforeLastAsync(IndexList list, int count, long end)
+    {
+        var scan = new Scan(list.Pages.Between(1, end)) { Descending = true, Limit = Math.Min(count, PagesAtOnce) };
+        await foreach (var pages in store.PagesAsync(scan).ConfigureAwait(false))
+        {
+            var pointers = pages.SelectMany(page => IndexPage.Parser.ParseFrom(page.Value.Span).Pointers.Reverse());
+            await foreach (var events in _events.ReadAsync([.. pointers], list.Tag).ConfigureAwait(false))
+            {
+                if (events.Count >= count)
+                {
+                    return events.Select(indexed => indexed.Offset).OrderDescending().ElementAt(count - 1) - 1;
+                }
+
+                count -= events.Count;
+            }
+        }
+
+        return 0;
+    }
+
+    /// <summary>Yields the pointers whose last offsets are above one number and not above the other.</summary>
+    /// <param name="last">The end of an update of the index, which no page reaches across.</param>
+    private async IAsyncEnumerable<List<RowPointer>> PointersAsync(NumberedKeys list, long after, long last)
+    {
+        var changed = new ChangeSignal(store, list.All);
+        while (after < last)
+        {
+            var scan = new Scan(list.Between(after + 1, last)) { Limit = PagesAtOnce };
+            await foreach (var pages in store.PagesAsync(scan).ConfigureAwait(false))
+            {
+                if (pages is [.., var newest])
+                {
+                    yield return [.. pages.SelectMany(page => IndexPage.Parser.ParseFrom(page.Value.Span).Pointers)
+                        .Where(pointer => pointer.LastOffset > after)];
+                    after = NumberedKeys.NumberOf(newest.Key);
+                }
+            }
+
+            if (!isLive)
+            {
+                yield break;
+            }
+
+            await changed.WaitAsync().ConfigureAwait(false);
+        }
+    }
+}

@@ -1,0 +1,59 @@
+using Akka.Actor;
+using Akka.Configuration;
+using Akka.Persistence;
+using Akka.Persistence.Snapshot;
+using ShardedKv.Persistence.Formats;
+
+namespace ShardedKv.Persistence.Snapshots;
+
+/// <summary>The snapshot store plugin. The calls for one persistence ID take effect in their order.</summary>
+internal sealed class KvSnapshotStore : SnapshotStore
+{
+    private readonly JournalAccess _journal;
+    private readonly Payloads _payloads;
+
+    public KvSnapshotStore(Config config)
+    {
+        _journal = ShardedKvPersistence.Get(Context.System).JournalOf(config);
+        _payloads = new Payloads((ExtendedActorSystem)Context.System, config.GetString("serializer"));
+    }
+
+    public override Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellationToken = default) =>
+        _journal.CheckHealthAsync(cancellationToken);
+
+    protected override async Task<SelectedSnapshot?> LoadAsync(
+        string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken)
+    {
+        StoredSnapshot? found = null;
+        await InTurnAsync(persistenceId, async rows => found = await rows.NewestAsync(criteria).ConfigureAwait(false))
+            .ConfigureAwait(false);
+        return found is null ? null : new SelectedSnapshot(
+            new SnapshotMetadata(persistenceId, found.SequenceNr, new DateTime(found.Timestamp, DateTimeKind.Utc)),
+            _payloads.Deserialize(found.Type, found.Bytes));
+    }
+
+    protected override Task SaveAsync(SnapshotMetadata metadata, object snapshot, CancellationToken cancellationToken) =>
+        InTurnAsync(metadata.PersistenceId, rows =>
+        {
+            var (type, bytes) = _payloads.Serialize(snapshot);
+            var stored = new StoredSnapshot(metadata.SequenceNr, metadata.Timestamp.Ticks, type, bytes);
+            return rows.SaveAsync(stored, _journal.Settings.InlineBytesMax);
+        });
+
+    protected override Task DeleteAsync(SnapshotMetadata metadata, CancellationToken cancellationToken)
+    {
+        var latest = metadata.Timestamp == DateTime.MinValue ? DateTime.MaxValue : metadata.Timestamp;
+        var criteria = new SnapshotSelectionCriteria(metadata.SequenceNr, latest, metadata.SequenceNr);
+        return DeleteAsync(metadata.PersistenceId, criteria, cancellationToken);
+    }
+
+    protected override Task DeleteAsync(string persistenceId, SnapshotSelectionCriteria criteria, CancellationToken cancellationToken) =>
+        InTurnAsync(persistenceId, rows => rows.DeleteAsync(criteria));
+
+    private Task InTurnAsync(string persistenceId, Func<SnapshotRows, Task> work) =>
+        _journal.Snapshots.RunAsync(persistenceId, async () =>
+        {
+            var open = await _journal.OpenAsync().ConfigureAwait(false);
+            await work(new SnapshotRows(open.Store, _journal.Keys.Of(persistenceId))).ConfigureAwait(false);
+        });
+}

@@ -1,0 +1,116 @@
+using System.Collections.Immutable;
+using Akka.Persistence;
+using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Formats;
+
+namespace ShardedKv.Persistence.Writes;
+
+/// <summary>Stores an actor's batch of atomic writes.</summary>
+internal sealed class EventWriter(StoreCalls store, JournalKeys keys, JournalSettings settings)
+{
+    private readonly PartitionWriter[] _partitions =
+        [.. keys.Partitions.Select(partition => new PartitionWriter(store, partition))];
+
+    private readonly WriterHistory _history = new();
+    private long _pendingBytes;
+
+    /// <summary>At most one call for a persistence ID may be in progress.</summary>
+    /// <param name="writes">Of one persistence ID and one writer.</param>
+    /// <param name="encode">Throws for an event that cannot be stored.</param>
+    /// <param name="rejections">Gets the reason for each write that is rejected. The others are stored.</param>
+    public async Task WriteAsync(
+        ArraySegment<AtomicWrite> writes,
+        Func<IPersistentRepresentation, NumberedEvent> encode,
+        ArraySegment<Exception?> rejections)
+    {
+        var entity = keys.Of(writes[0].PersistenceId);
+        var writer = (entity.Id, EventsOf(writes[0])[0].WriterGuid);
+        var known = _history.KnownTo(writer, writes[0].LowestSequenceNr);
+        var accepted = Encode(writes, encode, rejections);
+        var bytes = accepted.Sum(write => write.Events.Sum(numbered => (long)numbered.Event.Payload.Length));
+        try
+        {
+            if (Interlocked.Add(ref _pendingBytes, bytes) is var pending && pending > Math.Max(bytes, settings.PendingBytesMax))
+            {
+                throw new KvPersistenceException(
+                    $"Event {writes[0].LowestSequenceNr} of '{entity.Id}' was not stored, because {pending - bytes} bytes "
+                    + "of other events are waiting for the store. The setting 'pending-size-max' limits them.");
+            }
+
+            foreach (var plan in Plan(entity, accepted, rejections))
+            {
+                var write = await PreparedWrite.OfAsync(store, entity, plan).ConfigureAwait(false);
+                await _partitions[entity.Partition.Number].CommitAsync(write, known).ConfigureAwait(false);
+                known = write.Last;
+            }
+
+            _history.Wrote(writer, known, writes[^1].HighestSequenceNr);
+        }
+        catch
+        {
+            _history.Failed(writer, known, writes[0].LowestSequenceNr);
+            throw;
+        }
+        finally
+        {
+            Interlocked.Add(ref _pendingBytes, -bytes);
+        }
+    }
+
+    public static IImmutableList<IPersistentRepresentation> EventsOf(AtomicWrite write) =>
+        (IImmutableList<IPersistentRepresentation>)write.Payload;
+
+    private static List<Accepted> Encode(
+        ArraySegment<AtomicWrite> writes,
+        Func<IPersistentRepresentation, NumberedEvent> encode,
+        ArraySegment<Exception?> rejections)
+    {
+        var accepted = new List<Accepted>(writes.Count);
+        var last = 0L;
+        for (var place = 0; place < writes.Count; place++)
+        {
+            try
+            {
+                NumberedEvent[] events = [.. EventsOf(writes[place]).Select(encode)];
+                last = events.Aggregate(last, static (before, next) => next.SequenceNr > before
+                    ? next.SequenceNr
+                    : throw new ArgumentException($"The sequence number {next.SequenceNr} is not above {before}."));
+                accepted.Add(new Accepted(place, events));
+            }
+            catch (Exception rejection)
+            {
+                rejections[place] = rejection;
+            }
+        }
+
+        return accepted;
+    }
+
+    /// <summary>Puts all writes into one transaction if they fit, and otherwise halves them.</summary>
+    private List<List<PlannedRow>> Plan(EntityKeys entity, List<Accepted> writes, ArraySegment<Exception?> rejections)
+    {
+        if (writes.Count == 0)
+        {
+            return [];
+        }
+
+        var events = writes is [var only] ? only.Events : [.. writes.SelectMany(write => write.Events)];
+        if (RowPlan.Of(entity, events, settings.InlineBytesMax) is { } rows)
+        {
+            return [rows];
+        }
+
+        if (writes.Count > 1)
+        {
+            var half = writes.Count / 2;
+            return [.. Plan(entity, writes[..half], rejections), .. Plan(entity, writes[half..], rejections)];
+        }
+
+        rejections[writes[0].Place] = new ArgumentException(
+            $"An atomic write of {events.Length} events is too large. It may have {RowPlan.WriteBytesMax >> 20} MiB and "
+            + "about 20,000 different tags. Persist the events in smaller groups.");
+        return [];
+    }
+
+    private readonly record struct Accepted(int Place, NumberedEvent[] Events);
+}

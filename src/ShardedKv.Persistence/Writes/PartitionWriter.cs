@@ -1,0 +1,181 @@
+using System.Diagnostics;
+using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Formats;
+
+namespace ShardedKv.Persistence.Writes;
+
+/// <summary>Commits the writes of one partition. Those that arrive during a transaction share the next one.</summary>
+internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
+{
+    /// <summary>A larger transaction would only make its first writes wait longer.</summary>
+    private const int SharedBytesMax = 512 << 10;
+
+    private readonly LinkedList<Pending> _queue = [];
+    private bool _isRunning;
+
+    /// <summary>At most one write of a persistence ID may be in progress.</summary>
+    /// <param name="known">The write fails if a higher number than this is stored, because the writer has not seen that
+    /// event. A lower one is fine: a snapshot may be ahead of the journal.</param>
+    public Task CommitAsync(PreparedWrite write, long known)
+    {
+        var pending = new Pending(write, known);
+        bool starts;
+        lock (_queue)
+        {
+            _queue.AddLast(pending);
+            (starts, _isRunning) = (!_isRunning, true);
+        }
+
+        if (starts)
+        {
+            _ = RunAsync();
+        }
+
+        return pending.Task;
+    }
+
+    private async Task RunAsync()
+    {
+        while (TakeBatch() is { Count: > 0 } batch)
+        {
+            try
+            {
+                await AttemptAsync(batch).ConfigureAwait(false);
+            }
+            catch (KvPersistenceException failure) when (failure.IsTemporary)
+            {
+                FailOldest(batch, new OutcomeUnknown(failure.Message));
+            }
+            catch (Exception failure)
+            {
+                batch.ForEach(pending => pending.TrySetException(failure));
+            }
+
+            PutBack(batch);
+        }
+    }
+
+    private List<Pending> TakeBatch()
+    {
+        var batch = new List<Pending>();
+        var size = default(TransactionSize);
+        lock (_queue)
+        {
+            while (_queue.First?.Value is { } next)
+            {
+                size += next.Write.Size;
+                if (batch is [var first, ..] && (!size.Fits || size.Bytes > SharedBytesMax || first.GoesAlone || next.GoesAlone))
+                {
+                    break;
+                }
+
+                batch.Add(next);
+                _queue.RemoveFirst();
+            }
+
+            _isRunning = batch.Count > 0;
+        }
+
+        return batch;
+    }
+
+    private void PutBack(List<Pending> batch)
+    {
+        lock (_queue)
+        {
+            for (var place = batch.Count - 1; place >= 0; place--)
+            {
+                if (!batch[place].Task.IsCompleted)
+                {
+                    _queue.AddFirst(batch[place]);
+                }
+            }
+        }
+    }
+
+    private async Task AttemptAsync(List<Pending> batch)
+    {
+        var transaction = new JournalTransaction(partition);
+        batch.ForEach(pending => transaction.Add(pending.Write, pending.ExpectedHead));
+
+        // The first has waited longest.
+        var calls = store with { Timeout = store.Timeout - batch[0].Age };
+        switch (await calls.AskAsync(transaction.Build()).ConfigureAwait(false))
+        {
+            case TransactionDone { Conflict: null }:
+                batch.ForEach(pending => pending.TrySetResult());
+                break;
+            case TransactionDone { Conflict: { } conflict }:
+                batch.Find(pending => pending.Write.Rows.Any(row => row.Blob == conflict))?.TrySetException(
+                    new KvPersistenceException("The upload of a large event has expired before it was committed."));
+                await ResolveAsync(calls, batch).ConfigureAwait(false);
+                break;
+            case var reply when StoreCalls.IsTemporary(reply) || batch.Count == 1:
+                FailOldest(batch, reply);
+                break;
+            default:
+                // The store has refused one of the writes, and the others must not fail for that.
+                batch.ForEach(pending => pending.GoesAlone = true);
+                break;
+        }
+    }
+
+    /// <summary>Finds out whose head was not as expected, and why.</summary>
+    private static async Task ResolveAsync(StoreCalls calls, List<Pending> batch)
+    {
+        var heads = await calls.GetManyAsync([.. batch.Select(pending => pending.Write.Entity.Head)]).ConfigureAwait(false);
+        await Task.WhenAll(batch.Select(async (pending, place) =>
+        {
+            long? head = heads[place] is { } found ? JournalKeys.NumberOf(found.Value.Span) : null;
+            if (head is null || head <= pending.Known)
+            {
+                pending.ExpectedHead = head;
+                return;
+            }
+
+            // An earlier attempt whose reply was lost may have stored this very write.
+            var (write, row) = (pending.Write, pending.Write.Rows[^1]);
+            var stored = await calls.GetAsync(row.Key).ConfigureAwait(false);
+            _ = stored is not null && stored.Value.Span.SequenceEqual(row.Value)
+                ? pending.TrySetResult()
+                : pending.TrySetException(new KvPersistenceException(
+                    $"Event {write.First} of '{write.Entity.Id}' was not stored, because another writer has stored "
+                    + $"events up to {head}. Only one actor may use a persistence ID at a time."));
+        })).ConfigureAwait(false);
+    }
+
+    /// <summary>The first write has had its time. Younger ones get another attempt.</summary>
+    private void FailOldest(List<Pending> batch, KvReply reply)
+    {
+        foreach (var pending in batch)
+        {
+            pending.MayBeStored |= reply is OutcomeUnknown;
+            if (pending == batch[0] || pending.Age >= store.Timeout * 0.95)
+            {
+                pending.TrySetException(KvPersistenceException.Of(
+                    $"Cannot store event {pending.Write.First} of '{pending.Write.Entity.Id}'",
+                    pending.MayBeStored ? new OutcomeUnknown("the store did not confirm the write") : reply));
+            }
+        }
+    }
+
+    private sealed class Pending(PreparedWrite write, long known)
+        : TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously)
+    {
+        private readonly long _arrived = Stopwatch.GetTimestamp();
+
+        public PreparedWrite Write => write;
+
+        public long Known => known;
+
+        public TimeSpan Age => Stopwatch.GetElapsedTime(_arrived);
+
+        /// <summary>Null if the persistence ID is expected to be new.</summary>
+        public long? ExpectedHead { get; set; } = known > 0 ? known : null;
+
+        public bool GoesAlone { get; set; }
+
+        public bool MayBeStored { get; set; }
+    }
+}
