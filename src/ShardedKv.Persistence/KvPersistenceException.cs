@@ -8,6 +8,11 @@ public sealed class KvPersistenceException : IOException
     internal KvPersistenceException(string message, KvReply? reply = null)
         : base(message) => Reply = reply;
 
+    internal KvPersistenceException(string message, Exception cause)
+        : base(message, cause)
+    {
+    }
+
     /// <summary>The store's last reply, or null if the store was not the cause.</summary>
     public KvReply? Reply { get; }
 

@@ -20,7 +20,7 @@ internal static class OutboxRepair
             {
                 var row = EventRow.Parser.ParseFrom(stored.Value.Span);
                 var revision = row.FirstRevision > 0 ? row.FirstRevision : stored.Revision.Value;
-                if (revision > after && revision <= through
+                if (revision > after && revision <= through && !row.IsCopied
                     && await EventRows.EventsOfAsync(store, partition, stored.Key, row).ConfigureAwait(false) is [_, ..] events)
                 {
                     var pointer = new RowPointer

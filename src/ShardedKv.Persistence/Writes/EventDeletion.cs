@@ -70,6 +70,7 @@ internal static class EventDeletion
                 var shorter = new EventRow
                 {
                     Stamp = row.Stamp,
+                    IsCopied = row.IsCopied,
                     FirstRevision = row.FirstRevision > 0 ? row.FirstRevision : stored.Revision.Value,
                 };
                 var isBlob = row.HasBlob && kept.CalculateSize() > inlineBytesMax;

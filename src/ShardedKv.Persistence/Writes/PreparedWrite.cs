@@ -17,13 +17,13 @@ internal sealed record PreparedWrite(EntityKeys Entity, PreparedRow[] Rows, Tran
 
     /// <summary>Encodes the rows, and uploads those that are blobs.</summary>
     public static async ValueTask<PreparedWrite> OfAsync(
-        StoreCalls store, EntityKeys entity, List<PlannedRow> plan)
+        StoreCalls store, EntityKeys entity, List<PlannedRow> plan, bool isCopied = false)
     {
         var rows = new PreparedRow[plan.Count];
         for (var place = 0; place < rows.Length; place++)
         {
             var (events, pointer, isBlob) = plan[place];
-            var row = new EventRow { Stamp = pointer.Stamp };
+            var row = new EventRow { Stamp = pointer.Stamp, IsCopied = isCopied };
             var blob = await FillAsync(store, entity, row, events, isBlob).ConfigureAwait(false);
             rows[place] = new PreparedRow(entity.Events[pointer.LastSequenceNr], row.ToByteArray(), pointer, blob);
         }
