@@ -4,6 +4,7 @@ using System.CommandLine.Invocation;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Cli.Completion;
 using ShardedKv.Cli.Hosting;
+using ShardedKv.Cli.Persistence;
 using ShardedKv.Cli.Up;
 using ShardedKv.Cli.Verbs;
 using ShardedKv.Node;
@@ -37,6 +38,8 @@ internal static class CommandLine
             DeleteVerb.Create(),
             ExpireVerb.Create(),
             LockVerb.Create(),
+            PersistenceIdsVerb.Create(),
+            EventsVerb.Create(),
             HealthVerb.Create(),
             StatusVerb.Create(),
             StatusVerb.Nodes(),

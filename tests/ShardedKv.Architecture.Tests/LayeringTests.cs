@@ -27,7 +27,7 @@ public sealed class LayeringTests
         ["ShardedKv.Node"] =
             ["ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Hocon", .. ActorRuntime],
         ["ShardedKv.Cli"] =
-            ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Client", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Node", "ShardedKv.Hocon", .. ActorRuntime],
+            ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Client", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Node", "ShardedKv.Hocon", "ShardedKv.Persistence", .. ActorRuntime],
     };
 
     public static TheoryData<string> ProjectNames() => new(Repository.Projects.Keys.Order(StringComparer.Ordinal));

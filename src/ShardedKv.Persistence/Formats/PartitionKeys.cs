@@ -28,6 +28,9 @@ internal sealed class PartitionKeys(int number, KeySpace space)
 
     public Key Blob(ReadOnlySpan<byte> id) => space.Uploaded('b', id);
 
+    /// <summary>The heads of the persistence IDs that begin with a text.</summary>
+    public KeyRange Heads(string prefix) => KeyRange.Prefix(Head(Encoding.UTF8.GetBytes(prefix)));
+
     public Key Head(byte[] id) => space.Watchable('h', id);
 
     public Key DeletedTo(byte[] id) => space.Stored('d', id);
@@ -35,6 +38,8 @@ internal sealed class PartitionKeys(int number, KeySpace space)
     public NumberedKeys Events(byte[] id) => new(space.Stored('e', JournalKeys.WithLength(id)));
 
     public NumberedKeys Snapshots(byte[] id) => new(space.Stored('s', JournalKeys.WithLength(id)));
+
+    public string IdOfHead(Key head) => Encoding.UTF8.GetString(head.Span[Tip.Span.Length..]);
 
     public string IdOfEventRow(Key row) =>
         Encoding.UTF8.GetString(row.Span[(Tip.Span.Length + sizeof(short))..^sizeof(long)]);
