@@ -83,7 +83,13 @@ public class SettlingTests
     private static async Task WatchAsync(ControllerInProcess node, TextWriter lines, TimeSpan patience, IAwaited? awaited = null)
     {
         using var cluster = new ClusterHttp(new([node.Address]));
-        await new SettleWatch(new StatusReader(cluster), new ProgressLines(lines, TimeProvider.System), TimeProvider.System)
+        await new SettleWatch(new StatusReader(cluster), new ProgressLines(lines, new StoppedClock()), TimeProvider.System)
             .RunAsync(Task.FromResult(3L), awaited ?? new ShardsSettled([]), patience, CancellationToken.None);
+    }
+
+    /// <summary>With a real clock, a slow machine would print lines of progress before the last one.</summary>
+    private sealed class StoppedClock : TimeProvider
+    {
+        public override long GetTimestamp() => 0;
     }
 }
