@@ -2,7 +2,7 @@ using ShardedKv.Storage.Logs.Format;
 
 namespace ShardedKv.Storage;
 
-/// <summary>Bounds of a log. It holds at most <see cref="ReadersMax"/> + 4 files open.</summary>
+/// <summary>Bounds of a log. It holds at most <see cref="ReadersMax"/> + 9 files open.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record SegmentedLogOptions
 {

@@ -19,6 +19,14 @@ internal interface ILogFiles
 
     void Delete(string name);
 
+    /// <summary>Removes the name at once, but may take a few seconds to free the file's space.</summary>
+    void DeleteInBackground(string name) => Delete(name);
+
+    /// <summary>Frees the space of all deleted files now.</summary>
+    void FreeSpace()
+    {
+    }
+
     /// <summary>What was created, renamed and deleted survives a power cut once this has returned.</summary>
     void SyncDirectory();
 }

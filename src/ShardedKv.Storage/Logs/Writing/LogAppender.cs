@@ -152,9 +152,17 @@ internal sealed class LogAppender : IDisposable
         index.AddSegment(next, capacity);
         SyncNames();
         Drop(first);
+        if (SavesSpace)
+        {
+            files.FreeSpace();
+        }
     }
 
-    public void Dispose() => file.Dispose();
+    public void Dispose()
+    {
+        file.Dispose();
+        files.FreeSpace();
+    }
 
     private static bool IsOfTheDisk(Exception cause) => cause is IOException or UnauthorizedAccessException;
 
@@ -250,7 +258,7 @@ internal sealed class LogAppender : IDisposable
         {
             try
             {
-                files.Delete(SegmentHeader.NameOf(undeleted[0]));
+                files.DeleteInBackground(SegmentHeader.NameOf(undeleted[0]));
             }
             catch (Exception cause) when (IsOfTheDisk(cause))
             {
