@@ -87,7 +87,7 @@ internal static class StatusTable
             var frozen = status.Groups.Where(group => group.Frozen.Contains(shard.Shard)).Select(group => $"not collected at g{group.Group}");
             var copy = string.Join("; ", frozen.Prepend(Copy(shard)).Where(word => word.Length > 0));
             var keys = shard.Keys?.ToString(CultureInfo.InvariantCulture) ?? "?";
-            var place = $"{"s" + shard.Shard,-8}{range,-24}{"g" + shard.Group,-8}{shard.State,-10}";
+            var place = $"{"s" + shard.Shard,-8}{range,-24}{"g" + shard.Group,-8}{shard.State + " ",-10}";
             text.AppendLine($"{place}{Size(shard.Bytes),-12}{keys,-12}{copy}".TrimEnd());
         }
 

@@ -3,17 +3,23 @@ namespace ShardedKv.Raft;
 /// <summary>Becoming a leader, and helping others to. Raft §5.2; pre-vote, thesis §9.6.</summary>
 internal sealed class Election(ReplicaState state)
 {
-    /// <summary>No leader was heard for an election timeout. A learner elects nobody; but where groups sleep, nobody may have anything to tell
-    /// it, though it restarted and lacks what it had not synced. So it asks: that stirs a leader that sleeps.</summary>
+    /// <summary>No leader was heard for an election timeout.</summary>
+    /// <remarks>A learner elects nobody, but it forgets the leader as a voter does, so that it does not name a dead one.
+    /// Where groups sleep, nobody may have anything to tell it, although it has restarted and lacks what it had not synced.
+    /// So it asks for pre-votes, which wakes a sleeping leader.</remarks>
     public void TimedOut()
     {
         if (MayLead)
         {
             PreCampaign();
         }
-        else if (!state.ProtectsLeader && state.Options.QuiesceAfterTicks > 0 && state.Members.Current.HasMember(state.Self))
+        else if (!state.ProtectsLeader)
         {
-            AskForPreVotes();
+            state.Follow(null);
+            if (state.Options.QuiesceAfterTicks > 0 && state.Members.Current.HasMember(state.Self))
+            {
+                AskForPreVotes();
+            }
         }
     }
 

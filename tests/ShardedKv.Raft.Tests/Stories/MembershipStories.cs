@@ -37,7 +37,7 @@ public sealed class MembershipStories
     }
 
     [Fact]
-    public void A_learner_that_hears_nobody_never_campaigns()
+    public void A_learner_that_hears_nobody_forgets_the_leader_and_never_campaigns()
     {
         var cluster = Led(Learning(Voters(1, 2, 3), 4));
         cluster.Isolate(4);
@@ -45,6 +45,7 @@ public sealed class MembershipStories
         cluster.Run(100);
 
         Assert.Equal((ReplicaRole.Follower, new Term(1)), (cluster.StatusOf(4)!.Role, cluster.TermOf(4)));
+        Assert.Null(cluster.StatusOf(4)!.Leader);
     }
 
     [Fact]
