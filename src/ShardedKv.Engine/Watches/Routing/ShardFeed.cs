@@ -19,7 +19,10 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
 
     private const int ChangeBytes = 64;
 
-    private readonly Queue<KeyChange> _recent = [];
+    /// <summary>In the order of their revisions. The first <see cref="_dropped"/> places are empty.</summary>
+    private readonly List<KeyChange> _recent = [];
+
+    private int _dropped;
     private int _bytes;
 
     public ShardAssignment Assignment => shard;
@@ -74,16 +77,23 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
         ImmutableArray<KeyChange> news = [.. InCluster(told.Changes.Where(change => change.Revision > Tip), cluster)];
         foreach (var change in news)
         {
-            _recent.Enqueue(change);
+            _recent.Add(change);
             _bytes += SizeOf(change);
             BytesSinceTokens += KeptBytesOf(change);
         }
 
         while (_bytes > Math.Min(RecentBytesMax, AllRecentBytesMax / shards))
         {
-            var gone = _recent.Dequeue();
+            var gone = _recent[_dropped];
+            _recent[_dropped++] = default;
             _bytes -= SizeOf(gone);
             Since = gone.Revision;
+        }
+
+        if (_dropped > _recent.Count / 2)
+        {
+            _recent.RemoveRange(0, _dropped);
+            _dropped = 0;
         }
 
         // Changes that no watcher sees, of locks and of the parts of large values, take some room too.
@@ -94,8 +104,17 @@ internal sealed class ShardFeed(ShardAssignment shard, Revision from, int shards
     }
 
     /// <param name="position">Not before <see cref="Since"/>.</param>
-    public IEnumerable<KeyChange> After(Revision position) =>
-        position >= Tip ? [] : _recent.Where(change => change.Revision > position);
+    public IEnumerable<KeyChange> After(Revision position)
+    {
+        // Most watchers lack only the last few changes.
+        var first = _recent.Count;
+        while (first > _dropped && _recent[first - 1].Revision > position)
+        {
+            first--;
+        }
+
+        return _recent[first..];
+    }
 
     /// <summary>Replicas leave the cluster out of their marks; clients get it.</summary>
     public static IEnumerable<KeyChange> InCluster(IEnumerable<KeyChange> changes, ClusterId cluster) =>
