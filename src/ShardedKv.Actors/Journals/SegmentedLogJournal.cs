@@ -72,6 +72,14 @@ public sealed class SegmentedLogJournal : AsyncWriteJournal
     {
         base.PreStart();
         (_system, _name) = ((ExtendedActorSystem)Context.System, Self.Path.Name);
+        if (_name != SegmentedLogSettings.Section && _system.Settings.HasCluster)
+        {
+            _log.Warning(
+                "The journal '{0}' keeps its events on this node only, so an actor that moves to another node recovers "
+                + "without them. In a cluster, use the replicated journal of the package ShardedKv.Persistence.",
+                _name);
+        }
+
         Open();
     }
 
