@@ -24,7 +24,7 @@ public sealed class ThreeShopsTests : IDisposable
     }
 
     [Fact]
-    public async Task One_command_opens_three_shops_with_the_same_carts()
+    public async Task One_command_opens_three_shops_with_the_same_carts_and_orders()
     {
         await Task.WhenAll(_doors.Select(OpenAsync));
 
@@ -35,6 +35,7 @@ public sealed class ThreeShopsTests : IDisposable
         Assert.Equal("""{"Products":{"1":"book"}}""", await _doors[2].GetStringAsync("/carts/17"));
         Assert.Equal("""["17"]""", await _doors[1].GetStringAsync("/carts"));
         Assert.Equal(HttpStatusCode.NotFound, (await _doors[2].GetAsync("/carts/18")).StatusCode);
+        await OrderAsync();
     }
 
     public void Dispose()
@@ -44,6 +45,29 @@ public sealed class ThreeShopsTests : IDisposable
         _shops.Dispose();
         Array.ForEach(_doors, door => door.Dispose());
         _folder.Dispose();
+    }
+
+    private async Task OrderAsync()
+    {
+        foreach (var (door, item) in _doors.Zip(["42/1/book", "42/1/book", "43/1/book"]))
+        {
+            Assert.Equal(HttpStatusCode.NoContent, (await door.PutAsync($"/orders/{item}", null)).StatusCode);
+        }
+
+        Assert.Equal(HttpStatusCode.NoContent, (await _doors[2].PostAsync("/orders/42/shipment", null)).StatusCode);
+        Assert.Equal(HttpStatusCode.Conflict, (await _doors[0].PutAsync("/orders/42/2/pen", null)).StatusCode);
+        Assert.Equal(HttpStatusCode.NoContent, (await _doors[0].PutAsync("/orders/43/2/pen", null)).StatusCode);
+        Assert.Equal(HttpStatusCode.NotFound, (await _doors[0].GetAsync("/orders/44")).StatusCode);
+        Assert.Equal("""{"items":[{"line":"1","product":"book"}],"isShipped":true}""", await _doors[1].GetStringAsync("/orders/42"));
+
+        using var patience = new CancellationTokenSource(Patience);
+        string sales;
+        while (!(sales = await _doors[1].GetStringAsync("/sales")).Contains("pen", StringComparison.Ordinal))
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(100), patience.Token);
+        }
+
+        Assert.Equal("""{"book":2,"pen":1}""", sales);
     }
 
     private static async Task OpenAsync(HttpClient door)

@@ -3,8 +3,10 @@ using Akka.Hosting;
 using Akka.Remote.Hosting;
 using ShardedKv.Cluster;
 using ShardedKv.Hosting;
+using ShardedKv.Persistence;
 using Shop;
 using Shop.Carts;
+using Shop.Orders;
 
 if (args is [] or ["--ports", _])
 {
@@ -20,11 +22,15 @@ builder.Services.AddAkka("shop", akka => akka
     .WithClustering(settings.GetSection("Cluster").Get<ClusterOptions>())
     .WithShardedKv(settings.GetSection("Store"))
     .WithShardRegionNearStore<CartActor>("carts", (_, _, services) => id => services.Props<CartActor>(id), AddProduct.ToCart)
+    .WithShardedKvPersistence()
+    .WithShardRegionNearStore<OrderActor>("orders", (_, _, _) => OrderActor.PropsOf, OrderActor.BesideItsEvents)
     .AddHocon(settings.GetSection("Akka"), HoconAddMode.Prepend));
 builder.Services.AddShardedKvStore();
+builder.Services.AddHostedService<SalesProjection>();
 builder.Services.AddHealthChecks();
 
 var app = builder.Build();
 app.MapCarts();
+app.MapOrders();
 app.MapHealthChecks("/health");
 await app.RunAsync();

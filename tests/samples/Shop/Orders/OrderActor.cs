@@ -1,0 +1,52 @@
+using Akka.Actor;
+using Akka.Persistence;
+using Akka.Persistence.Journal;
+using ShardedKv.Cluster;
+using ShardedKv.Persistence;
+
+namespace Shop.Orders;
+
+/// <summary>An event-sourced order. It is an ordinary persistent actor, whose journal is the store.</summary>
+public sealed class OrderActor : ReceivePersistentActor
+{
+    public const string SalesTag = "sales";
+
+    private Order _order = new([], IsShipped: false);
+
+    public OrderActor(string id)
+    {
+        PersistenceId = PersistenceIdOf(id);
+        Recover<ItemOrdered>(Apply);
+        Recover<OrderShipped>(Apply);
+        Command<OrderItem>(
+            item => !_order.IsShipped && !_order.Has(item.Line),
+            item => Store(new ItemOrdered(item.Line, item.Product), SalesTag));
+        Command<ShipOrder>(_ => !_order.IsShipped && _order.Items.Length > 0, _ => Store(new OrderShipped()));
+
+        // The other commands change nothing.
+        Command<OrderCommand>(_ => Sender.Tell(_order));
+    }
+
+    public override string PersistenceId { get; }
+
+    public static Props PropsOf(string id) => Props.Create(() => new OrderActor(id));
+
+    /// <summary>Runs each order on the node that leads the shard with its events.</summary>
+    public static KvEntityMessages BesideItsEvents(ActorSystem system) => KvEntityMessages.Create(
+        id => ShardedKvPersistence.Get(system).KeyOf(PersistenceIdOf(id)), message => (message as OrderCommand)?.Id);
+
+    private static string PersistenceIdOf(string id) => $"order-{id}";
+
+    private void Store(object happened, params string[] tags) => Persist(new Tagged(happened, tags), _ =>
+    {
+        Apply(happened);
+        Sender.Tell(_order);
+    });
+
+    private void Apply(object happened) => _order = happened switch
+    {
+        ItemOrdered item => _order with { Items = [.. _order.Items, item] },
+        OrderShipped => _order with { IsShipped = true },
+        _ => _order,
+    };
+}

@@ -1,0 +1,51 @@
+using Akka.Actor;
+using Akka.Hosting;
+using ShardedKv;
+using ShardedKv.Core.Requests;
+
+namespace Shop.Orders;
+
+/// <summary>The HTTP routes for orders and for the projection of sales.</summary>
+internal static class OrderRoutes
+{
+    private static readonly TimeSpan AskMax = TimeSpan.FromSeconds(10);
+
+    public static void MapOrders(this IEndpointRouteBuilder app)
+    {
+        var orders = app.MapGroup("/orders/{id:maxlength(64)}");
+        orders.MapPut("/{line:maxlength(64)}/{product:maxlength(64)}", AddAsync);
+        orders.MapPost("/shipment", ShipAsync);
+        orders.MapGet("", ShowAsync);
+        app.MapGet("/sales", SalesAsync);
+    }
+
+    private static Task<IResult> AddAsync(string id, string line, string product, IRequiredActor<OrderActor> orders) => AskAsync(
+        orders,
+        new OrderItem(id, line, product),
+        order => order.Has(line)
+            ? Results.NoContent()
+            : Results.Problem("The order has been shipped.", statusCode: StatusCodes.Status409Conflict));
+
+    private static Task<IResult> ShipAsync(string id, IRequiredActor<OrderActor> orders) =>
+        AskAsync(orders, new ShipOrder(id), order => order.IsShipped ? Results.NoContent() : Results.NotFound());
+
+    private static Task<IResult> ShowAsync(string id, IRequiredActor<OrderActor> orders) =>
+        AskAsync(orders, new ShowOrder(id), order => order.Items.Length > 0 ? Results.Ok(order) : Results.NotFound());
+
+    private static async Task<Dictionary<string, int>> SalesAsync(IKvStore store, CancellationToken gone) =>
+        await store.WithPrefix(SalesProjection.Counts).ScanAsync<int>("", gone)
+            .ToDictionaryAsync(count => count.Key, count => count.Value, cancellationToken: gone);
+
+    private static async Task<IResult> AskAsync(IRequiredActor<OrderActor> orders, OrderCommand command, Func<Order, IResult> answer)
+    {
+        try
+        {
+            return answer(await orders.ActorRef.Ask<Order>(command, AskMax));
+        }
+        catch (AskTimeoutException)
+        {
+            return Results.Problem(
+                "The order did not answer. It is safe to send the request again.", statusCode: StatusCodes.Status503ServiceUnavailable);
+        }
+    }
+}
