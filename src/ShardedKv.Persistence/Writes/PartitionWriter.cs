@@ -11,8 +11,17 @@ internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
     /// <summary>A larger transaction would only make its first writes wait longer.</summary>
     private const int SharedBytesMax = 512 << 10;
 
+    private static readonly TimeSpan GatheringMin = TimeSpan.FromMilliseconds(2);
+    private static readonly TimeSpan GatheringMax = TimeSpan.FromMilliseconds(10);
+
     private readonly LinkedList<Pending> _queue = [];
     private bool _isRunning;
+    private bool _isFull;
+
+    /// <summary>The writes that were in the last transaction, or were waiting when it ended.</summary>
+    private int _expected;
+
+    private TaskCompletionSource? _gathered;
 
     /// <summary>At most one write of a persistence ID may be in progress.</summary>
     /// <param name="known">The write fails if a higher number than this is stored, because the writer has not seen that
@@ -25,6 +34,10 @@ internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
         {
             _queue.AddLast(pending);
             (starts, _isRunning) = (!_isRunning, true);
+            if (_queue.Count >= _expected)
+            {
+                _gathered?.TrySetResult();
+            }
         }
 
         if (starts)
@@ -39,6 +52,7 @@ internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
     {
         while (TakeBatch() is { Count: > 0 } batch)
         {
+            var began = Stopwatch.GetTimestamp();
             try
             {
                 await AttemptAsync(batch).ConfigureAwait(false);
@@ -53,7 +67,28 @@ internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
             }
 
             PutBack(batch);
+            await GatherAsync(Stopwatch.GetElapsedTime(began) / 2).ConfigureAwait(false);
         }
+    }
+
+    /// <summary>Waits briefly for the next writes of the actors that have just been answered.</summary>
+    /// <remarks>Otherwise busy actors would split into two groups that take turns, which doubles the transactions. A store
+    /// that answers quickly is not busy, and is not waited for.</remarks>
+    private async Task GatherAsync(TimeSpan patience)
+    {
+        Task gathered;
+        lock (_queue)
+        {
+            if (patience < GatheringMin || _queue.Count >= _expected || _expected == 1)
+            {
+                return;
+            }
+
+            _gathered = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            gathered = _gathered.Task;
+        }
+
+        await Task.WhenAny(gathered, Task.Delay(patience < GatheringMax ? patience : GatheringMax)).ConfigureAwait(false);
     }
 
     private List<Pending> TakeBatch()
@@ -74,7 +109,8 @@ internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
                 _queue.RemoveFirst();
             }
 
-            _isRunning = batch.Count > 0;
+            // If writes are left over, waiting for more would not make the next transaction larger.
+            (_isRunning, _expected, _isFull) = (batch.Count > 0, 0, _queue.Count > 0);
         }
 
         return batch;
@@ -104,6 +140,11 @@ internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
         switch (await calls.AskAsync(transaction.Build()).ConfigureAwait(false))
         {
             case TransactionDone { Conflict: null }:
+                lock (_queue)
+                {
+                    _expected = _isFull ? 0 : batch.Count + _queue.Count;
+                }
+
                 batch.ForEach(pending => pending.TrySetResult());
                 break;
             case TransactionDone { Conflict: { } conflict }:
