@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Persistence;
+using ShardedKv.Testing.Journals;
 
 namespace ShardedKv.Persistence.Tests;
 
@@ -36,6 +37,42 @@ public sealed class SnapshotTests : NodeSpec
         await Task.WhenAll(SaveAsync(1, new byte[1 << 20]), SaveAsync(1, "small"), SaveAsync(1, large));
 
         Assert.Equal(large, Assert.IsType<byte[]>((await LoadAsync(SnapshotSelectionCriteria.Latest))!.Snapshot));
+    }
+
+    [Fact]
+    public async Task The_last_of_four_saves_in_flight_wins_every_time()
+    {
+        for (var round = 0; round < 200; round++)
+        {
+            await Task.WhenAll(Enumerable.Range(1, 4).Select(save => SaveAsync(1, $"{round}-{save}")));
+            Assert.Equal($"{round}-4", (await LoadAsync(SnapshotSelectionCriteria.Latest))!.Snapshot);
+        }
+    }
+
+    [Fact]
+    public async Task Events_can_follow_a_snapshot_that_is_ahead_of_the_journal()
+    {
+        await SaveAsync(10, "ahead");
+        var journal = new JournalDriver(System, "a");
+
+        await journal.Write(journal.Event(11));
+
+        await journal.ExpectEvents([11], highest: 11);
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_snapshot_of_300_MiB_is_loaded_after_a_restart()
+    {
+        var large = new byte[300 << 20];
+        new Random(1).NextBytes(large);
+        await Snapshots.Ask<SaveSnapshotSuccess>(new SaveSnapshot(MetadataOf(1), large), Patience * 5);
+
+        await Reopen();
+
+        var load = new LoadSnapshot("a", SnapshotSelectionCriteria.Latest, long.MaxValue);
+        var loaded = await Snapshots.Ask<LoadSnapshotResult>(load, Patience * 5);
+        Assert.True(large.AsSpan().SequenceEqual((byte[])loaded.Snapshot.Snapshot));
     }
 
     private static SnapshotMetadata MetadataOf(long number) => new("a", number, Noon.AddTicks(number));

@@ -1,0 +1,64 @@
+using Akka.Persistence.Journal;
+using Akka.Persistence.Query;
+using Akka.Streams.Dsl;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
+using ShardedKv.Persistence.Formats;
+using ShardedKv.Testing.Journals;
+
+namespace ShardedKv.Persistence.Tests;
+
+public sealed class IndexUpkeepTests : DoubleSpec
+{
+    private static readonly JournalKeys Keys = new("default", 16);
+
+    [Fact]
+    public async Task The_index_forgets_deleted_events_and_keeps_the_offsets_of_the_others()
+    {
+        var journal = new JournalDriver(Start("akka.persistence.sharded-kv.index-cleaning-interval = 100ms"), "a");
+        await journal.Write(journal.Event(1, new Tagged("secret", ["gone"])));
+        await journal.Write(journal.Event(2, new Tagged("kept", ["kept"])));
+        Assert.Equal(2, (await AllOf(Queries.CurrentAllEvents(Offset.NoOffset()))).Length);
+        Assert.NotEmpty(await RowsAsync(Keys.Index.Tagged("gone").All));
+
+        await journal.Delete(1);
+
+        await UntilAsync(async () => (await RowsAsync(Keys.Index.Tagged("gone").All)).Length == 0);
+        Assert.Equal(Offset.Sequence(2), Assert.Single(await AllOf(Queries.CurrentEventsByTag("kept", Offset.NoOffset()))).Offset);
+    }
+
+    /// <summary>A backup copies each shard at another instant.</summary>
+    [Fact]
+    public async Task An_index_that_is_older_than_the_emptied_outboxes_gets_the_missing_events()
+    {
+        JournalDriver[] journals = [.. Enumerable.Range(0, 5).Select(id => new JournalDriver(System, $"p{id}"))];
+        await journals[0].Write(journals[0].Event(1));
+        await AllOf(Queries.CurrentPersistenceIds());
+        var older = await IndexRowsAsync();
+        foreach (var journal in journals)
+        {
+            await journal.Write([.. journal.Events(journal == journals[0] ? 2 : 1, 3).Select(one => one.WithPayload(new Tagged(one.Payload, ["x"])))]);
+        }
+
+        var (events, ids) = (await EventsAsync(), await AllOf(Queries.CurrentPersistenceIds()));
+        await UntilAsync(async () => (await Task.WhenAll(Keys.Partitions.Select(partition => RowsAsync(partition.Outbox)))).All(rows => rows.Length == 0));
+        await System.Terminate();
+        var calls = new StoreCalls(Store, Patience, CancellationToken.None);
+        await calls.CommitAsync([], (await IndexRowsAsync()).Select(row => new Delete(row.Key)));
+        await calls.CommitAsync([], older.Select(row => new Put(row.Key, row.Value)));
+
+        Start();
+        Assert.Equal(events, await EventsAsync());
+        Assert.Equal(ids, await AllOf(Queries.CurrentPersistenceIds()));
+        Assert.Equal(14, (await AllOf(Queries.CurrentEventsByTag("x", Offset.NoOffset()))).Length);
+    }
+
+    private Task<(Offset, string, long)[]> EventsAsync() =>
+        AllOf(Queries.CurrentAllEvents(Offset.NoOffset()).Select(envelope => (envelope.Offset, envelope.PersistenceId, envelope.SequenceNr)));
+
+    private async Task<ScannedRow[]> IndexRowsAsync() =>
+        [.. await RowsAsync(Keys.Index.EventPages), .. await RowsAsync(Keys.Index.Ids.All), .. await RowsAsync(KeyRange.Only(Keys.Index.State))];
+
+    private async Task<ScannedRow[]> RowsAsync(KeyRange range) => [.. Assert.IsType<Scanned>(await Store.AskAsync(new Scan(range))).Rows];
+}
