@@ -7,6 +7,7 @@ using ShardedKv.EndToEnd.Benchmarks.Etcd;
 using ShardedKv.EndToEnd.Benchmarks.Floods;
 using ShardedKv.EndToEnd.Benchmarks.Gaps;
 using ShardedKv.EndToEnd.Benchmarks.Growth;
+using ShardedKv.EndToEnd.Benchmarks.Journals;
 using ShardedKv.EndToEnd.Benchmarks.Mixed;
 using ShardedKv.EndToEnd.Benchmarks.Shops;
 using ShardedKv.EndToEnd.Benchmarks.Starts;
@@ -147,6 +148,20 @@ switch (args)
             return 0;
         }
 
+    case ["orders", .. var rest] when BankOptions.Read(rest) is { } options:
+        return await OrdersRun.RunAsync(options, Console.Out, Console.Error);
+
+    case ["journal", .. var rest] when JournalComparison.Accepts(rest):
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await JournalComparison.RunAsync(rest, folder.Path, Console.Out);
+            return 0;
+        }
+
+    case [JournalNode.Command, var node, var data, var port, var hocon]:
+        await JournalNode.RunAsync(int.Parse(node, CultureInfo.InvariantCulture), data, int.Parse(port, CultureInfo.InvariantCulture), hocon);
+        return 0;
+
     case [ShopProcess.Command, .. var rest]:
         ShopProcess.Run(rest);
         return 0;
@@ -165,7 +180,7 @@ switch (args)
             TransactionsComparison.Usage, LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, SteadyExpiryMeasurement.Usage,
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage,
-            IdleWatchersMeasurement.Usage, GrowthOptions.Usage));
+            IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, JournalComparison.Usage));
         return 1;
 }
 

@@ -22,7 +22,8 @@ internal sealed class ShopProcess : IDisposable
     private volatile bool _isWanted;
 
     /// <param name="number">1 for the first.</param>
-    public ShopProcess(int number, int shops, string folder)
+    /// <param name="settings">Further arguments of the shop.</param>
+    public ShopProcess(int number, int shops, string folder, params string[] settings)
     {
         var host = TestNetwork.Address(number);
         Address = new Uri($"http://{host}:8080");
@@ -36,10 +37,13 @@ internal sealed class ShopProcess : IDisposable
             $"--Store:NodeName=shop{number}",
             $"--Store:DataDirectory={Path.Combine(folder, $"shop{number}")}",
             .. Enumerable.Range(1, shops).Select(shop => $"--Cluster:SeedNodes:{shop - 1}=akka.tcp://shop@{TestNetwork.Address(shop)}:9080"),
+            .. settings,
         ]);
     }
 
     public Uri Address { get; }
+
+    public IEnumerable<string> Lines => _process.Lines;
 
     public string LastLines => string.Join(Environment.NewLine, _process.Lines.TakeLast(20));
 

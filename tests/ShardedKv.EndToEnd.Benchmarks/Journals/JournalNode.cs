@@ -1,0 +1,47 @@
+using Akka.Hosting;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using ShardedKv.Hosting;
+using ShardedKv.Persistence;
+
+namespace ShardedKv.EndToEnd.Benchmarks.Journals;
+
+/// <summary>One of the three processes that embed the store for <see cref="JournalComparison"/>.</summary>
+internal static class JournalNode
+{
+    public const string Command = "journal-node";
+    public const int Nodes = 3;
+
+    /// <param name="node">From 1.</param>
+    public static async Task<IHost> StartAsync(int node, string folder, int firstPort, string hocon)
+    {
+        var host = new HostBuilder().ConfigureServices(services => services.AddAkka("journals", akka => akka
+            .AddHocon(
+                $$"""
+                akka {
+                  loglevel = WARNING
+                  actor.provider = remote
+                  remote.dot-netty.tcp { hostname = "127.0.0.1", port = {{firstPort + node - 1}} }
+                }
+                {{hocon}}
+                """,
+                HoconAddMode.Prepend)
+            .WithShardedKv(options =>
+            {
+                options.NodeName = $"n{node}";
+                options.DataDirectory = Path.Combine(folder, $"n{node}");
+                options.Bootstrap = KvBootstrap.Nodes(Enumerable.Range(1, Nodes).Select(other => $"n{other}@127.0.0.1:{firstPort + other - 1}"));
+            })
+            .WithShardedKvPersistence())).Build();
+        await host.StartAsync();
+        return host;
+    }
+
+    /// <summary>Runs a node until its standard input closes.</summary>
+    public static async Task RunAsync(int node, string folder, int firstPort, string hocon)
+    {
+        using var host = await StartAsync(node, folder, firstPort, hocon);
+        await Console.In.ReadToEndAsync();
+        Environment.Exit(0);
+    }
+}
