@@ -31,7 +31,7 @@ public sealed class TlsLinksTests : LinkTransportTests
         var refused = await Assert.ThrowsAsync<LinkException>(() => here.ConnectAsync(there.Address!, CancellationToken.None)).WaitAsync(Patience);
 
         Assert.Contains("it rejected this node", refused.Message, StringComparison.Ordinal);
-        Assert.Contains(_log.Lines, line => line.Contains("CN=node", StringComparison.Ordinal));
+        await LoggedAsync("CN=node");
     }
 
     [Fact]
@@ -50,7 +50,8 @@ public sealed class TlsLinksTests : LinkTransportTests
             await tls.ReadExactlyAsync(new byte[1]);
         }).WaitAsync(Patience);
 
-        Assert.Contains("presented no certificate", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        await LoggedAsync("presented no certificate");
+        Assert.Single(_log.Lines);
     }
 
     [Fact]
@@ -76,7 +77,8 @@ public sealed class TlsLinksTests : LinkTransportTests
             Assert.Equal(0, await AnswerAsync(there, "GET / HTTP/1.1\r\nHost: n1\r\n\r\n"));
         }
 
-        Assert.Contains("on the link port", Assert.Single(_log.Lines), StringComparison.Ordinal);
+        await LoggedAsync("on the link port");
+        Assert.Single(_log.Lines);
     }
 
     [Fact]
@@ -103,6 +105,16 @@ public sealed class TlsLinksTests : LinkTransportTests
     private protected override ILinkTransport Create() => Links(_authority.Issue());
 
     private TcpLinks Links(TlsSettings tls) => new(TcpLinksTests.Any with { Tls = tls }, _log);
+
+    /// <summary>A TLS alert can reach the client before the listener has logged its refusal.</summary>
+    private async Task LoggedAsync(string text)
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        while (!_log.Lines.Any(line => line.Contains(text, StringComparison.Ordinal)))
+        {
+            await Task.Delay(10, patience.Token);
+        }
+    }
 
     /// <returns>Bytes until the end, without the alert that TLS may send.</returns>
     private static async Task<int> AnswerAsync(TcpLinks links, string text)
