@@ -1,3 +1,5 @@
+using Akka.Actor;
+using Akka.Persistence;
 using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
@@ -42,16 +44,40 @@ public sealed class IndexUpkeepTests : DoubleSpec
         }
 
         var (events, ids) = (await EventsAsync(), await AllOf(Queries.CurrentPersistenceIds()));
+        await RestartWithAsync(older);
+
+        Assert.Equal(events, await EventsAsync());
+        Assert.Equal(ids, await AllOf(Queries.CurrentPersistenceIds()));
+        Assert.Equal(14, (await AllOf(Queries.CurrentEventsByTag("x", Offset.NoOffset()))).Length);
+    }
+
+    [Fact]
+    public async Task An_older_index_gets_each_missing_ID_once_even_if_its_first_event_is_not_there()
+    {
+        var (known, shortened) = (new JournalDriver(System, "known"), new JournalDriver(System, "shortened"));
+        await known.Write(known.Event(1));
+        await AllOf(Queries.CurrentPersistenceIds());
+        var older = await IndexRowsAsync();
+        await known.Write(known.Event(2));
+        await shortened.Write(shortened.Events(1, 2));
+        await shortened.Delete(1);
+        await Snapshots.Ask<SaveSnapshotSuccess>(
+            new SaveSnapshot(new SnapshotMetadata("only-snapshot", 1, DateTime.UnixEpoch), "state"), Patience);
+
+        await RestartWithAsync(older);
+
+        Assert.Equal(["known", "only-snapshot", "shortened"], (await AllOf(Queries.CurrentPersistenceIds())).Order());
+    }
+
+    /// <summary>Waits until the outboxes are empty, and then replaces the index.</summary>
+    private async Task RestartWithAsync(ScannedRow[] index)
+    {
         await UntilAsync(async () => (await Task.WhenAll(Keys.Partitions.Select(partition => RowsAsync(partition.Outbox)))).All(rows => rows.Length == 0));
         await System.Terminate();
         var calls = new StoreCalls(Store, Patience, CancellationToken.None);
         await calls.CommitAsync([], (await IndexRowsAsync()).Select(row => new Delete(row.Key)));
-        await calls.CommitAsync([], older.Select(row => new Put(row.Key, row.Value)));
-
+        await calls.CommitAsync([], index.Select(row => new Put(row.Key, row.Value)));
         Start();
-        Assert.Equal(events, await EventsAsync());
-        Assert.Equal(ids, await AllOf(Queries.CurrentPersistenceIds()));
-        Assert.Equal(14, (await AllOf(Queries.CurrentEventsByTag("x", Offset.NoOffset()))).Length);
     }
 
     private Task<(Offset, string, long)[]> EventsAsync() =>

@@ -32,7 +32,7 @@ internal sealed class IndexWriter
         (_store, _keys, _state, _stateRevision) = (store, keys, state, stateRevision);
         _trimmer = new OutboxTrimmer(store, keys);
         _outboxes = [.. keys.Partitions.Select(partition => new OutboxBuffer(
-            new OutboxFeed(store, partition, state.Positions[partition.Number]).ReadAsync().GetAsyncEnumerator(),
+            new OutboxFeed(store, keys, partition, state.Positions[partition.Number]).ReadAsync().GetAsyncEnumerator(),
             leftovers => _trimmer.Add(partition.Number, leftovers)))];
     }
 

@@ -20,7 +20,7 @@ internal sealed record OutboxPage(IReadOnlyList<OutboxItem> Items, long Through)
 /// <remarks>It lists the outbox only at its start, and when it has fallen behind the shard's history of changes. The
 /// rest comes from a watch, because every listing would have to pass over all recently deleted rows.</remarks>
 /// <param name="indexed">The revision up to which the outbox is in the index already.</param>
-internal sealed class OutboxFeed(StoreCalls store, PartitionKeys partition, long indexed)
+internal sealed class OutboxFeed(StoreCalls store, JournalKeys keys, PartitionKeys partition, long indexed)
 {
     /// <summary>The most keys that one listing keeps. A longer outbox is listed again for the next ones.</summary>
     private const int ListedKeysMax = 20_000;
@@ -34,7 +34,8 @@ internal sealed class OutboxFeed(StoreCalls store, PartitionKeys partition, long
     {
         if (await store.GetNumberAsync(partition.Trimmed).ConfigureAwait(false) is { } trimmed && trimmed > _position)
         {
-            yield return Page(await OutboxRepair.RunAsync(store, partition, _position, trimmed).ConfigureAwait(false), trimmed);
+            var lost = await OutboxRepair.RunAsync(store, keys, partition, _position, trimmed).ConfigureAwait(false);
+            yield return Page(lost, trimmed);
         }
 
         var watch = new Watch(partition.Outbox);
