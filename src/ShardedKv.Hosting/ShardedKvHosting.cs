@@ -3,6 +3,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using ShardedKv.Actors;
+using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
@@ -123,6 +124,7 @@ public static class ShardedKvHosting
         return builder
             .AddHocon(OptionsConfig.Of(options), HoconAddMode.Prepend)
             .AddHocon($"{StopTimeout} = {ShardedKvExtension.DefaultConfig().GetString(StopTimeout)}", HoconAddMode.Append)
+            .AddHocon(SerializerBindings.Settings, HoconAddMode.Append)
             .AddSetup(decided)
             .WithActors(new StoreStart(options.Bootstrap, decided).Run)
             .WithHealthCheck("sharded-kv", new ReadinessCheck(), tags: ["sharded-kv", "ready"])
@@ -154,6 +156,7 @@ public static class ShardedKvHosting
         }
 
         return builder
+            .AddHocon(SerializerBindings.Settings, HoconAddMode.Append)
             .WithActors((system, registry) => registry.Register<ShardedKvRegion>(ShardedKvClientNode.Get(system, new ShardedKvClientOptions
             {
                 Nodes = bootstrap is KvBootstrap.OfNodes nodes ? nodes.Named : [],

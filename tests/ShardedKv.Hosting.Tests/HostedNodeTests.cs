@@ -35,6 +35,20 @@ public sealed class HostedNodeTests
         }
     }
 
+    /// <summary>Akka.Remote accepts the messages of other nodes from that moment on.</summary>
+    [Fact]
+    public async Task The_actor_system_has_the_serializer_of_the_store_before_its_node_starts()
+    {
+        using var folder = new TestFolder();
+        var identifier = 0;
+
+        await using var host = await TestHost.StartAsync(akka => akka
+            .WithActors((system, _) => identifier = system.Serialization.FindSerializerFor(new Get(Owner)).Identifier)
+            .WithShardedKv(options => options.DataDirectory = folder["data"]));
+
+        Assert.Equal(7301, identifier);
+    }
+
     [Fact]
     public async Task Three_hosts_with_the_same_list_are_one_cluster_and_the_first_says_what_it_waits_for()
     {

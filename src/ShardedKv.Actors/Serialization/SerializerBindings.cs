@@ -1,4 +1,5 @@
 using Akka.Actor;
+using Akka.Configuration;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Core.Life;
@@ -15,6 +16,10 @@ internal static class SerializerBindings
         typeof(PeerWire), typeof(ReplicaEvent), typeof(KvRequest), typeof(KvReply), typeof(RegionRequest),
         typeof(TaggedRequest), typeof(TaggedReply),
     ];
+
+    /// <summary>For an actor system that is yet to be made. Other nodes can send to it before its own node starts.
+    /// </summary>
+    public static Config Settings => $"akka.actor {{ {ShardedKvExtension.DefaultConfig().GetConfig("akka.actor").Root} }}";
 
     public static void Complete(ExtendedActorSystem system)
     {
