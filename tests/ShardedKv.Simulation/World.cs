@@ -74,7 +74,7 @@ internal sealed class World
             .. Enumerable.Range(1, scenario.Load.Clients)
                 .Select(number => new SimulatedClient(this, Regions[number % Regions.Count], number, Source($"client {number}"))),
         ];
-        Watchers = [.. Enumerable.Range(0, 3).Select(number => new WatchingClient(this, number))];
+        Watchers = [.. Enumerable.Range(0, 4).Select(number => new WatchingClient(this, number))];
         Mixed = scenario.Mixed is { } mixed ? new MixedLoad(this, mixed) : null;
     }
 
@@ -263,6 +263,7 @@ internal sealed class World
             new LockingClient(this, number).Begin();
         }
 
+        new JournalClient(this).Begin();
         new RivalReader(this, Regions[0], RivalClients, Source("rivals")).Begin();
         new LeaderReader(this, Source("leader reads")).Begin();
     }

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Simulation.Clients;
 
 namespace ShardedKv.Simulation.Checks;
 
@@ -16,7 +17,7 @@ internal sealed class WatchCheck(ReferenceStore reference, Configuration configu
         foreach (var shard in configuration.Shards.Select(assignment => assignment.Shard))
         {
             var missing = reference.Changes(shard, news.Next.Of(shard).Value, long.MaxValue)
-                .Where(change => watch.Range.Contains(change.Key));
+                .Where(change => Shows(watch.Range, change.Key));
             foreach (var (revision, key, _) in missing.Take(1))
             {
                 if (now - reference.MadeAt(shard, revision) is var age && age > LateMax)
@@ -32,7 +33,7 @@ internal sealed class WatchCheck(ReferenceStore reference, Configuration configu
     {
         foreach (var shard in configuration.Shards.Select(assignment => assignment.Shard))
         {
-            string[] told = [.. news.Changes.Where(change => change.At.Shard == shard).Select(change => Text(change.Revision.Value, change.Key, change.Kind == ChangeKind.Put ? ReferenceStore.Text(change.Value!.Value) : null))];
+            string[] told = [.. news.Changes.Where(change => change.At.Shard == shard).Select(change => Text(change.Revision.Value, change.Key, ValueOf(change)))];
             var from = watch.From?.Of(shard) ?? news.Next.Of(shard);
             string[] expected = [.. Changes(watch.Range, shard, from, news.Next.Of(shard))];
             if (!told.SequenceEqual(expected))
@@ -48,7 +49,19 @@ internal sealed class WatchCheck(ReferenceStore reference, Configuration configu
         configuration.Shards.Sum(assignment => Changes(range, assignment.Shard, from.Of(assignment.Shard), new Revision(long.MaxValue)).Count());
 
     private IEnumerable<string> Changes(KeyRange range, ShardId shard, Revision from, Revision to) =>
-        reference.Changes(shard, from.Value, to.Value).Where(change => range.Contains(change.Key)).Select(change => Text(change.Revision, change.Key, change.Value));
+        reference.Changes(shard, from.Value, to.Value).Where(change => Shows(range, change.Key)).Select(change => Text(change.Revision, change.Key, change.Value));
+
+    /// <summary>A shard's history has no values of reserved keys, so they are missing once they have been replaced.
+    /// </summary>
+    private string? ValueOf(KeyChange change) =>
+        change.Kind != ChangeKind.Put ? null
+        : change.Value is { } value ? ReferenceStore.Text(value)
+        : ReservedKeys.Contains(change.Key.Span) && reference.RevisionBefore(change.Key, long.MaxValue) > change.Revision.Value
+            ? reference.Value(change.Key, change.Revision.Value)
+            : "<missing>";
+
+    private static bool Shows(KeyRange range, Key key) =>
+        range.Contains(key) && (range == JournalClient.Watchable || !ReservedKeys.Contains(key.Span));
 
     private static string Text(long revision, Key key, string? value) => $"{key}={value ?? "gone"}@{revision}";
 }

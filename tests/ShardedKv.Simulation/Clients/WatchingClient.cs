@@ -14,11 +14,12 @@ internal sealed class WatchingClient(World world, int number)
 
     private readonly SeededRandom _random = world.Source($"watches {number}");
 
-    private readonly KeyRange _range = (number % 3) switch
+    private readonly KeyRange _range = number switch
     {
         0 => KeyRange.All,
         1 => KeyRange.Only(Key.FromText("k0")),
-        _ => KeyRange.Prefix("k"),
+        2 => KeyRange.Prefix("k"),
+        _ => JournalClient.Watchable,
     };
 
     private SessionToken? _from;
