@@ -9,7 +9,8 @@ internal abstract class LoadedStore(string name, int keys, int nodes, string dir
 {
     public const int ValueBytes = 256;
 
-    private static readonly TimeSpan StartMax = TimeSpan.FromMinutes(5);
+    /// <summary>etcd reads all of its keys when it starts.</summary>
+    private static readonly TimeSpan StartMax = TimeSpan.FromMinutes(20);
 
     private readonly List<Process> _processes = [];
 

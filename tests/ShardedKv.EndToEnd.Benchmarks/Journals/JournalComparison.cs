@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using Akka.Actor;
 using Microsoft.Extensions.DependencyInjection;
+using ShardedKv.Actors;
 using ShardedKv.Persistence;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Journals;
@@ -13,6 +14,9 @@ internal static class JournalComparison
         journal [persist-1] [persist-100] [persist-400] [persist-async] [recovery] [projection] [SETTING=VALUE ...]
         The same persistent actors use three replicas of the store and one PostgreSQL with synchronous commit, by turns.
         They run in the first node's process. PostgreSQL must be installed.
+
+        journal outage
+        How long actors wait while the writes of others are stuck in an unavailable shard.
         """;
 
     private const int Rounds = 5;
@@ -32,7 +36,7 @@ internal static class JournalComparison
     ];
 
     public static bool Accepts(string[] arguments) =>
-        arguments.All(argument => argument.Contains('=') || Workloads.Any(workload => workload.Name == argument));
+        arguments is [JournalOutage.Name] || arguments.All(argument => argument.Contains('=') || Workloads.Any(workload => workload.Name == argument));
 
     public static async Task RunAsync(string[] arguments, string folder, TextWriter output)
     {
@@ -46,7 +50,9 @@ internal static class JournalComparison
             using var host = await JournalNode.StartAsync(1, folder, port, SqlPlugin.Hocon(server.ConnectionString("postgres")) + settings);
             var system = host.Services.GetRequiredService<ActorSystem>();
             var ours = new JournalWorkloads(system, ShardedKvPersistence.JournalPluginId, () => ShardedKvPersistence.Get(system).ReadJournal);
-            await CompareAsync([ours, SqlPlugin.WorkloadsIn(system)], [.. arguments.Where(argument => !argument.Contains('='))], output);
+            await (arguments is [JournalOutage.Name]
+                ? new JournalOutage(ShardedKvExtension.Get(system).Store).RunAsync(output)
+                : CompareAsync([ours, SqlPlugin.WorkloadsIn(system)], [.. arguments.Where(argument => !argument.Contains('='))], output));
             await host.StopAsync();
         }
         finally
@@ -85,16 +91,7 @@ internal static class JournalComparison
             double[] ratios = [.. ours.Zip(theirs, (one, other) => one.EventsPerSecond / other.EventsPerSecond).Order()];
             await output.WriteLineAsync(string.Create(
                 CultureInfo.InvariantCulture,
-                $"{name,-14} {Medians(ours)} {Medians(theirs)}  {ratios[Rounds / 2]:0.00} ({ratios[0]:0.00} to {ratios[^1]:0.00})"));
+                $"{name,-14} {Figures.Medians(ours)} {Figures.Medians(theirs)}  {ratios[Rounds / 2]:0.00} ({ratios[0]:0.00} to {ratios[^1]:0.00})"));
         }
-    }
-
-    private static string Medians(List<Figures> rounds)
-    {
-        return string.Create(
-            CultureInfo.InvariantCulture,
-            $"{Median(one => one.EventsPerSecond),16:0} {Median(one => one.Percentile(50)),7:0.00} {Median(one => one.Percentile(99)),7:0.00}");
-
-        double Median(Func<Figures, double> figure) => rounds.Select(figure).Order().ElementAt(rounds.Count / 2);
     }
 }

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using System.Globalization;
 using Akka.Actor;
 using Akka.Persistence.Query;
 using Akka.Streams.Dsl;
@@ -9,6 +10,15 @@ namespace ShardedKv.EndToEnd.Benchmarks.Journals;
 internal sealed record Figures(double EventsPerSecond, double[] Milliseconds)
 {
     public double Percentile(int percent) => Milliseconds[Milliseconds.Length * percent / 100];
+
+    public static string Medians(List<Figures> rounds)
+    {
+        return string.Create(
+            CultureInfo.InvariantCulture,
+            $"{Median(one => one.EventsPerSecond),16:0} {Median(one => one.Percentile(50)),7:0.00} {Median(one => one.Percentile(99)),7:0.00}");
+
+        double Median(Func<Figures, double> figure) => rounds.Select(figure).Order().ElementAt(rounds.Count / 2);
+    }
 }
 
 /// <summary>The workloads for one journal. Each run uses new persistence IDs.</summary>
@@ -24,6 +34,8 @@ internal sealed class JournalWorkloads(ActorSystem system, string journal, Func<
     private static readonly TimeSpan ProjectedPause = TimeSpan.FromMilliseconds(20);
 
     private Task<string[]>? _histories;
+
+    public Func<string, bool> AcceptsId { get; init; } = _ => true;
 
     public Task<Figures> PersistAsync(int actors, TimeSpan time) => WriteAsync(actors, new LoadActor.PersistOne(), 1, time);
 
@@ -78,17 +90,17 @@ internal sealed class JournalWorkloads(ActorSystem system, string journal, Func<
         return new Figures(rate, [.. (await delays.WaitAsync(AskMax)).Order()]);
     }
 
-    private static string NewId() => $"{Guid.NewGuid():n}"[..12];
-
-    private IActorRef Start(string id) => system.ActorOf(Props.Create(() => new LoadActor(id, journal)));
-
     /// <summary>Completes when they have recovered.</summary>
-    private async Task<IActorRef[]> StartAsync(int count)
+    public async Task<IActorRef[]> StartAsync(int count)
     {
         IActorRef[] actors = [.. Enumerable.Range(0, count).Select(_ => Start(NewId()))];
         await Task.WhenAll(actors.Select(actor => actor.Ask<long>(new LoadActor.PersistMany(0), AskMax)));
         return actors;
     }
+
+    private string NewId() => Enumerable.Range(0, int.MaxValue).Select(_ => $"{Guid.NewGuid():n}"[..12]).First(AcceptsId);
+
+    private IActorRef Start(string id) => system.ActorOf(Props.Create(() => new LoadActor(id, journal)));
 
     private async Task<Figures> WriteAsync(int atOnce, object command, int events, TimeSpan time)
     {
