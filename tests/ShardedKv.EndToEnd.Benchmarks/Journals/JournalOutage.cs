@@ -25,7 +25,7 @@ internal sealed class JournalOutage(IKvStore store) : IKvStore
 
     public async Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
-        if (request is Get or Transaction && request.Key.RoutingKey == _unavailable)
+        if (request is Get or Transaction && PlaceOf(request.Key) == _unavailable)
         {
             await _over;
         }
@@ -41,7 +41,7 @@ internal sealed class JournalOutage(IKvStore store) : IKvStore
             """;
         var system = ActorSystem.Create(Name, BootstrapSetup.Create().WithConfig(config).And(new KvPersistenceSetup(this)));
         var plugin = ShardedKvPersistence.Get(system);
-        _unavailable = plugin.KeyOf("stuck").RoutingKey;
+        _unavailable = PlaceOf(plugin.KeyOf("stuck"));
         var stuck = await Workloads(isStuck: true).StartAsync(Stuck);
         var others = Workloads(isStuck: false);
         var (calm, during) = (new List<Figures>(), new List<Figures>());
@@ -63,10 +63,12 @@ internal sealed class JournalOutage(IKvStore store) : IKvStore
 
         JournalWorkloads Workloads(bool isStuck) => new(system, ShardedKvPersistence.JournalPluginId, () => plugin.ReadJournal)
         {
-            AcceptsId = id => plugin.KeyOf(id).RoutingKey == _unavailable == isStuck,
+            AcceptsId = id => PlaceOf(plugin.KeyOf(id)) == _unavailable == isStuck,
         };
 
         Task WriteAsync(string what, List<Figures> rounds) =>
             output.WriteLineAsync($"{what,-20} {Figures.Medians(rounds)} {rounds.Max(round => round.Milliseconds[^1]),7:0}");
     }
+
+    private static RoutingKey PlaceOf(Key key) => RoutingKey.Of(key.Span, KeyHashing.Tag);
 }
