@@ -230,6 +230,7 @@ internal sealed class World
             Mixed.Begin();
         }
 
+        BackupClient.BeginAll(this);
         var nemesis = new Nemesis(this, Source("nemesis"));
         nemesis.Begin();
         if (Scenario.Raft.QuiesceAfterTicks > 0)

@@ -79,6 +79,9 @@ internal enum RequestTraits
 
     /// <summary>Its feature level depends only on the types of its parts, not on their options.</summary>
     LevelByPartTypes = 256,
+
+    /// <summary>It is a step of a cut, for which a leader holds writes back or releases them.</summary>
+    HoldsWrites = 512,
 }
 
 /// <summary>The reply to an operation that succeeded.</summary>

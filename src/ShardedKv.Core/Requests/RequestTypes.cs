@@ -37,6 +37,9 @@ internal enum RequestKind
     /// <summary>One shard's step of a DeleteRange.</summary>
     DeleteKeys = 24,
     Overwrite = 25,
+
+    /// <summary>One group's step of a TakeCut.</summary>
+    CutStep = 26,
 }
 
 /// <summary>The declaration of every request type.</summary>
@@ -144,6 +147,10 @@ internal static class RequestTypes
 
     public static readonly RequestType GetLock = Lock(RequestKind.GetLock, Access.Read, Has.None, None);
 
+    // A cut changes neither a log nor a store, so it needs no feature level. An older leader rejects its steps.
+    public static readonly RequestType CutStep = Declare(
+        new("cut", RequestKind.CutStep, FeatureLevels.First, Subject.Shard, Access.Read), Urgent | HoldsWrites);
+
     // These are commands of their own in the log, or never leave their node, so they have no kind.
     public static readonly RequestType Restore =
         new("restore", RequestKind.None, FeatureLevels.Restores, Subject.Shard, Access.Write);
@@ -156,6 +163,9 @@ internal static class RequestTypes
         {
             Traits = Urgent,
         };
+
+    public static readonly RequestType TakeCut =
+        new("cut", RequestKind.None, FeatureLevels.First, Subject.Shard, Access.Read) { Traits = Urgent };
 
     /// <summary>The operations on one key, in the order above.</summary>
     public static readonly ImmutableArray<RequestType> Operations = [.. Declared.Where(type => type.IsOperation)];

@@ -13,10 +13,14 @@ public sealed class ShardExport
     private readonly byte[] valuePrefix;
     private readonly LogTime time;
     private readonly IStoreSnapshot snapshot;
+    private readonly StoreBatch? later;
 
     /// <param name="time">The shard's, in the snapshot.</param>
-    internal ShardExport(BackupHeader header, byte[] valuePrefix, LogTime time, IStoreSnapshot snapshot)
+    /// <param name="later">Writes that the export shows although the snapshot lacks them.</param>
+    internal ShardExport(
+        BackupHeader header, byte[] valuePrefix, LogTime time, IStoreSnapshot snapshot, StoreBatch? later = null)
     {
+        this.later = later;
         this.time = time;
         Header = header;
         this.valuePrefix = valuePrefix;
@@ -31,7 +35,7 @@ public sealed class ShardExport
     /// <summary>In rising order of their keys. Lazy; ends with the snapshot. One whose time is over is there until the log has removed it, so that the shard's revision says which rows
     /// there are.</summary>
     public IEnumerable<BackupRow> Rows() =>
-        from stored in snapshot.Scan(valuePrefix, StoreKeys.EndOf(valuePrefix))
+        from stored in StoredRows()
         let expiry = ValueRow.ExpiryOf(stored.Value)
         select new BackupRow(Key.Of(stored.Key[valuePrefix.Length..]), ValueRow.RevisionOf(stored.Value), ValueRow.ValueOf(stored.Value))
         {
@@ -69,6 +73,42 @@ public sealed class ShardExport
         }
 
         yield return new BackupBlock(BackupBlockKind.Trailer, BackupTrailer.Encode(sum)).Encode();
+    }
+
+    /// <summary>Merges the later writes into the snapshot's rows.</summary>
+    private IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> StoredRows()
+    {
+        var changes = new SortedDictionary<byte[], ReadOnlyMemory<byte>?>(StoreKeyComparer.Instance);
+        foreach (var write in later ?? new StoreBatch(snapshot.Applied))
+        {
+            if (write.Key.AsSpan().StartsWith(valuePrefix))
+            {
+                changes[write.Key] = write.Value;
+            }
+        }
+
+        using var stored = snapshot.Scan(valuePrefix, StoreKeys.EndOf(valuePrefix)).GetEnumerator();
+        var hasRow = stored.MoveNext();
+        foreach (var (key, value) in changes)
+        {
+            for (; hasRow && stored.Current.Key.Span.SequenceCompareTo(key) is <= 0 and var order; hasRow = stored.MoveNext())
+            {
+                if (order < 0)
+                {
+                    yield return stored.Current;
+                }
+            }
+
+            if (value is { } row)
+            {
+                yield return new(key, row);
+            }
+        }
+
+        for (; hasRow; hasRow = stored.MoveNext())
+        {
+            yield return stored.Current;
+        }
     }
 
     private static byte[] Encode(List<BackupRow> rows, int size)

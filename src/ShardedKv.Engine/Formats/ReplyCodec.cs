@@ -4,6 +4,7 @@ using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
@@ -50,6 +51,7 @@ internal enum ReplyKind
     RangePartlyDeleted = 31,
     KeysDeleted = 32,
     OutOfOrder = 33,
+    CutAnswer = 34,
 }
 
 /// <summary>A reply as it goes between nodes: ReplyMessage in reply.proto. Busy's hint is rounded up to milliseconds.</summary>
@@ -200,6 +202,7 @@ public static class ReplyCodec
             ReplyKind.LockReleased => new LockReleased(),
             ReplyKind.TokenUnknown => new TokenUnknown(),
             ReplyKind.OutOfOrder => new OutOfOrder(),
+            ReplyKind.CutAnswer => CutCodec.DecodeAnswer(value),
             ReplyKind.RangeDeleted => new RangeDeleted(number) { Seen = SeenOf(seen) },
             ReplyKind.RangePartlyDeleted when Decode(value) is Rejected why =>
                 new RangePartlyDeleted(number, why) { Seen = SeenOf(seen) },
@@ -231,6 +234,7 @@ public static class ReplyCodec
         Scanned scanned => ScanCodec.Encode(scanned.Rows),
         Watched watched => ChangesCodec.Encode(watched.Changes),
         StepDone step => step.Value,
+        CutAnswer cut => CutCodec.ValueOf(cut),
         TransactionDone done => BatchCodec.Encode(done.Replies),
         TransactionRefused refused => Encode(refused.Why),
         RangePartlyDeleted partly => Encode(partly.Why),
@@ -271,6 +275,7 @@ public static class ReplyCodec
         LockReleased => (ReplyKind.LockReleased, 0, null),
         TokenUnknown => (ReplyKind.TokenUnknown, 0, null),
         OutOfOrder => (ReplyKind.OutOfOrder, 0, null),
+        CutAnswer => (ReplyKind.CutAnswer, 0, null),
         RangeDeleted deleted => (ReplyKind.RangeDeleted, deleted.Count, null),
         RangePartlyDeleted partly => (ReplyKind.RangePartlyDeleted, partly.Count, null),
         KeysDeleted deleted => (ReplyKind.KeysDeleted, deleted.Count, null),

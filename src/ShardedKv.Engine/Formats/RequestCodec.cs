@@ -1,6 +1,7 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.RangeDeletes;
@@ -42,6 +43,7 @@ public static class RequestCodec
             RequestKind.PutMany => ManyCodec.DecodePuts(bytes),
             RequestKind.GetLock => LockCodec.Decode(bytes),
             RequestKind.DeleteRange => RangeDeleteCodec.Decode(bytes),
+            RequestKind.CutStep => CutCodec.DecodeStep(bytes),
             _ => DecodeLogged(bytes),
         };
         return !request.IsWrite && FoundLockedField.Of(bytes) is { } time ? new RetriedRead(request, time) : request;
@@ -160,6 +162,7 @@ public static class RequestCodec
         DeleteRange range => RangeDeleteCodec.ValueOf(range),
         DeleteKeys step => RangeDeleteCodec.ValueOf(step),
         AwaitLock wait => LockCodec.HolderOf(wait.Holder),
+        CutStep step => CutCodec.ValueOf(step),
         _ => operands.Value,
     };
 }

@@ -15,6 +15,9 @@ internal sealed class ApplyScope : IDisposable
 
     public ApplyScope(IOrderedStore store, StoreBatch batch) => (this.store, Batch) = (store, batch);
 
+    /// <summary>For writes that no store will get. The snapshot stays the caller's.</summary>
+    public ApplyScope(IStoreSnapshot snapshot) => (before, Batch) = (new ReadRows(snapshot), new StoreBatch(snapshot.Applied));
+
     /// <summary>For writes that go to the entry's only with <see cref="Keep"/>.</summary>
     public ApplyScope(ApplyScope parent) => (this.parent, Batch) = (parent, new StoreBatch(parent.Batch.Applied));
 
@@ -84,7 +87,13 @@ internal sealed class ApplyScope : IDisposable
         }
     }
 
-    public void Dispose() => before?.Dispose();
+    public void Dispose()
+    {
+        if (store is not null)
+        {
+            before?.Dispose();
+        }
+    }
 
     private bool IsWritten(byte[] key) => Batch.TryGet(key, out _) || parent?.IsWritten(key) == true;
 }

@@ -10,6 +10,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Transactions;
@@ -150,7 +151,12 @@ public sealed class ShardGroupMachine : IGroupMachine
 
     /// <summary>Everything of one shard as the snapshot has it. From any thread; the snapshot is the caller's to hold meanwhile.</summary>
     /// <returns>Null when the shard is not served here.</returns>
-    public ShardExport? Export(ShardId shard, ClusterId cluster, IStoreSnapshot snapshot)
+    public ShardExport? Export(ShardId shard, ClusterId cluster, IStoreSnapshot snapshot) =>
+        Export(shard, cluster, snapshot, []);
+
+    /// <summary>The same for the snapshot of a cut, with the transactions that had committed by then.</summary>
+    internal ShardExport? Export(
+        ShardId shard, ClusterId cluster, IStoreSnapshot snapshot, ImmutableArray<CutDecision> decisions)
     {
         var view = OwnershipAt(snapshot);
         if (view.Shards.FirstOrDefault(owned => owned.Shard == shard) is not { } served)
@@ -159,11 +165,17 @@ public sealed class ShardGroupMachine : IGroupMachine
         }
 
         var record = ShardReads.RecordOf(served, snapshot);
+        var time = GroupRecord.LoadLogTime(snapshot).After(record.TimeOffset);
+        var finished = CutTransactions.Finish(shard, record, decisions, time, view.Limits, snapshot);
         var header = new BackupHeader(
-            cluster, KeyspaceId.Default, shard, served.Range, view.Number, record.Revision, snapshot.Applied, record.Restored)
+            cluster, KeyspaceId.Default, shard, served.Range, view.Number, finished?.Revision ?? record.Revision,
+            snapshot.Applied, record.Restored)
         { Hashing = view.Limits.Hashing };
-        return new ShardExport(header, served.ValuePrefix, GroupRecord.LoadLogTime(snapshot).After(record.TimeOffset), snapshot);
+        return new ShardExport(header, served.ValuePrefix, time, snapshot, finished?.Writes);
     }
+
+    /// <summary>From any thread.</summary>
+    internal ImmutableArray<OwnedShard> ServedAt(IStoreSnapshot snapshot) => OwnershipAt(snapshot).Shards;
 
     /// <summary>Answers a <see cref="PullRows"/> or a <see cref="PullChanges"/> as the source. From any thread. The answer's rows end with the
     /// snapshot: it is encoded while that is held.</summary>

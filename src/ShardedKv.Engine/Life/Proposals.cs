@@ -11,6 +11,9 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
 
     public long BufferedBytes => pending.BufferedBytes;
 
+    /// <summary>Commands stay in the buffer.</summary>
+    public bool IsHeld { get; set; }
+
     public void LimitBy(LifeOptions limits) => pending.Options = limits;
 
     public void Submit(ProposalTag tag, ReadOnlyMemory<byte> command)
@@ -26,7 +29,7 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
     /// <returns>False when there is nothing to propose, or not now.</returns>
     public bool TryPropose()
     {
-        if (!pending.AnyBuffered || clock.Now is not { } logTime)
+        if (IsHeld || !pending.AnyBuffered || clock.Now is not { } logTime)
         {
             return false;
         }

@@ -151,6 +151,13 @@ public sealed class ReplicaLife
         }
     }
 
+    /// <summary>While it is on, submitted commands are buffered and make no entry.</summary>
+    internal void HoldCommands(bool isOn)
+    {
+        parts.Proposals.IsHeld = isOn;
+        Pump();
+    }
+
     /// <summary>Asks for a read; answered exactly once, by ServeReads, ServeLeaseReads or RefuseReads.</summary>
     /// <param name="now">The time of asking; one before that of the last tick counts as that.</param>
     public void Read(ReadTag tag, ReadMode mode, MonotonicTime now)

@@ -51,17 +51,20 @@ internal sealed class ClientRequests<TOrigin>
     }
 
     /// <returns>The read; null: the bytes are none, and were refused.</returns>
-    public KvRequest? Read(TOrigin origin, ReadOnlyMemory<byte> request, MonotonicTime now)
+    public KvRequest? Decode(TOrigin origin, ReadOnlyMemory<byte> request)
     {
-        if (PendingReads<TOrigin>.Decode(request) is { ReadAt: { } tier } read)
+        var read = PendingReads<TOrigin>.Decode(request);
+        if (read is null)
         {
-            reads.Ask(new KeyRead<TOrigin>(origin, read), ReadMode.Of(tier), now);
-            return read;
+            Refuse(origin, Rejections.NoRead);
         }
 
-        Refuse(origin, Rejections.NoRead);
-        return null;
+        return read;
     }
+
+    /// <param name="read">From <see cref="Decode"/>.</param>
+    public void Read(TOrigin origin, KvRequest read, MonotonicTime now) =>
+        reads.Ask(new KeyRead<TOrigin>(origin, read), ReadMode.Of(read.ReadAt!), now);
 
     public void Read(StateRead read, MonotonicTime now) => reads.Ask(read, now);
 

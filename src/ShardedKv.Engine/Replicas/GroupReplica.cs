@@ -5,7 +5,9 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Replicas;
@@ -28,6 +30,7 @@ internal sealed class GroupReplica<TOrigin>
     private readonly GroupNodes nodes;
     private readonly ClientRequests<TOrigin> requests;
     private readonly LockedWrites<TOrigin> locked;
+    private readonly WriteHold<TOrigin> hold;
     private readonly TimeKeeping timeKeeping;
     private readonly ConfigurationFollower configurations = new();
     private readonly MemberChanges members;
@@ -54,6 +57,7 @@ internal sealed class GroupReplica<TOrigin>
         nodes = new GroupNodes(life);
         requests = new ClientRequests<TOrigin>(life, nodes);
         locked = new LockedWrites<TOrigin>(requests.Write, requests.Refuse);
+        hold = new WriteHold<TOrigin>(life, requests, options.WriteHoldMax);
         timeKeeping = new TimeKeeping(options.TickInterval);
         members = new MemberChanges(life, options.LagMax);
         heartbeats = options.HeartbeatInterval is { } interval ? new((long)interval.TotalMilliseconds) : null;
@@ -84,7 +88,7 @@ internal sealed class GroupReplica<TOrigin>
     public long LogBytes => life.LogBytes;
 
     /// <summary>Reads and proposals without an outcome.</summary>
-    public int Waiting => requests.Waiting + locked.Count;
+    public int Waiting => requests.Waiting + locked.Count + hold.Waiting;
 
     /// <summary>Before every other input: a process may have stood still since the last one.</summary>
     public void TimeIs(MonotonicTime time)
@@ -96,6 +100,7 @@ internal sealed class GroupReplica<TOrigin>
 
         now = time;
         life.TimeIs(time);
+        hold.TimeIs(time);
     }
 
     /// <param name="applied">The log time that the store's newest applied entry left.</param>
@@ -184,9 +189,21 @@ internal sealed class GroupReplica<TOrigin>
     public void Read(TOrigin origin, ReadOnlyMemory<byte> request)
     {
         handOffs.Used(now);
-        if (requests.Read(origin, request, now) is ShardQuery { WasLocked: true } read)
+        if (requests.Decode(origin, request) is not { } read)
         {
-            locked.ReadAgain(origin, read, cluster?.Limits.Hashing ?? default, now);
+            return;
+        }
+
+        if (read.Type.Has(RequestTraits.HoldsWrites))
+        {
+            hold.Ask(origin, (CutStep)read, now);
+            return;
+        }
+
+        requests.Read(origin, read, now);
+        if (read is ShardQuery { WasLocked: true } again)
+        {
+            locked.ReadAgain(origin, again, cluster?.Limits.Hashing ?? default, now);
         }
     }
 
@@ -224,6 +241,7 @@ internal sealed class GroupReplica<TOrigin>
     public void Failed(LifeEnd why, string reason)
     {
         end = why;
+        hold.Close();
         locked.SubmitAll(now);
         life.JournalFailed(reason);
     }
@@ -309,6 +327,7 @@ internal sealed class GroupReplica<TOrigin>
 
     public bool TryNextEffect([NotNullWhen(true)] out LifeEffect? effect)
     {
+        hold.Look(now);
         while (requests.TryNextEffect(out effect) || handOffs.TryNextEffect(now, out effect) || effects.TryDequeue(out effect))
         {
             switch (effect)
@@ -329,6 +348,12 @@ internal sealed class GroupReplica<TOrigin>
                     break;
                 case StateNotConfirmed { Read: CatchUp.Question }:
                     catchUp.Refused();
+                    break;
+                case StateConfirmed { Read: CutRead<TOrigin> cut }:
+                    effect = new ServeCut<TOrigin>(cut.Origin, cut.Step);
+                    return true;
+                case StateNotConfirmed { Read: CutRead<TOrigin> cut } refused:
+                    requests.Refuse(cut.Origin, Refusals.Reply(refused.Kind, nodes.NodeOf(refused.LeaderHint)));
                     break;
                 case Stop stop:
                     effect = new ReplicaStops(end, stop.Reason);

@@ -16,6 +16,9 @@ internal sealed record GroupReplicaOptions
 
     public required HandOffOptions HandOffs { get; init; }
 
+    /// <summary>How long a leader holds writes back for a cut, at most.</summary>
+    public TimeSpan WriteHoldMax { get; init; } = TimeSpan.FromMilliseconds(150);
+
     /// <summary>After this long, a group that fetches a shard from this one and has not asked again is forgotten, and the log that it needed compacted.</summary>
     public TimeSpan CopyPatience { get; init; } = TimeSpan.FromSeconds(30);
 }

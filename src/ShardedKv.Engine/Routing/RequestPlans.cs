@@ -3,6 +3,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.RangeDeletes;
 using ShardedKv.Engine.Scans;
@@ -43,6 +44,7 @@ internal static class RequestPlans
         GetMany get => new GetManyCoordinator(get),
         PutMany put => new PutManyCoordinator(put),
         DeleteRange range => new RangeDeleteCoordinator(range),
+        TakeCut take => new CutCoordinator(take.Cut),
         Get { Holding: not null } get => new FencedReadCoordinator(get),
         AcquireLock { Waits: true } acquire => new LockWaitCoordinator(acquire),
         KvWrite write when ObjectRules.UploadEndedBy(write) is { } head => new UploadCommit(write, head, level),

@@ -51,6 +51,7 @@ internal sealed class Checks
         HandOffs = new HandOffCheck(disks);
         Meta = new MetaCheck(HandOffs);
         Scans = new ScanCheck(_reference, configuration, time);
+        Cuts = new CutCheck(this, _reference, configuration.Shards.Length);
         Watches = new WatchCheck(_reference, configuration);
     }
 
@@ -66,6 +67,8 @@ internal sealed class Checks
     public MetaCheck Meta { get; }
 
     public ScanCheck Scans { get; }
+
+    public CutCheck Cuts { get; }
 
     public WatchCheck Watches { get; }
 

@@ -19,6 +19,8 @@ internal sealed record CampaignTotals
 
     public long Answered { get; init; }
 
+    public long Cuts { get; init; }
+
     public long Installs { get; init; }
 
     public long DirectReads { get; init; }
@@ -52,6 +54,7 @@ internal sealed record CampaignTotals
         Operations = Operations + result.Operations,
         Changes = Changes + result.Changes,
         DirectReads = DirectReads + result.DirectReads,
+        Cuts = Cuts + result.Cuts,
         Installs = Installs + result.Installs,
     };
 
@@ -59,5 +62,5 @@ internal sealed record CampaignTotals
         $"{Seeds} seeds, {Failed} failed, in {wall.TotalSeconds:F1}s: {Seeds / wall.TotalMinutes:F0} seeds a minute, "
         + $"{Simulated.TotalHours / wall.TotalHours:F0} simulated hours an hour; "
         + $"{Steps} steps, {Packets} packets, {Elections} elections, {Committed} entries, {Answered} requests answered, {DirectReads} direct reads, {Installs} snapshots, {Changes} changes of members, {Wipes} lost disks, {HandOffs} shards handed over, {Replaced} replicas replaced, {Drained} nodes drained"
-        + $", {Operations} cluster operations";
+        + $", {Operations} cluster operations, {Cuts} cuts";
 }

@@ -48,6 +48,7 @@ internal static class SeedRun
             world?.Mixed?.Answered ?? world?.History.Calls.Count(call => call.Reply is not null) ?? 0)
         {
             DirectReads = world?.Checks.DirectReads ?? 0,
+            Cuts = world?.Checks.Cuts.Count ?? 0,
             Installs = world?.Checks.Installs ?? 0,
             Changes = world?.Checks.Changes ?? 0,
             Wipes = world?.Wipes ?? 0,
@@ -64,6 +65,8 @@ internal sealed record SeedResult(
     Scenario Scenario, PropertyViolation? Violation, TimeSpan Simulated, long Steps, long Packets, long Committed, long Elections, long Answered)
 {
     public long DirectReads { get; init; }
+
+    public long Cuts { get; init; }
 
     public long Installs { get; init; }
 

@@ -6,6 +6,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
+using ShardedKv.Simulation.Clients;
 using ShardedKv.Simulation.Disks;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Reports;
@@ -48,6 +49,7 @@ internal sealed class ReplicaContext
             LagMax = world.Scenario.Raft.AppendEntriesMax,
             HandOffs = world.Scenario.HandOffs,
             CopyPatience = TimeSpan.FromSeconds(5),
+            WriteHoldMax = BackupClient.HoldMaxOf(world.Scenario),
         });
     }
 

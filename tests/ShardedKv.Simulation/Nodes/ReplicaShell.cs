@@ -6,6 +6,7 @@ using ShardedKv.Core.Members;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Cluster;
@@ -40,12 +41,15 @@ internal sealed class ReplicaShell
         _applier = new Applier(_context, _reads);
         _snapshots = new SnapshotTransfers(_context, _reads);
         _operator = new OperatorOrders(_context);
+        Cuts = new CutKeeper(_context);
         _witness = new ReplicaWitness(_context);
         _peers = new RaftPeers(_context, _witness, _operator);
         _news = node.Cluster is { } cluster ? new ReplicaNews(_context, cluster) : null;
     }
 
     public ReplicaDisk Disk => _context.Disk;
+
+    public CutKeeper Cuts { get; }
 
     public ReplicaStatus Status => _context.Replica.Status;
 
@@ -66,6 +70,7 @@ internal sealed class ReplicaShell
     public void End()
     {
         _context.IsOver = true;
+        Cuts.Dispose();
         _witness.Ended();
     }
 
@@ -260,6 +265,9 @@ internal sealed class ReplicaShell
                 break;
             case ReadKeys<Caller> reads:
                 _reads.Serve(reads);
+                break;
+            case ServeCut<Caller> cut:
+                Cuts.Serve(cut);
                 break;
             case FindExpired look:
                 _reads.Find(look);

@@ -1,6 +1,7 @@
 using System.Text;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
@@ -44,6 +45,7 @@ internal static class MessageText
         Transaction whole => $"if ({string.Join(", ", whole.If.Select(one => $"{one.Key} {Of(one.Condition)}"))}) "
             + $"then ({string.Join(", ", whole.Then.Select(Of))}) else ({string.Join(", ", whole.Else.Select(Of))})",
         TransactionStep step => $"{step.Kind} {step.Decision} at {step.Key} of {step.Transaction}",
+        CutStep step => $"{step.Phase} of cut {step.Cut} at {step.Place}, {step.At}, {step.Decisions.Length} decisions",
         _ => request.ToString(),
     };
 

@@ -104,6 +104,10 @@ internal sealed record Scenario
         _ => WorldKind.Any,
     };
 
+    /// <summary>How many clients take cuts. Most worlds have none, so that held writes do not hide other faults.
+    /// </summary>
+    public int Backups => (Seed % 8) switch { 1 => 1, 5 => 2, _ => 0 };
+
     public int Nodes => Replicas + Spares;
 
     /// <summary>One of those that a monotonic clock may run at, in per mille of true time.</summary>

@@ -84,6 +84,23 @@ internal static class TransactionWrites
         }).ToStored();
     }
 
+    /// <summary>Does a prepared part as it was decided, and unlocks its keys.</summary>
+    public static StepResult Finish(
+        Guid transaction, Decision decision, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
+    {
+        var prepared = TransactionCodec.Read(shard.Transactions.Prepared[transaction].Step)!;
+        var replies = new List<StoredReply>();
+        (Key Key, StoredReply Why)? refused = null;
+        if (decision is Decision.Then or Decision.Else)
+        {
+            refused = Do(decision == Decision.Then ? prepared.Then : prepared.Else, replies, shard, time, limits, scope, isDecided: true);
+        }
+
+        // What was prepared can be done, unless a restore has written over it meanwhile.
+        shard.Transactions.Release(transaction, prepared, scope.Batch);
+        return new StepResult(decision) { Replies = replies, ThenRefused = refused };
+    }
+
     private static StepResult Commit(StepView step, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
         if (shard.Transactions.Decided.TryGetValue(step.Transaction, out var before))
@@ -131,7 +148,7 @@ internal static class TransactionWrites
     private static StepResult Resolve(
         StepView step, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
-        if (!shard.Transactions.Prepared.TryGetValue(step.Transaction, out var part))
+        if (!shard.Transactions.Prepared.ContainsKey(step.Transaction))
         {
             if (step.IsAttempt)
             {
@@ -142,17 +159,7 @@ internal static class TransactionWrites
             return new StepResult(Decision.None);
         }
 
-        var prepared = TransactionCodec.Read(part.Step)!;
-        var replies = new List<StoredReply>();
-        (Key Key, StoredReply Why)? refused = null;
-        if (step.Decision is Decision.Then or Decision.Else)
-        {
-            refused = Do(step.Decision == Decision.Then ? prepared.Then : prepared.Else, replies, shard, time, limits, scope, isDecided: true);
-        }
-
-        // What was prepared can be done, unless a restore has written over it meanwhile.
-        shard.Transactions.Release(step.Transaction, prepared, scope.Batch);
-        return new StepResult(step.Decision) { Replies = replies, ThenRefused = refused };
+        return Finish(step.Transaction, step.Decision, shard, time, limits, scope);
     }
 
     private static StepResult Settle(StepView step, ReadOnlyMemory<byte> key, ShardGeneration shard, LogTime time, ApplyScope scope)

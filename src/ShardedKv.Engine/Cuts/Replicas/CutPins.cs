@@ -1,0 +1,152 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Store;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Cuts;
+
+/// <summary>A snapshot of a replica's store, which stays readable until it is disposed.</summary>
+internal interface IPinnedStore : IDisposable
+{
+    ShardGroupMachine Machine { get; }
+
+    IStoreSnapshot Snapshot { get; }
+}
+
+/// <summary>The snapshots that one replica keeps for cuts. One caller at a time.</summary>
+/// <param name="pin">Takes a snapshot of the store as it is now.</param>
+internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TStore> pin) : IDisposable
+    where TStore : IPinnedStore
+{
+    /// <summary>A valid cut is kept for this long after it was last asked for.</summary>
+    public const long IdleMillisecondsMax = 60_000;
+
+    /// <summary>For a cut that is not valid yet. Also for one whose shards have all been sent, in case the last one did
+    /// not arrive.</summary>
+    public const long ShortMillisecondsMax = 10_000;
+
+    /// <summary>Each snapshot keeps old rows on disk and in memory. There can be as many again that are not valid yet.
+    /// </summary>
+    public const int CutsMax = 2;
+
+    private readonly List<Pinned> _pins = [];
+
+    public bool IsEmpty => _pins.Count == 0;
+
+    public CutAnswer Serve(CutStep step, MonotonicTime now)
+    {
+        var pinned = _pins.Find(one => one.Cut == step.Cut);
+        switch (step.Phase)
+        {
+            case CutPhase.Probe:
+                using (var store = pin())
+                {
+                    return AnswerOf(store);
+                }
+
+            case CutPhase.Pin:
+                // A late duplicate must not replace the snapshot that has been checked.
+                return AnswerOf((pinned ?? Add(step.Cut, now)).Store);
+            case CutPhase.Check when pinned is { Store: var store } && store.Snapshot.Applied.Index == step.At:
+                return CutTransactions.DecisionsOf(store.Machine.ServedAt(store.Snapshot), store.Snapshot) is { } decisions
+                    ? AnswerOf(store) with { Decisions = decisions }
+                    : CutAnswer.Failed;
+            case CutPhase.Keep when pinned is not null && pinned.Store.Snapshot.Applied.Index == step.At:
+                if (!pinned.IsValid)
+                {
+                    MakeRoom(isValid: true);
+                    pinned.Decisions = step.Decisions;
+                    pinned.Until = now.Milliseconds + IdleMillisecondsMax;
+                }
+
+                return AnswerOf(pinned.Store);
+            case CutPhase.Drop when pinned is not null:
+                Remove(pinned);
+                return CutAnswer.Failed;
+            default:
+                return CutAnswer.Failed;
+        }
+    }
+
+    /// <summary>Finds a valid cut for an export, and keeps it for longer.</summary>
+    /// <returns>Null if it is not kept here. The snapshot can be read until the next call to this class.</returns>
+    public (TStore Store, ImmutableArray<CutDecision> Decisions)? Use(Guid cut, ShardId shard, MonotonicTime now)
+    {
+        if (Find(cut, shard) is not { } pinned)
+        {
+            return null;
+        }
+
+        pinned.Until = now.Milliseconds + (pinned.Unsent.Count > 0 ? IdleMillisecondsMax : ShortMillisecondsMax);
+        return (pinned.Store, pinned.Decisions);
+    }
+
+    /// <summary>A shard's export has been sent to its end.</summary>
+    public void Sent(Guid cut, ShardId shard, MonotonicTime now)
+    {
+        Find(cut, shard)?.Unsent.Remove(shard);
+        Use(cut, shard, now);
+    }
+
+    /// <summary>Releases the snapshots whose time is over.</summary>
+    public void Sweep(MonotonicTime now) => _pins.FindAll(one => one.Until <= now.Milliseconds).ForEach(Remove);
+
+    public void Dispose() => _pins.ToList().ForEach(Remove);
+
+    private Pinned? Find(Guid cut, ShardId shard) =>
+        _pins.Find(one => one.Cut == cut && one.IsValid && one.Shards.Contains(shard));
+
+    private CutAnswer AnswerOf(TStore store) => new(group, replica, store.Snapshot.Applied.Index, ShardsOf(store));
+
+    private static ImmutableArray<ShardId> ShardsOf(TStore store) =>
+        [.. store.Machine.ServedAt(store.Snapshot).Select(served => served.Shard)];
+
+    private Pinned Add(Guid cut, MonotonicTime now)
+    {
+        MakeRoom(isValid: false);
+        var store = pin();
+        try
+        {
+            _pins.Add(new Pinned(cut, store, ShardsOf(store)) { Until = now.Milliseconds + ShortMillisecondsMax });
+            return _pins[^1];
+        }
+        catch
+        {
+            store.Dispose();
+            throw;
+        }
+    }
+
+    private void MakeRoom(bool isValid)
+    {
+        if (_pins.FindAll(one => one.IsValid == isValid) is { Count: >= CutsMax } full)
+        {
+            Remove(full.MinBy(one => one.Until)!);
+        }
+    }
+
+    private void Remove(Pinned pinned)
+    {
+        _pins.Remove(pinned);
+        pinned.Store.Dispose();
+    }
+
+    private sealed class Pinned(Guid cut, TStore store, ImmutableArray<ShardId> shards)
+    {
+        public Guid Cut => cut;
+
+        public TStore Store => store;
+
+        public ImmutableArray<ShardId> Shards { get; } = shards;
+
+        public HashSet<ShardId> Unsent { get; } = [.. shards];
+
+        /// <summary>Has its default value until the cut is valid.</summary>
+        public ImmutableArray<CutDecision> Decisions { get; set; }
+
+        public bool IsValid => !Decisions.IsDefault;
+
+        public long Until { get; set; }
+    }
+}

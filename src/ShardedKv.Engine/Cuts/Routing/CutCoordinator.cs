@@ -1,0 +1,111 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Routing;
+
+namespace ShardedKv.Engine.Cuts;
+
+/// <summary>Takes every group through the steps of a cut. Each step begins when all groups have answered the one before.
+/// </summary>
+/// <remarks>
+/// <para>
+/// There is an instant after the last pin and before the first check. If every check succeeds, each group's snapshot was
+/// its committed state at that instant. So the cut is a state that the cluster really had, without any clock.
+/// </para>
+/// <para>
+/// The holds could be in the logs instead, where they would survive elections. That would take three more entries in
+/// each group, a feature level and room on the disks, and an election takes longer than writes may wait anyway.
+/// </para>
+/// </remarks>
+internal sealed class CutCoordinator(Guid cut) : Coordinator
+{
+    private static readonly Rejected OlderLeader = new(
+        RejectReason.FeatureLevel, "a node runs a version that cannot take part in a cut; upgrade all nodes");
+
+    private Configuration _configuration = Configuration.Empty;
+    private KeyHashing _hashing;
+    private RoutingKey[] _places = [];
+    private CutAnswer[] _answers = [];
+    private CutPhase _phase = CutPhase.Probe;
+    private int _missing;
+    private KvReply? _result;
+
+    public override bool IsScan => false;
+
+    public override KvReply? Answer => _result;
+
+    public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
+    {
+        (_configuration, _hashing) = (configuration, hashing);
+        _places = [.. configuration.Shards.DistinctBy(shard => shard.Group).Select(shard => new RoutingKey((uint)shard.Range.First))];
+        _answers = new CutAnswer[_missing = _places.Length];
+        return [.. _places.Select(place => new CutStep(cut, CutPhase.Probe, place))];
+    }
+
+    public override KvRequest? Take(int part, KvReply reply)
+    {
+        if (reply is not CutAnswer { HasFailed: false } answer
+            || (_phase > CutPhase.Pin && (answer.Group, answer.Replica) != (_answers[part].Group, _answers[part].Replica)))
+        {
+            Abandon(FailureOf(reply));
+            return null;
+        }
+
+        _answers[part] = answer;
+        if (--_missing == 0)
+        {
+            Advance();
+        }
+
+        return null;
+    }
+
+    private void Advance()
+    {
+        // No group serves a shard between its freeze and its installation.
+        var served = _answers.SelectMany(answer => answer.Shards).Order();
+        if (!served.SequenceEqual(_configuration.Shards.Select(shard => shard.Shard).Order()))
+        {
+            Abandon(new Unavailable("the cut was abandoned because a shard is changing its group"));
+            return;
+        }
+
+        if (_phase == CutPhase.Keep)
+        {
+            _result = new CutTaken(_answers
+                .SelectMany(answer => answer.Shards, (answer, shard) => (shard, new CutPlace(cut, answer.Group.Value, answer.Replica.Value)))
+                .ToImmutableSortedDictionary(pair => pair.shard, pair => pair.Item2));
+            return;
+        }
+
+        (_phase, _missing) = (_phase + 1, _places.Length);
+        var decisions = _answers.SelectMany(answer => answer.Decisions)
+            .ToLookup(decision => _configuration.Find(RoutingKey.Of(decision.Waiting.Span, _hashing))!.Shard);
+        foreach (var (part, answer) in _answers.Index())
+        {
+            ImmutableArray<CutDecision> own = [.. answer.Shards.SelectMany(shard => decisions[shard])];
+            Asks.Enqueue((part, new CutStep(cut, _phase, _places[part]) { At = answer.Applied, Decisions = own }));
+        }
+    }
+
+    private KvReply FailureOf(KvReply reply) => reply switch
+    {
+        Rejected => OlderLeader,
+        CutAnswer when _phase is CutPhase.Pin or CutPhase.Check => new Unavailable(
+            "the cut was abandoned because writes had to go on before all groups had answered. "
+            + "If that keeps happening, raise sharded-kv.backup.write-hold-max on all nodes"),
+        CutAnswer => new Unavailable("the cut was abandoned because a group has changed its leader"),
+        _ => new Unavailable("the cut was abandoned because a group did not answer in time"),
+    };
+
+    private void Abandon(KvReply failure)
+    {
+        if (_result is null && _phase > CutPhase.Probe)
+        {
+            Leave(_places.Select(place => new CutStep(cut, CutPhase.Drop, place)));
+        }
+
+        _result ??= failure;
+    }
+}
