@@ -20,6 +20,7 @@ using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
@@ -227,8 +228,12 @@ public sealed class ShardedKvExtension : IExtension
     /// <summary>A shard as a whole, from the replica here that leads its group.</summary>
     /// <exception cref="AskTimeoutException">No answer within <paramref name="wait"/>.</exception>
     [EditorBrowsable(EditorBrowsableState.Never)]
-    public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan wait) =>
-        _gate.AskAsync<ExportAnswer>(CallKind.Export, _node, new ExportQuery(shard), wait);
+    public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan wait) => ExportAsync(shard, null, wait);
+
+    /// <summary>A shard as it was at the instant of a cut, from the replica here that keeps it.</summary>
+    /// <exception cref="AskTimeoutException">No answer within <paramref name="wait"/>.</exception>
+    internal Task<ExportAnswer> ExportAsync(ShardId shard, CutPlace? cut, TimeSpan wait) =>
+        _gate.AskAsync<ExportAnswer>(CallKind.Export, _node, new ExportQuery(shard, cut), wait);
 
     /// <summary>
     /// Submits an administrative operation and waits until it has taken effect. Prefer the same method of

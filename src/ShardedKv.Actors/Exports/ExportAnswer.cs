@@ -11,7 +11,11 @@ public abstract record ExportAnswer
     /// <summary>A replica here has confirmed a linearizable read: what is opened now holds every write that was acknowledged before the
     /// question.</summary>
     /// <param name="Open">Null when the shard has gone from here meanwhile. From any thread; throws when the store is closed.</param>
-    public sealed record Ready(Func<OpenExport?> Open) : ExportAnswer;
+    public sealed record Ready(Func<OpenExport?> Open) : ExportAnswer
+    {
+        /// <summary>To be called when the export has been sent to its end.</summary>
+        internal Action? Sent { get; init; }
+    }
 
     /// <summary>The shard's group is led, or at least hosted, by another node.</summary>
     /// <param name="HttpAddress">Of that node; null when it is not known.</param>
@@ -21,4 +25,7 @@ public abstract record ExportAnswer
     public sealed record Later(string Reason) : ExportAnswer;
 
     public sealed record NoSuchShard : ExportAnswer;
+
+    /// <summary>No replica keeps the shard for the cut that was named.</summary>
+    internal sealed record CutGone : ExportAnswer;
 }

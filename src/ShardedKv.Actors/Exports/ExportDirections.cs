@@ -1,7 +1,9 @@
 using Akka.Actor;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Exports;
 
@@ -17,6 +19,19 @@ internal static class ExportDirections
         else if (meta.LastConfiguration().Shards.FirstOrDefault(assigned => assigned.Shard == query.Shard) is not { } shard)
         {
             asker.Tell(new ExportAnswer.NoSuchShard());
+        }
+        else if (query.Cut is { } cut)
+        {
+            var group = new GroupId(cut.Group);
+            var node = meta.Placements.GetValueOrDefault(group)?.Find(new ReplicaId(cut.Replica))?.Node;
+            if (node == self && replicas.Find(group)?.Actor is { } keeper)
+            {
+                keeper.Tell(new CutExport(cut.Cut, query.Shard, meta.Cluster), asker);
+            }
+            else
+            {
+                asker.Tell(node is null || node == self ? new ExportAnswer.CutGone() : new ExportAnswer.Elsewhere(HttpAddressOf(node, meta)));
+            }
         }
         else if (replicas.Find(shard.Group)?.Actor is { } replica)
         {

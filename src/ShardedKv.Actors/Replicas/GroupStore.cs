@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Core.Configurations;
@@ -10,6 +11,7 @@ using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
@@ -122,12 +124,16 @@ internal sealed class GroupStore : IDisposable
     /// <summary>From any thread; the caller has made sure that the store is new enough.</summary>
     /// <returns>Null when the shard is not served here. What it is of is this moment, whatever happens to the store.</returns>
     /// <exception cref="StoreException">The store cannot be read, or the disk refused the export's file.</exception>
-    public OpenExport? OpenExport(ShardId shard, ClusterId cluster, DiskRoom room)
+    public OpenExport? OpenExport(ShardId shard, ClusterId cluster, DiskRoom room) =>
+        OpenExport(HoldLong(), shard, cluster, [], room);
+
+    /// <summary>The same for the moment of a cut. It takes <paramref name="held"/> over.</summary>
+    public OpenExport? OpenExport(
+        HeldStore held, ShardId shard, ClusterId cluster, ImmutableArray<CutDecision> decisions, DiskRoom room)
     {
-        var held = HoldLong();
         try
         {
-            if (held.Generation.Shards?.Export(shard, cluster, held.Snapshot) is { } export)
+            if (held.Generation.Shards?.Export(shard, cluster, held.Snapshot, decisions) is { } export)
             {
                 return Exports.OpenExport.Within(room, export, held, Files.Export());
             }

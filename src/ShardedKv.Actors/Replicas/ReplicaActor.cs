@@ -60,6 +60,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     protected override void PostStop()
     {
         _backupTicks?.Stop();
+        _work?.Cuts.Dispose();
         _spec.Counters.Follow(null);
         _spec.Settings.Memory.Logs.Forget(_spec.Group);
     }

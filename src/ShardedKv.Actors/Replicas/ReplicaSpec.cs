@@ -49,6 +49,7 @@ internal sealed record ReplicaSpec(
         HeartbeatInterval = settings.TickInterval * settings.Raft.HeartbeatTicks,
         LagMax = settings.Raft.AppendEntriesMax,
         HandOffs = settings.HandOff,
+        WriteHoldMax = settings.WriteHoldMax,
     };
 
     public static string PersistenceIdOf(GroupId group, ReplicaId replica) => $"raft-{group}-{replica}";

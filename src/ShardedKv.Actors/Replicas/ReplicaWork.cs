@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Peers;
@@ -8,6 +9,7 @@ using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 
 namespace ShardedKv.Actors.Replicas;
@@ -22,6 +24,8 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
     private readonly SnapshotTransfers _snapshots = new(spec, opened.Store, opened.Applier, context, log);
 
     private readonly HandOffPeers _handOffs = new(spec, opened.Store, context.Self, context.Parent, log);
+
+    public ReplicaCuts Cuts { get; } = new(spec, opened.Store, log);
 
     public ReplicaTraces Traces { get; } = new(spec);
 
@@ -50,6 +54,9 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
                     values.Replies.ToList().ForEach(spec.Settings.Memory.Replies.Release);
                 }
 
+                return true;
+            case CutExport export:
+                Cuts.Answer(export, sender);
                 return true;
             case ExpiredKeys found:
                 replica.ExpiredFound(found.Removal);
@@ -106,6 +113,9 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
             case ReadKeys<Caller> reads:
                 _reads.Read(reads);
                 break;
+            case ServeCut<Caller> cut:
+                Cuts.Serve(cut);
+                break;
             case FindExpired look:
                 _reads.Find(look);
                 break;
@@ -156,6 +166,7 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
     {
         replica.LogRoomIs(spec.Settings.Memory.Logs.Report(spec.Group, replica.LogBytes));
         _members.Look(replica.Status);
+        Cuts.Tick();
         if (replica.JournalPace is var (time, at) && at != spec.Counters.Journal?.At)
         {
             spec.Counters.Journal = new JournalPace(time, at);

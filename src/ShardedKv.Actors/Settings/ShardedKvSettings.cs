@@ -83,6 +83,9 @@ internal sealed record ShardedKvSettings
     /// <summary>A move that was announced comes into force after it, however far the shard is copied ahead.</summary>
     public required TimeSpan PlanTimeLimit { get; init; }
 
+    /// <summary>How long a leader holds writes back for a backup's cut, at most.</summary>
+    public required TimeSpan WriteHoldMax { get; init; }
+
     /// <summary>Bytes; 0: the disk's room is not looked at.</summary>
     public required long DiskFreeBytesMin { get; init; }
 
@@ -126,6 +129,7 @@ internal sealed record ShardedKvSettings
             TickInterval = read.Duration("raft.tick"),
             HandOff = PartOptions.HandOff(read),
             PlanTimeLimit = read.Duration("hand-off.ahead-time-max"),
+            WriteHoldMax = read.Duration("backup.write-hold-max"),
             DiskFreeBytesMin = read.Bytes("disk.free-bytes-min", 0, 1L << 50),
             DiskInterval = read.Duration("disk.interval"),
             Liveness = LivenessSettings.Read(read),

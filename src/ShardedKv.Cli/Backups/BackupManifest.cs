@@ -23,6 +23,9 @@ internal sealed record BackupManifest(
     private const string SealAfter = "\"\n}\n";
     private static readonly int SealBytes = SealBefore.Length + (2 * SHA256.HashSizeInBytes) + SealAfter.Length;
 
+    /// <summary>Whether all shards are of one instant. Earlier versions neither write nor need it.</summary>
+    public bool Consistent { get; init; }
+
     [JsonIgnore]
     public long Rows => Shards.Sum(shard => shard.Rows);
 

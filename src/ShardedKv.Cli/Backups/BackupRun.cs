@@ -9,11 +9,20 @@ using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Backups;
 
-/// <summary>Makes a backup: a file for each shard, then what they lack of large values, then the manifest.</summary>
+/// <summary>Makes a backup: a cut, a file for each shard of it, then what they lack of large values, then the manifest.</summary>
 internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimeProvider time)
 {
     /// <summary>A node gives so many at once (ShardEndpoint.ExportsMax), and its disk has other work.</summary>
     private const int ShardsAtOnce = 4;
+
+    /// <summary>A backup starts again when it loses its cut, but not for ever.</summary>
+    private const int CutsMax = 10;
+
+    /// <summary>Nodes keep a cut for a minute after it was last asked for.</summary>
+    private static readonly TimeSpan KeepInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>Takes no cut, so each shard is copied at an instant of its own.</summary>
+    public bool IsShardByShard { get; init; }
 
     /// <summary>Once it has run: keys whose large value lacks parts in the backup, since the cluster had deleted them; ascending.</summary>
     public IReadOnlyList<Key> Incomplete { get; private set; } = [];
@@ -22,19 +31,49 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
     public async Task<BackupManifest> RunAsync(string path, CancellationToken cancellation)
     {
         var directory = BackupDirectory.Create(path);
+        for (var cuts = 1; ; cuts++)
+        {
+            try
+            {
+                return await AttemptAsync(directory, cancellation).ConfigureAwait(false);
+            }
+            catch (CutLostException lost) when (cuts < CutsMax)
+            {
+                await cluster.Warn($"The backup starts again, because its cut is lost: {lost.Message}").ConfigureAwait(false);
+            }
+            catch (CutLostException lost)
+            {
+                throw new TransferException(ExitCode.Unavailable, $"the backup has lost its cut {CutsMax} times; last at {lost.Message}");
+            }
+        }
+    }
+
+    private async Task<BackupManifest> AttemptAsync(BackupDirectory directory, CancellationToken cancellation)
+    {
         var taken = time.GetUtcNow();
         var configuration = await cluster.ConfigurationAsync(cancellation).ConfigureAwait(false);
+        var cut = IsShardByShard ? null : await cluster.TakeCutAsync(cancellation).ConfigureAwait(false);
         var files = new ConcurrentDictionary<int, (BackupFile File, BackupHeader Header)>();
         var objects = new ObjectTally();
-        await ForEachAsync("backing up", configuration.Shards, async (shard, token) =>
+        using var copied = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        var keeping = cut is null ? Task.CompletedTask : KeepAsync(cut, files.ContainsKey, copied.Token);
+        try
         {
-            var (file, header, seen) = await CopyAsync(directory, configuration, shard, token).ConfigureAwait(false);
-            files[shard.Shard] = (file, header);
-            lock (objects)
+            await ForEachAsync("backing up", configuration.Shards, async (shard, token) =>
             {
-                objects.Add(seen);
-            }
-        }, cancellation).ConfigureAwait(false);
+                var (file, header, seen) = await CopyAsync(directory, configuration, shard, cut?[shard.Shard], token).ConfigureAwait(false);
+                files[shard.Shard] = (file, header);
+                lock (objects)
+                {
+                    objects.Add(seen);
+                }
+            }, cancellation).ConfigureAwait(false);
+        }
+        finally
+        {
+            await copied.CancelAsync().ConfigureAwait(false);
+            await keeping.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
 
         var missing = objects.Missing().ToLookup(one => ShardOf(one.Row, configuration));
         if (missing.Count > 0)
@@ -50,13 +89,29 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
         }
 
         var manifest = new BackupManifest(
-            BackupManifest.FormatNow, Guid.NewGuid(), taken, configuration, [.. files.Values.Select(made => made.File).OrderBy(file => file.Shard)]);
+            BackupManifest.FormatNow, Guid.NewGuid(), taken, configuration, [.. files.Values.Select(made => made.File).OrderBy(file => file.Shard)])
+        {
+            Consistent = cut is not null,
+        };
         await directory.WriteAsync(BackupManifest.FileName, file =>
         {
             file.Write(manifest.Write());
             return Task.CompletedTask;
         }).ConfigureAwait(false);
         return manifest;
+    }
+
+    /// <summary>Until it is cancelled, asks for one shard of each group that has yet to be copied.</summary>
+    private async Task KeepAsync(Dictionary<int, string> cut, Func<int, bool> isCopied, CancellationToken cancellation)
+    {
+        using var timer = new PeriodicTimer(KeepInterval, time);
+        while (await timer.WaitForNextTickAsync(cancellation).ConfigureAwait(false))
+        {
+            await Parallel.ForEachAsync(
+                cut.Where(shard => !isCopied(shard.Key)).DistinctBy(shard => shard.Value),
+                new ParallelOptions { MaxDegreeOfParallelism = ShardsAtOnce, CancellationToken = cancellation },
+                (shard, token) => new ValueTask(cluster.KeepCutAsync(shard.Key, shard.Value, token))).ConfigureAwait(false);
+        }
     }
 
     private Task ForEachAsync(string title, ImmutableArray<ShardDocument> shards, Func<ShardDocument, CancellationToken, Task> work, CancellationToken cancellation) =>
@@ -70,9 +125,10 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
             }));
 
     private Task<(BackupFile File, BackupHeader Header, ObjectTally Seen)> CopyAsync(
-        BackupDirectory directory, ConfigurationDocument configuration, ShardDocument shard, CancellationToken cancellation) =>
+        BackupDirectory directory, ConfigurationDocument configuration, ShardDocument shard, string? cut, CancellationToken cancellation) =>
         cluster.ExportAsync(
             shard.Shard,
+            cut,
             async (reader, token) =>
             {
                 using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);

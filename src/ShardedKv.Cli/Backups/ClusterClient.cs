@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
 using ShardedKv.Client;
@@ -19,6 +20,9 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     /// <summary>A refusal that names one of these settings may last until the operator acts.</summary>
     private static readonly string[] SettingsToWarnOf =
         ["sharded-kv.node.http-address", "sharded-kv.disk.free-bytes-min"];
+
+    /// <summary>A node that keeps a cut and stays silent for this long has probably lost it.</summary>
+    private static readonly TimeSpan CutSilenceMax = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<string, bool> _warnedOf = new();
     private readonly ClusterHttp _cluster = new(options);
@@ -48,21 +52,82 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             cancellation).ConfigureAwait(false);
     }
 
+    /// <returns>For each shard, what names the cut to its export. Null if the cluster refuses to take cuts, which the user
+    /// has then been warned of.</returns>
+    /// <exception cref="TransferException">No attempt succeeds for as long as the patience lasts.</exception>
+    public async Task<Dictionary<int, string>?> TakeCutAsync(CancellationToken cancellation)
+    {
+        var request = NodeRequest.To(ClusterRoutes.Cut) with { IsRepeatable = true };
+        var (cut, refusal) = await AskAsync<(CutDocument?, string?)>(
+            "a consistent cut of all shards",
+            null,
+            async attempt => await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false) switch
+            {
+                NodeAnswer.Answered { IsSuccess: true } taken => new Verdict<(CutDocument?, string?)>.Settled(
+                    (JsonSerializer.Deserialize(taken.Body.Span, ContractJson.Types.CutDocument), null)),
+                NodeAnswer.Answered { Status: 403 or 404 or 405 or 501 } refused =>
+                    new Verdict<(CutDocument?, string?)>.Settled((null, refused.Words)),
+                var other => Refused<(CutDocument?, string?)>(other, request.Target),
+            },
+            cancellation).ConfigureAwait(false);
+        if (cut is null)
+        {
+            await Warn(
+                "Each shard is copied at a different instant, so the backup can have a part of a transaction. A consistent "
+                + $"backup needs POST {request.Target} and a newer version on all nodes, but the answer was: {refusal}")
+                .ConfigureAwait(false);
+        }
+
+        return cut?.Shards.ToDictionary(shard => shard.Shard, shard => shard.Cut);
+    }
+
+    /// <summary>Tells the node that keeps a shard for a cut that it is still wanted. A failure shows in the export.
+    /// </summary>
+    public Task KeepCutAsync(int shard, string cut, CancellationToken cancellation)
+    {
+        var request = new NodeRequest(HttpMethod.Head, ExportTarget(shard, cut)) { IsRead = true };
+        return _cluster.AskAsync<bool>(
+            CutSilenceMax,
+            async attempt => await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false)
+                is NodeAnswer.Answered { IsSuccess: true }
+                ? new Verdict<bool>.Settled(true)
+                : new Verdict<bool>.Elsewhere("the cut was not found"),
+            cancellation);
+    }
+
     /// <summary>Calls <paramref name="read"/> with an export of the shard, from its beginning again when it is broken off.</summary>
     /// <exception cref="TransferException">No node gives it, for longer than the patience lasts.</exception>
-    public Task<T> ExportAsync<T>(int shard, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation)
+    public Task<T> ExportAsync<T>(int shard, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation) =>
+        ExportAsync(shard, null, read, cancellation);
+
+    /// <param name="cut">From <see cref="TakeCutAsync"/>; null for the shard as it is now.</param>
+    /// <exception cref="CutLostException">The node that kept the shard for the cut has lost it, or is gone.</exception>
+    public Task<T> ExportAsync<T>(
+        int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
-        var target = ClusterRoutes.Export.PathWith(shard.ToString(CultureInfo.InvariantCulture));
+        var target = ExportTarget(shard, cut);
+        Stopwatch? silence = null;
         return AskAsync(
             $"shard {shard}",
             shard,
             attempt => _cluster.Http.ReadAsync<Verdict<T>>(
                 attempt.Node,
                 target,
-                async (stream, token) => new Verdict<T>.Settled(await read(new ExportReader(stream, attempt.Node + target[1..]), token).ConfigureAwait(false)),
-                refusal => Refused<T>(refusal, target),
+                async (stream, token) =>
+                {
+                    silence = null;
+                    return new Verdict<T>.Settled(await read(new ExportReader(stream, attempt.Node + target[1..]), token).ConfigureAwait(false));
+                },
+                refusal => cut is not null && IsLost(refusal) ? throw new CutLostException($"shard {shard}: {refusal.Words}") : Refused<T>(refusal, target),
                 cancellation),
             cancellation);
+
+        bool IsLost(NodeAnswer refusal)
+        {
+            // A node redirects only when it cannot reach the one that has the shard.
+            silence = refusal is NodeAnswer.Answered { Status: not 307 } ? null : silence ?? Stopwatch.StartNew();
+            return silence?.Elapsed > CutSilenceMax || refusal is NodeAnswer.Answered { Status: 400 or 410 };
+        }
     }
 
     /// <returns>How many rows of the restore are in its shard.</returns>
@@ -150,6 +215,10 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             return outcome;
         }
     }
+
+    private static string ExportTarget(int shard, string? cut) =>
+        ClusterRoutes.Export.PathWith(shard.ToString(CultureInfo.InvariantCulture))
+        + (cut is null ? "" : $"?{QueryNames.Cut}={Uri.EscapeDataString(cut)}");
 
     /// <summary>What came is not whole: the connection was broken off, or a proxy's page came instead.</summary>
     private static async Task<Verdict<T>> TryAsync<T>(Func<Attempt, Task<Verdict<T>>> ask, Attempt attempt)

@@ -21,27 +21,35 @@ internal static class BackupVerb
             Required = true,
             HelpName = "path",
         };
+        var shardByShard = new Option<bool>("--shard-by-shard")
+        {
+            Description = "Hold no writes back, and copy each shard at a different instant. "
+                + "The backup can then have a part of a transaction.",
+        };
         var command = new Command(
             "backup",
-            "Back up a running cluster to a new directory. The backup has every key with its revision, "
+            "Back up a running cluster to a new directory. The backup has every key with its revision, as of one instant, "
             + "and includes every write that was acknowledged before the command started.")
         {
             output,
+            shardByShard,
         };
         connection.AddTo(command);
         command.Options.Add(timeout);
         command.SetAction((arguments, cancellation) => TransferVerb.RunAsync(
             () => RunAsync(
-                arguments.GetValue(output)!, connection.Read(arguments), DurationOption.Read("--timeout", arguments.GetValue(timeout)!), cancellation)));
+                arguments.GetValue(output)!, arguments.GetValue(shardByShard), connection.Read(arguments),
+                DurationOption.Read("--timeout", arguments.GetValue(timeout)!), cancellation)));
         return command;
     }
 
-    private static async Task<ExitCode> RunAsync(string path, KvClientOptions options, TimeSpan patience, CancellationToken cancellation)
+    private static async Task<ExitCode> RunAsync(
+        string path, bool isShardByShard, KvClientOptions options, TimeSpan patience, CancellationToken cancellation)
     {
         var time = TimeProvider.System;
         var began = time.GetTimestamp();
         using var cluster = new ClusterClient(options, patience) { Warn = ErrorOutput.WarnAsync };
-        var run = new BackupRun(cluster, ProgressView.ForConsole(), time);
+        var run = new BackupRun(cluster, ProgressView.ForConsole(), time) { IsShardByShard = isShardByShard };
         var manifest = await run.RunAsync(path, cancellation).ConfigureAwait(false);
         await Output.LineAsync(string.Create(
             CultureInfo.InvariantCulture,

@@ -13,7 +13,7 @@ using ShardedKv.Node.Metrics;
 namespace ShardedKv.Node.Door;
 
 /// <summary>The door of this process's actor system.</summary>
-internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, IReportsLiveness, IDisposable
+internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, IExportsCuts, IReportsLiveness, IDisposable
 {
     private readonly MeterCollector _metrics = new(extension.Meter);
 
@@ -41,11 +41,14 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, 
     public Task<MetaConfirmation> ConfirmedMetaAsync(TimeSpan deadline) => extension.ConfirmedMetaAsync(deadline);
 
     /// <inheritdoc />
-    public async Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline)
+    public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline) => ExportAsync(shard, null, deadline);
+
+    /// <inheritdoc />
+    public async Task<ExportAnswer> ExportAsync(ShardId shard, CutPlace? cut, TimeSpan deadline)
     {
         try
         {
-            return await extension.ExportAsync(shard, deadline).ConfigureAwait(false);
+            return await extension.ExportAsync(shard, cut, deadline).ConfigureAwait(false);
         }
         catch (CallRefusedException refused)
         {

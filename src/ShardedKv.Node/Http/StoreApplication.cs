@@ -135,6 +135,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             Resource.Scan => _scan.HandleAsync(context, target.Query!),
             Resource.Watch => _watch.HandleAsync(context, target.Query!),
             Resource.Configuration => _configuration.HandleAsync(context),
+            Resource.Cut => new CutEndpoint(door, settings).HandleAsync(context),
             Resource.Export or Resource.Restore => _shards.HandleAsync(context, target),
             Resource.Change => _changes.HandleAsync(context, target.Controller!),
             Resource.Operations => _operations.HandleAsync(context, target.Controller!),

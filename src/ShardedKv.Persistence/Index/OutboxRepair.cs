@@ -6,8 +6,8 @@ using ShardedKv.Persistence.Formats;
 namespace ShardedKv.Persistence.Index;
 
 /// <summary>Reconstructs outbox rows that were deleted although the index does not have them.</summary>
-/// <remarks>That happens after a restore, if the backup copied the index earlier than the partition. The events are all
-/// there, with the revisions that they were written at.</remarks>
+/// <remarks>That happens after a restore, if a backup without a cut copied the index earlier than the partition. The
+/// events are all there, with the revisions that they were written at.</remarks>
 internal static class OutboxRepair
 {
     /// <returns>What was written after one revision and up to the other, ending with an item at that revision.

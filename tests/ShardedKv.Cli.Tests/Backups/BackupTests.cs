@@ -34,6 +34,20 @@ public sealed class BackupTests : IDisposable
         Assert.All(keys, key => Assert.True(target.Put(key, "new") > Revision(source.Text(key))));
     }
 
+    [Fact]
+    public async Task A_store_without_cuts_is_backed_up_shard_by_shard_with_a_warning()
+    {
+        await using var source = await StoreInProcess.StartAsync(4);
+        StoreRows.Fill(source, 10);
+        using var warnings = new StringWriter();
+        using var cluster = new ClusterClient(new([source.Address]), Patience) { Warn = warnings.WriteLineAsync };
+
+        var manifest = await new BackupRun(cluster, new ProgressLines(TextWriter.Null, TimeProvider.System), TimeProvider.System).RunAsync(Sub("b"), default);
+
+        Assert.Equal((10, false), (manifest.Rows, manifest.Consistent));
+        Assert.Contains("can have a part of a transaction", warnings.ToString(), StringComparison.Ordinal);
+    }
+
     /// <summary>A fencing token is a revision of its lock's shard, which may have had no key at all.</summary>
     [Fact]
     public async Task A_restored_cluster_gives_out_no_revision_that_its_source_used_after_the_backup()
@@ -123,7 +137,7 @@ public sealed class BackupTests : IDisposable
         };
 
         var view = new ProgressLines(TextWriter.Null, TimeProvider.System);
-        await new BackupRun(cluster, view, TimeProvider.System).RunAsync(Sub("b"), default);
+        await new BackupRun(cluster, view, TimeProvider.System) { IsShardByShard = true }.RunAsync(Sub("b"), default);
 
         Assert.Equal(1, Assert.Single(warnings).Asked);
         Assert.Contains("set sharded-kv.node.http-address", warnings[0].Line, StringComparison.Ordinal);

@@ -13,7 +13,7 @@ using ShardedKv.Node.Door;
 namespace ShardedKv.Node.Tests.Fakes;
 
 /// <summary>A store in memory behind the door; its PutHash appends. <see cref="Next"/> makes it answer with a refusal instead.</summary>
-internal sealed class MemoryDoor : IStoreDoor
+internal sealed class MemoryDoor : IStoreDoor, IExportsCuts
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<Key, (byte[] Value, Revision Revision)> _values = [];
@@ -75,6 +75,8 @@ internal sealed class MemoryDoor : IStoreDoor
             return Task.FromResult(Change(operation));
         }
     }
+
+    Task<ExportAnswer> IExportsCuts.ExportAsync(ShardId shard, CutPlace? cut, TimeSpan deadline) => ExportAsync(shard, deadline);
 
     public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline) => Task.FromResult(Export(shard));
 

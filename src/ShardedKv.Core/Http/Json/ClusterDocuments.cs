@@ -43,6 +43,26 @@ internal sealed class DrainDocument
     public string[] Nodes { get; set; } = [];
 }
 
+[Document("Cut", "The state of all shards at one instant.")]
+internal sealed class CutDocument
+{
+    [Field("Every shard of the cluster.")]
+    [JsonRequired]
+    public CutShardDocument[] Shards { get; set; } = [];
+}
+
+[Document("CutShard", "One shard of a cut.")]
+internal sealed class CutShardDocument
+{
+    [Field("The shard's number.", Minimum = 0)]
+    [JsonRequired]
+    public int Shard { get; set; }
+
+    [Field("The value for the parameter `cut` of its export. Shards that are kept together have the same.")]
+    [JsonRequired]
+    public string Cut { get; set; } = "";
+}
+
 [Document("Restored", "The progress of a restore.")]
 internal sealed class RestoredDocument
 {

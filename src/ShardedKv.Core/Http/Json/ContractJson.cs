@@ -78,5 +78,6 @@ internal static class ContractJson
 [JsonSerializable(typeof(LeaveDocument))]
 [JsonSerializable(typeof(MoveDocument))]
 [JsonSerializable(typeof(DrainDocument))]
+[JsonSerializable(typeof(CutDocument))]
 [JsonSerializable(typeof(RestoredDocument))]
 internal sealed partial class ContractJsonContext : JsonSerializerContext;

@@ -195,6 +195,8 @@ internal static class ProblemTypes
         "the operation was never submitted, or its record has been removed.");
     public static readonly ProblemType NoSuchShard =
         Invalid(404, "no-such-shard", "No such shard", "the newest configuration has no shard with this number.");
+    public static readonly ProblemType CutGone =
+        Invalid(410, "cut-gone", "The cut is gone", "no node keeps the shard for this cut any more; take a new cut.");
     public static readonly ProblemType MethodNotAllowed = Invalid(405, "method-not-allowed", "Method not allowed");
     public static readonly ProblemType Refused =
         Invalid(409, "refused", "Refused", "`detail` has the controller's reason.");

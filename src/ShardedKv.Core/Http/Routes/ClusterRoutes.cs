@@ -36,13 +36,27 @@ internal static class ClusterRoutes
         ],
     };
 
+    public static readonly HttpRoute Cut = new("POST", "/v1/cuts", Resource.Cut, "takeCut")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Fix one instant of all shards for a backup",
+        Description = "Holds all writes back briefly, and has replicas keep the state of that instant for exports. They "
+            + "keep a group's shards until all have been exported, or until none has been asked for, by GET or HEAD, for "
+            + "a minute. After a 503, try again.",
+        Responses = () =>
+        [
+            new(200, "What to pass to each shard's export.") { Contents = [new(typeof(CutDocument))] },
+            Responses.Malformed, Responses.NotKnownYet, Responses.NothingDone,
+        ],
+    };
+
     public static readonly HttpRoute Export = new("GET", "/v1/shards/{shard}/export", Resource.Export, "exportShard")
     {
         Tag = RouteTags.Cluster,
         Summary = "Export a shard",
         Description = "Returns a whole shard, including every write acknowledged before the request. A node that does "
             + "not lead the shard's group relays the export from the leader.",
-        Parameters = [Parameters.ShardInPath, Parameters.ExportRelayed],
+        Parameters = [Parameters.ShardInPath, Parameters.Cut, Parameters.ExportRelayed],
         Responses = () =>
         [
             new(200, "The shard in the backup format. An export without its trailer is incomplete.")
@@ -50,7 +64,7 @@ internal static class ClusterRoutes
                 Contents = [Content.Bytes],
             },
             new([ProblemTypes.Elsewhere]) { Headers = [ResponseHeaders.ExportLocation] },
-            Responses.Malformed, new([ProblemTypes.NoSuchShard]), Responses.NothingDone,
+            Responses.Malformed, new([ProblemTypes.NoSuchShard]), new([ProblemTypes.CutGone]), Responses.NothingDone,
         ],
     };
 
@@ -210,6 +224,6 @@ internal static class ClusterRoutes
 
     public static readonly ImmutableArray<HttpRoute> All =
     [
-        Status, Configuration, Export, Restore, Join, Leave, Move, Drain, Operations, Operation, Query,
+        Status, Configuration, Cut, Export, Restore, Join, Leave, Move, Drain, Operations, Operation, Query,
     ];
 }

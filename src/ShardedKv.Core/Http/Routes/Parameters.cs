@@ -280,6 +280,10 @@ internal static class Parameters
         Example = 0,
     };
 
+    public static readonly Parameter Cut = new(
+        Place.Query, QueryNames.Cut, ValueForms.Text,
+        "The shard's `cut` from `POST /v1/cuts`. The export then shows the shard as it was at that instant.");
+
     public static readonly Parameter ExportRelayed = new(
         Place.Header, StoreHeaders.ExportRelayed, ValueForms.Text,
         "Used between nodes. With this header, a node returns 307 instead of relaying the export.")

@@ -18,6 +18,7 @@ internal enum Resource
     Metrics,
     OpenApi,
     Configuration,
+    Cut,
     Export,
     Restore,
     Change,

@@ -41,6 +41,10 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         + "Send the request to another node, or set sharded-kv.node.http-address on every node.")
     { RetryAfter = TimeSpan.FromSeconds(1) };
 
+    private static readonly Problem CutGone = new(
+        ProblemTypes.CutGone,
+        "No node keeps the shard for this cut any more. The node may have restarted, or the cut was not used for a minute.");
+
     private static readonly Problem OtherShard = new(
         ProblemTypes.Malformed, "The shard in the body does not match the shard in the path.");
 
@@ -49,31 +53,36 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
     private int _exports;
 
     public Task HandleAsync(Exchange exchange, RequestTarget target) =>
-        target.Resource == Resource.Export ? ExportAsync(exchange, target.Shard) : RestoreAsync(exchange, target.Shard);
+        target.Resource == Resource.Export ? ExportAsync(exchange, target.Shard, target.Cut) : RestoreAsync(exchange, target.Shard);
 
     private static Problem NoSuchShard(ShardId shard) => new(
         ProblemTypes.NoSuchShard, $"The newest configuration has no shard {shard.Value}; see /v1/configuration.");
 
-    private static Problem Elsewhere(ShardId shard, string address) => new(
+    private static Problem Elsewhere(ShardId shard, CutPlace? cut, string address) => new(
         ProblemTypes.Elsewhere, $"Send the request to {address}.")
     {
-        Location = UrlOf(address) + ClusterRoutes.Export.PathWith(shard.Value.ToString(CultureInfo.InvariantCulture)),
+        Location = UrlOf(address) + ClusterRoutes.Export.PathWith(shard.Value.ToString(CultureInfo.InvariantCulture))
+            + (cut is null ? "" : $"?{QueryNames.Cut}={cut}"),
     };
 
     private static string UrlOf(string address) =>
         address.Contains("://", StringComparison.Ordinal) ? address.TrimEnd('/') : $"http://{address}";
 
-    private async Task ExportAsync(Exchange exchange, ShardId shard)
+    private async Task ExportAsync(Exchange exchange, ShardId shard, CutPlace? cut)
     {
+        // A backup keeps its cut alive by HEAD while all of its exports are running.
+        var load = cut is not null && exchange.IsHead ? 0 : 1;
         try
         {
-            if (Interlocked.Increment(ref _exports) > ExportsMax)
+            if (Interlocked.Add(ref _exports, load) > ExportsMax && load > 0)
             {
                 await exchange.ProblemAsync(TooManyExports).ConfigureAwait(false);
                 return;
             }
 
-            var answer = await door.ExportAsync(shard, settings.Deadline).ConfigureAwait(false);
+            var answer = cut is null ? await door.ExportAsync(shard, settings.Deadline).ConfigureAwait(false)
+                : door is IExportsCuts cuts ? await cuts.ExportAsync(shard, cut, settings.Deadline).ConfigureAwait(false)
+                : new ExportAnswer.CutGone();
             if (answer is ExportAnswer.Ready && exchange.IsHead)
             {
                 _ = exchange.Begin(ExportMediaType);
@@ -89,8 +98,9 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
             var refusal = answer switch
             {
                 ExportAnswer.NoSuchShard => NoSuchShard(shard),
-                ExportAnswer.Elsewhere { HttpAddress: { } address } => Elsewhere(shard, exchange.Mount?.AddressOf(address) ?? address),
+                ExportAnswer.Elsewhere { HttpAddress: { } address } => Elsewhere(shard, cut, exchange.Mount?.AddressOf(address) ?? address),
                 ExportAnswer.Elsewhere => NobodyKnown,
+                ExportAnswer.CutGone => CutGone,
                 ExportAnswer.Later later => ReplyProblems.NotServing(later.Reason),
                 _ => throw new InvalidOperationException("Unexpected kind of answer."),
             };
@@ -101,7 +111,7 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         }
         finally
         {
-            Interlocked.Decrement(ref _exports);
+            Interlocked.Add(ref _exports, -load);
         }
     }
 
@@ -133,11 +143,11 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
 
         using (open)
         {
-            await SendAsync(exchange, open).ConfigureAwait(false);
+            await SendAsync(exchange, open, ready.Sent).ConfigureAwait(false);
         }
     }
 
-    private static async Task SendAsync(Exchange exchange, OpenExport export)
+    private static async Task SendAsync(Exchange exchange, OpenExport export, Action? whenSent)
     {
         var body = exchange.Begin(ExportMediaType);
         try
@@ -153,6 +163,8 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
                     return;
                 }
             }
+
+            whenSent?.Invoke();
         }
         catch (Exception failure) when (failure is StoreException or ObjectDisposedException or CoreFormatException)
         {

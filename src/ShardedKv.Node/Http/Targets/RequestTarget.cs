@@ -1,6 +1,8 @@
 using System.Globalization;
+using System.Text;
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http.Targets;
@@ -37,6 +39,9 @@ internal readonly record struct RequestTarget(
 
     /// <summary>Set for <see cref="Resource.Export"/> and <see cref="Resource.Restore"/> alone.</summary>
     public ShardId Shard { get; init; }
+
+    /// <summary>Set for the export of a cut alone.</summary>
+    public CutPlace? Cut { get; init; }
 
     /// <summary>Set for <see cref="Resource.Change"/>, <see cref="Resource.Operations"/> and <see cref="Resource.Query"/> alone.</summary>
     public ControllerTarget? Controller { get; init; }
@@ -107,12 +112,28 @@ internal readonly record struct RequestTarget(
     private static Problem? ParseQuery(ReadOnlySpan<char> path, ReadOnlySpan<char> text, ref RequestTarget target)
     {
         var pairs = new QueryPairs(text);
-        while (pairs.TryNext(out var name, out _))
+        while (pairs.TryNext(out var name, out var value))
         {
             if (!target.Route.TakesInQuery(name))
             {
                 return RequestProblems.NotInQuery(target.Route, path);
             }
+
+            if (name is QueryNames.Cut)
+            {
+                if (target.Cut is not null || CutPlace.Parse(Encoding.UTF8.GetString(value ?? [])) is not { } cut)
+                {
+                    return new Problem(
+                        ProblemTypes.Malformed, "The parameter cut must be given once, as POST /v1/cuts returned it.");
+                }
+
+                target = target with { Cut = cut };
+            }
+        }
+
+        if (target.Resource == Resource.Export)
+        {
+            return null;
         }
 
         var fault = KvQuery.Parse(text, out var query);

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Globalization;
 using System.Text;
 using System.Text.Json.Nodes;
@@ -32,7 +33,13 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
     {
         _served = await ServedDoor.StartAsync();
         var door = _served.Door;
-        door.Instead = (request, deadline, cancellation) => request is Restore ? Task.FromResult<KvReply>(new Restored(300)) : _region.AskAsync(request, deadline, cancellation);
+        door.Instead = (request, deadline, cancellation) => request switch
+        {
+            Restore => Task.FromResult<KvReply>(new Restored(300)),
+            TakeCut take => Task.FromResult<KvReply>(
+                new CutTaken(ImmutableSortedDictionary<ShardId, CutPlace>.Empty.Add(new ShardId(0), new CutPlace(take.Cut, 1, 2)))),
+            _ => _region.AskAsync(request, deadline, cancellation),
+        };
         door.Export = _ => new ExportAnswer.Ready(() => _shard.Open(_shard.Export(), new MemoryStream()));
         door.Change = _ => new OperationAnswer.Done(new ConfigNumber(12));
         door.Known = door.Confirmed = ClusterRecords.WithTwoConfigurations(
@@ -78,6 +85,9 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         await AskAsync(200, "HEAD", "/v1/watch");
         await AskAsync(204, "GET", "/v1/watch", headers: [("Last-Event-ID", "compacted")]);
         await AskAsync(200, "GET", "/v1/shards/0/export");
+        var cut = JsonNode.Parse(await AskAsync(200, "POST", "/v1/cuts"))!["shards"]![0]!["cut"];
+        await AskAsync(200, "GET", $"/v1/shards/0/export?cut={cut}");
+        await AskAsync(400, "GET", $"/v1/shards/0/export?cut={cut}.1");
         await AskAsync(200, "POST", "/v1/shards/3/restore", Encoding.Latin1.GetString(RestoreCodec.Encode(new Restore(
             new RestoreId(Guid.NewGuid()), new ShardId(3), new RoutingRange(0, RoutingRange.EndMax), new Revision(9), 0, false, [new BackupRow(Key.FromText("k"), new Revision(7), "v"u8.ToArray())]))));
         await AskAsync(302, "GET", "/", headers: [("Accept", "text/html")]);
