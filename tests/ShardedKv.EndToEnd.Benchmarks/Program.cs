@@ -43,6 +43,13 @@ switch (args)
             return 0;
         }
 
+    case ["cuts"]:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await CutsMeasurement.RunAsync(folder.Sub("data"), Console.Out);
+            return 0;
+        }
+
     case ["doors"]:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
@@ -180,7 +187,7 @@ switch (args)
             TransactionsComparison.Usage, LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, SteadyExpiryMeasurement.Usage,
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage,
-            IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, JournalComparison.Usage));
+            IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, JournalComparison.Usage, CutsMeasurement.Usage));
         return 1;
 }
 
