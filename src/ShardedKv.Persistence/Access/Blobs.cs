@@ -35,9 +35,12 @@ internal static class Blobs
             return null;
         }
 
-        using var stream = store.Store.Open(found.Value);
-        var content = GC.AllocateUninitializedArray<byte>((int)stream.Length);
-        await stream.ReadExactlyAsync(content, store.Cancellation).ConfigureAwait(false);
-        return content;
+        return await LargeReads.Shared.RunAsync(async () =>
+        {
+            using var stream = store.Store.Open(found.Value);
+            var content = GC.AllocateUninitializedArray<byte>((int)stream.Length);
+            await stream.ReadExactlyAsync(content, store.Cancellation).ConfigureAwait(false);
+            return content;
+        }).ConfigureAwait(false);
     }
 }

@@ -10,6 +10,9 @@ internal static class EventRows
 {
     private const int PageRowsMax = 1000;
 
+    /// <summary>What the pages after the first should have. A reader holds two of them.</summary>
+    private const int PageBytes = 512 << 10;
+
     /// <summary>Yields the events from <paramref name="from"/> to <paramref name="to"/> inclusive, a page of rows or a
     /// blob at a time. No list is empty.</summary>
     public static async IAsyncEnumerable<List<NumberedEvent>> ReadAsync(
@@ -29,12 +32,12 @@ internal static class EventRows
         // A row's key has its last number, so the row with the last wanted event may lie beyond that number.
         var limit = (int)Math.Min(PageRowsMax, Math.Min(max, to - from + 1));
         var scan = new Scan(entity.Events.Between(from)) { Limit = limit };
-        for (var asked = store.ExpectAsync<Scanned>(scan); asked is not null;)
+        for (var asked = PageAsync(store, scan); asked is not null;)
         {
             cancellation.ThrowIfCancellationRequested();
             var page = await asked.ConfigureAwait(false);
             asked = page.Next is { } next && NumberedKeys.NumberOf(next) < to && page.Rows.Length < max
-                ? store.ExpectAsync<Scanned>(scan with { After = next })
+                ? PageAsync(store, Following(scan, page, next))
                 : null;
             var events = new List<NumberedEvent>();
             foreach (var stored in page.Rows)
@@ -91,6 +94,16 @@ internal static class EventRows
 
         return Numbered(row.Inline, key);
     }
+
+    private static Scan Following(Scan scan, Scanned page, Key next) => scan with
+    {
+        // Copied, because a slice would keep the whole page in memory.
+        After = Key.Of(next.Span.ToArray()),
+        Limit = (int)Math.Clamp((long)PageBytes * page.Rows.Length / (1 + page.Rows.Sum(row => row.Value.Length)), 1, scan.Limit),
+    };
+
+    private static Task<Scanned> PageAsync(StoreCalls store, Scan scan) =>
+        LargeReads.Shared.RunAsync(() => store.ExpectAsync<Scanned>(scan));
 
     private static NumberedEvent[] Numbered(EventList list, Key key)
     {

@@ -37,7 +37,17 @@ internal sealed class JournalKeys
     /// <exception cref="ArgumentException">The text is empty, too long or not valid Unicode.</exception>
     public static byte[] BytesOf(string text, int bytesMax, string what)
     {
-        var bytes = Utf8.GetBytes(text ?? "");
+        byte[] bytes;
+        try
+        {
+            bytes = Utf8.GetBytes(text ?? "");
+        }
+        catch (EncoderFallbackException invalid)
+        {
+            throw new ArgumentException(
+                $"A {what} must be valid Unicode, but this one has half a surrogate pair at position {invalid.Index}.", invalid);
+        }
+
         return bytes.Length > 0 && bytes.Length <= bytesMax
             ? bytes
             : throw new ArgumentException($"A {what} must have 1 to {bytesMax} bytes, but this one has {bytes.Length}.");

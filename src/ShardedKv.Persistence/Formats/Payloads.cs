@@ -1,3 +1,4 @@
+using System.Runtime.InteropServices;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
@@ -56,7 +57,7 @@ internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerial
     }
 
     public Persistent FromStored(string persistenceId, NumberedEvent numbered) => new(
-        Deserialize(numbered.Event.Type, numbered.Event.Payload.ToByteArray()),
+        Deserialize(numbered.Event.Type, ArrayOf(numbered.Event.Payload)),
         numbered.SequenceNr,
         persistenceId,
         numbered.Event.AdapterManifest,
@@ -64,6 +65,10 @@ internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerial
         ActorRefs.NoSender,
         numbered.Event.Writer,
         numbered.Event.Timestamp);
+
+    /// <summary>A parsed field has an array of its own, which needs no copy.</summary>
+    private static byte[] ArrayOf(ByteString bytes) =>
+        MemoryMarshal.TryGetArray(bytes.Memory, out var part) && part.Array?.Length == bytes.Length ? part.Array : bytes.ToByteArray();
 }
 
 internal readonly record struct NumberedEvent(long SequenceNr, StoredEvent Event);

@@ -46,6 +46,9 @@ internal sealed class KvJournal : AsyncWriteJournal
         await foreach (var events in pages.ConfigureAwait(false))
         {
             events.ForEach(numbered => recoveryCallback(_payloads.FromStored(persistenceId, numbered)));
+
+            // The enumerator would keep them while this recovery waits for its next turn to read.
+            events.Clear();
         }
     }
 
