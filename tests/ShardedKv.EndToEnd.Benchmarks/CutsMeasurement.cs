@@ -1,4 +1,6 @@
 using System.Diagnostics;
+using System.Net.Http.Json;
+using System.Text.Json;
 
 namespace ShardedKv.EndToEnd.Benchmarks;
 
@@ -11,7 +13,7 @@ internal static class CutsMeasurement
         """;
 
     private const int Clients = 64;
-    private const int Cuts = 50;
+    private const int Cuts = 30;
 
     private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Phase = TimeSpan.FromMilliseconds(400);
@@ -37,6 +39,14 @@ internal static class CutsMeasurement
             during.Add((began, Stopwatch.GetTimestamp()));
             await Task.Delay(Phase);
             between.Add((during[^1].To, Stopwatch.GetTimestamp()));
+            if (answer.IsSuccessStatusCode)
+            {
+                // The nodes keep only a few cuts that have not been exported.
+                foreach (var shard in (await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("shards").EnumerateArray())
+                {
+                    await http.GetByteArrayAsync(new Uri(cluster.Addresses[0], $"/v1/shards/{shard.GetProperty("shard")}/export?cut={shard.GetProperty("cut")}"));
+                }
+            }
         }
 
         await end.CancelAsync();

@@ -78,13 +78,25 @@ public sealed class CutPinsTests : IDisposable
     [Fact]
     public void Abandoned_cuts_cannot_be_exported_and_never_displace_a_valid_one()
     {
-        var (oldest, older, newest) = (Take(0), Take(1), Take(2));
+        var valid = Take(0);
         Guid[] abandoned = [.. Enumerable.Range(0, 10).Select(_ => Guid.NewGuid())];
 
         Array.ForEach(abandoned, cut => _pins.Serve(new CutStep(cut, CutPhase.Pin, default), new(3)));
 
-        Assert.Equal(4, _open.Count);
-        Assert.Equal([older, newest], abandoned.Concat([oldest, older, newest]).Where(cut => _pins.Use(cut, Shard, new(4)) is not null));
+        Assert.Equal(5, _open.Count);
+        Assert.Equal([valid], abandoned.Append(valid).Where(cut => _pins.Use(cut, Shard, new(4)) is not null));
+    }
+
+    [Fact]
+    public void A_fifth_cut_waits_until_one_of_four_is_no_longer_used()
+    {
+        Guid[] cuts = [Take(0), Take(0), Take(0), Take(0)];
+        Array.ForEach(cuts[1..], cut => _pins.Use(cut, Shard, new(20_000)));
+        Assert.True(_pins.Serve(new CutStep(Guid.NewGuid(), CutPhase.Probe, default), new(24_999)).HasFailed);
+
+        Take(25_000);
+
+        Assert.Equal(cuts[1..], cuts.Where(cut => _pins.Use(cut, Shard, new(25_000)) is not null));
     }
 
     private static Put Put(string key, string value) => new(Key.FromText(key), Encoding.UTF8.GetBytes(value));

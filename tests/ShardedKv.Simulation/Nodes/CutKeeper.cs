@@ -22,9 +22,13 @@ internal sealed class CutKeeper(ReplicaContext context) : IDisposable
     });
 
     /// <returns>Null if the cut is not kept here.</returns>
-    public ShardExport? Export(Guid cut, ShardId shard) => _pins.Use(cut, shard, context.Node.Clock.Now) is var (store, decisions)
-        ? store.Machine.Export(shard, context.World.Meta.Cluster, store.Snapshot, decisions)
-        : null;
+    public ShardExport? Export(Guid cut, ShardId shard)
+    {
+        _pins.Sent(cut, shard, context.Node.Clock.Now);
+        return _pins.Use(cut, shard, context.Node.Clock.Now) is var (store, decisions)
+            ? store.Machine.Export(shard, context.World.Meta.Cluster, store.Snapshot, decisions)
+            : null;
+    }
 
     public void Dispose() => _pins.Dispose();
 

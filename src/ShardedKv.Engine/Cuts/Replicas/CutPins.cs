@@ -28,7 +28,10 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
 
     /// <summary>Each snapshot keeps old rows on disk and in memory. There can be as many again that are not valid yet.
     /// </summary>
-    public const int CutsMax = 2;
+    public const int CutsMax = 4;
+
+    /// <summary>A running backup asks more often than this. Until then its cut does not make room for another.</summary>
+    public const long InUseMilliseconds = 25_000;
 
     private readonly List<Pinned> _pins = [];
 
@@ -39,7 +42,7 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
         var pinned = _pins.Find(one => one.Cut == step.Cut);
         switch (step.Phase)
         {
-            case CutPhase.Probe:
+            case CutPhase.Probe when HasRoom(now):
                 using (var store = pin())
                 {
                     return AnswerOf(store);
@@ -52,7 +55,8 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
                 return CutTransactions.DecisionsOf(store.Machine.ServedAt(store.Snapshot), store.Snapshot) is { } decisions
                     ? AnswerOf(store) with { Decisions = decisions }
                     : CutAnswer.Failed;
-            case CutPhase.Keep when pinned is not null && pinned.Store.Snapshot.Applied.Index == step.At:
+            case CutPhase.Keep when pinned is not null && pinned.Store.Snapshot.Applied.Index == step.At
+                && (pinned.IsValid || HasRoom(now)):
                 if (!pinned.IsValid)
                 {
                     MakeRoom(isValid: true);
@@ -117,6 +121,9 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
             throw;
         }
     }
+
+    private bool HasRoom(MonotonicTime now) =>
+        _pins.Count(one => one.IsValid && one.Until - now.Milliseconds > IdleMillisecondsMax - InUseMilliseconds) < CutsMax;
 
     private void MakeRoom(bool isValid)
     {

@@ -95,7 +95,9 @@ internal sealed class CutCoordinator(Guid cut) : Coordinator
         CutAnswer when _phase is CutPhase.Pin or CutPhase.Check => new Unavailable(
             "the cut was abandoned because writes had to go on before all groups had answered. "
             + "If that keeps happening, raise sharded-kv.backup.write-hold-max on all nodes"),
-        CutAnswer => new Unavailable("the cut was abandoned because a group has changed its leader"),
+        CutAnswer when _phase is CutPhase.Probe => new Unavailable(
+            "a node keeps as many cuts as it can, so another backup has to end first; or it cannot read its store"),
+        CutAnswer => new Unavailable("the cut was abandoned because a group's leader could not keep it"),
         _ => new Unavailable("the cut was abandoned because a group did not answer in time"),
     };
 
