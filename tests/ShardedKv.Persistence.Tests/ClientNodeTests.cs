@@ -43,6 +43,8 @@ public sealed class ClientNodeTests
         {
             var (code, _, errors) = await SkvProcess.RunAsync(["restore", "--from", folder.Sub("backup"), "--address", address]);
             Assert.True(code == 0, errors);
+            string[] again = ["restore", "--from", folder.Sub("backup"), "--overwrite", "--address", address];
+            Assert.Equal(0, (await SkvProcess.RunAsync(again)).Code);
             var system = connect();
             var stored = new List<(string, long)>();
             foreach (var id in Enumerable.Range(0, Ids).Select(id => $"p{id}"))
@@ -61,6 +63,11 @@ public sealed class ClientNodeTests
             Assert.Equal(stored, indexed.OrderBy(one => one.PersistenceId, StringComparer.Ordinal).Select(one => (one.PersistenceId, one.SequenceNr)));
             var loaded = await SnapshotsOf(system).Ask<LoadSnapshotResult>(new LoadSnapshot("p0", SnapshotSelectionCriteria.Latest, 1), Patience);
             Assert.True(large.AsSpan().SequenceEqual((byte[])loaded.Snapshot.Snapshot));
+
+            // The journal now has events that the backup lacks.
+            (code, _, errors) = await SkvProcess.RunAsync(again);
+            Assert.Equal(3, code);
+            Assert.Contains("journal 'default' has other events", errors, StringComparison.Ordinal);
         });
     }
 

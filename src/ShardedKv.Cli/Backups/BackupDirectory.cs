@@ -14,10 +14,15 @@ internal sealed class BackupDirectory(string path)
     /// <exception cref="TransferException">There is something already, or the directory cannot be made.</exception>
     public static BackupDirectory Create(string path)
     {
-        var full = System.IO.Path.GetFullPath(path);
+        var full = FullPathOf(path);
         try
         {
-            if (File.Exists(full) || (Directory.Exists(full) && Directory.EnumerateFileSystemEntries(full).Any()))
+            if (File.Exists(full))
+            {
+                throw new TransferException(ExitCode.DataDirectory, $"{full} is a file; choose a new directory.");
+            }
+
+            if (Directory.Exists(full) && Directory.EnumerateFileSystemEntries(full).Any())
             {
                 throw new TransferException(
                     ExitCode.DataDirectory, $"{full} exists and is not empty; choose a new directory.");
@@ -35,7 +40,7 @@ internal sealed class BackupDirectory(string path)
     /// <exception cref="TransferException">There is no manifest.</exception>
     public static BackupDirectory Open(string path)
     {
-        var directory = new BackupDirectory(System.IO.Path.GetFullPath(path));
+        var directory = new BackupDirectory(FullPathOf(path));
         return File.Exists(directory.ManifestFile)
             ? directory
             : throw new TransferException(
@@ -71,6 +76,10 @@ internal sealed class BackupDirectory(string path)
 
     public FileStream Read(string name) =>
         new(FileOf(name), FileMode.Open, FileAccess.Read, FileShare.Read, 64 * 1024, FileOptions.Asynchronous | FileOptions.SequentialScan);
+
+    private static string FullPathOf(string path) => path.Length > 0
+        ? System.IO.Path.GetFullPath(path)
+        : throw new TransferException(ExitCode.Usage, "the path of the backup is empty.");
 
     private static T Disk<T>(Func<T> work)
     {

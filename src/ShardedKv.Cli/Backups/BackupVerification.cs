@@ -35,6 +35,7 @@ internal static class BackupVerification
         {
             Places = places,
             HasLargeValues = sizes.HasLargeValues,
+            Journals = sizes.Journals,
         };
     }
 
@@ -110,7 +111,7 @@ internal static class BackupVerification
         }
     }
 
-    /// <summary>The longest key and value that were seen.</summary>
+    /// <summary>What a restore has to know of all rows before it begins.</summary>
     private sealed class Sizes
     {
         private readonly Lock _gate = new();
@@ -121,8 +122,11 @@ internal static class BackupVerification
 
         public bool HasLargeValues { get; private set; }
 
+        public BackedUpJournals Journals { get; } = new();
+
         public void Saw(IEnumerable<BackupRow> rows)
         {
+            Journals.Saw(rows);
             lock (_gate)
             {
                 foreach (var row in rows)

@@ -37,6 +37,14 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
                 + "Restore into a new cluster, or use --overwrite to replace the keys that are in the backup.");
         }
 
+        if (written.Count > 0 && await backup.Journals.FindDivergedAsync(cluster, cancellation).ConfigureAwait(false) is { } journal)
+        {
+            throw new TransferException(
+                ExitCode.Refused,
+                $"the cluster's Akka.Persistence journal '{journal}' has other events or partitions than the backup's, "
+                + "and a restore would mix the two. Nothing was changed. Restore into a new cluster.");
+        }
+
         // A node may be about to delete the very parts that the restore brings back.
         var mayBeCleaned = backup.HasLargeValues && written.Count > 0 && target.FeatureLevel >= FeatureLevels.Objects;
         await using var paused = mayBeCleaned

@@ -8,4 +8,6 @@ internal sealed record VerifiedBackup(BackupDirectory Directory, BackupManifest 
     public required IReadOnlyDictionary<int, OtherPlaces> Places { get; init; }
 
     public bool HasLargeValues { get; init; }
+
+    public BackedUpJournals Journals { get; init; } = new();
 }

@@ -36,7 +36,8 @@ internal static class UpVerb
             1, IPEndPoint.MaxPort, help: "port");
         var remote = WholeNumber.Option<int>(
             "--remote-port",
-            $"Port of the first node for traffic between nodes (its HTTP port plus {RemotePortDistance} by default).",
+            $"Port of the first node for traffic between nodes (its HTTP port plus {RemotePortDistance} by default). "
+            + "Each node also listens 1000 ports above its own.",
             1, IPEndPoint.MaxPort, help: "port");
         var bind = new Option<string>("--bind")
         {

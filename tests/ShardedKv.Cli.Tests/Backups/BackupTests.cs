@@ -48,6 +48,13 @@ public sealed class BackupTests : IDisposable
         Assert.Contains("can have a part of a transaction", warnings.ToString(), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void An_empty_path_is_a_usage_error()
+    {
+        Assert.Equal(ExitCode.Usage, Assert.Throws<TransferException>(() => BackupDirectory.Create("")).Code);
+        Assert.Equal(ExitCode.Usage, Assert.Throws<TransferException>(() => BackupDirectory.Open("")).Code);
+    }
+
     /// <summary>A fencing token is a revision of its lock's shard, which may have had no key at all.</summary>
     [Fact]
     public async Task A_restored_cluster_gives_out_no_revision_that_its_source_used_after_the_backup()
