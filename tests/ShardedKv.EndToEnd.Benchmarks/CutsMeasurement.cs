@@ -13,7 +13,7 @@ internal static class CutsMeasurement
         """;
 
     private const int Clients = 64;
-    private const int Cuts = 30;
+    private const int Cuts = 50;
 
     private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(15);
     private static readonly TimeSpan Phase = TimeSpan.FromMilliseconds(400);

@@ -65,7 +65,8 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             {
                 NodeAnswer.Answered { IsSuccess: true } taken => new Verdict<(CutDocument?, string?)>.Settled(
                     (JsonSerializer.Deserialize(taken.Body.Span, ContractJson.Types.CutDocument), null)),
-                NodeAnswer.Answered { Status: 403 or 404 or 405 or 501 } refused =>
+                var refused when refused is NodeAnswer.Answered { Status: 403 or 404 or 405 or 501 }
+                    or { IsUnknownPath: true } or { Foreign.Status: 404 or 405 } =>
                     new Verdict<(CutDocument?, string?)>.Settled((null, refused.Words)),
                 var other => Refused<(CutDocument?, string?)>(other, request.Target),
             },

@@ -24,7 +24,7 @@ internal static class ForeignAnswers
         {
             return new NodeAnswer.Unreachable(
                 $"{node}: the node does not know this path. Check the address's path prefix and the node's version.")
-            { IsLasting = true };
+            { IsLasting = true, IsUnknownPath = true };
         }
 
         if (problem.Name.Length > 0 || IsRefusal(answer.Status))
@@ -65,6 +65,7 @@ internal static class ForeignAnswers
             Resource.Configuration => Has(answer, "featureLevel", "limits", "shards"),
             Resource.Query => Has(answer, "number", "shards", "groups"),
             Resource.Change => Has(answer, "operation"),
+            Resource.Cut => Has(answer, "shards"),
             Resource.Restore => Has(answer, "rows"),
             _ => answer.MediaType is null or "application/json",
         };

@@ -14,6 +14,9 @@ internal abstract record NodeAnswer
     /// </summary>
     public bool IsLasting { get; init; }
 
+    /// <summary>A node behind a path prefix has answered that it has no such resource.</summary>
+    public bool IsUnknownPath { get; init; }
+
     /// <summary>What somebody other than the store has answered instead; null when nobody has.</summary>
     public ProblemDocument? Foreign { get; init; }
 
