@@ -9,7 +9,7 @@ internal static class CutsMeasurement
 {
     public const string Usage = """
         cuts
-        64 clients put at three nodes. Says how long they wait while a backup's cut is taken, and in as many times between.
+        64 clients put at three nodes. Compares their longest waits during a backup's cut and between cuts.
         """;
 
     private const int Clients = 64;
@@ -24,7 +24,8 @@ internal static class CutsMeasurement
         await cluster.WaitForAsync(cluster.Addresses[0], "all groups have leaders", StatusClient.HasLeaders);
         using var end = new CancellationTokenSource();
         LoadClient[] clients = [.. Enumerable.Range(0, Clients).Select(client => new LoadClient(
-            cluster.Addresses[client % 3], [.. Enumerable.Range(0, 100).Select(key => $"key-{client}-{key}")], new byte[256], TimeSpan.Zero))];
+            cluster.Addresses[client % 3], [.. Enumerable.Range(0, 100).Select(key => $"key-{client}-{key}")],
+                new byte[256], TimeSpan.Zero))];
         var running = Task.WhenAll(clients.Select(client => Task.Run(() => client.RunAsync(end.Token))));
         await Task.Delay(Warmup);
 
@@ -42,9 +43,11 @@ internal static class CutsMeasurement
             if (answer.IsSuccessStatusCode)
             {
                 // The nodes keep only a few cuts that have not been exported.
-                foreach (var shard in (await answer.Content.ReadFromJsonAsync<JsonElement>()).GetProperty("shards").EnumerateArray())
+                var document = await answer.Content.ReadFromJsonAsync<JsonElement>();
+                foreach (var shard in document.GetProperty("shards").EnumerateArray())
                 {
-                    await http.GetByteArrayAsync(new Uri(cluster.Addresses[0], $"/v1/shards/{shard.GetProperty("shard")}/export?cut={shard.GetProperty("cut")}"));
+                    await http.GetByteArrayAsync(new Uri(cluster.Addresses[0],
+                        $"/v1/shards/{shard.GetProperty("shard")}/export?cut={shard.GetProperty("cut")}"));
                 }
             }
         }
@@ -52,11 +55,14 @@ internal static class CutsMeasurement
         await end.CancelAsync();
         await running;
         var answers = new Timeline(clients);
-        output.WriteLine($"{taken} of {Cuts} cuts succeeded; {clients.Sum(client => client.Errors)} puts failed. The slowest put of each period:");
+        output.WriteLine(
+            $"{taken} of {Cuts} cuts succeeded; {clients.Sum(client => client.Errors)} puts failed. The slowest put of each period:");
         foreach (var (name, periods) in new[] { ("with a cut", during), ("without", between) })
         {
-            double[] slowest = [.. periods.Select(period => answers.Percentile(1, period.From, period.To).TotalMilliseconds).Order()];
-            output.WriteLine($"{name,-12} median {slowest[Cuts / 2],4:f0} ms, longest {slowest[^1],4:f0} ms; {answers.Rate(periods):f0} puts/s");
+            double[] slowest =
+                [.. periods.Select(period => answers.Percentile(1, period.From, period.To).TotalMilliseconds).Order()];
+            output.WriteLine(
+                $"{name,-12} median {slowest[Cuts / 2],4:f0} ms, longest {slowest[^1],4:f0} ms; {answers.Rate(periods):f0} puts/s");
         }
     }
 }

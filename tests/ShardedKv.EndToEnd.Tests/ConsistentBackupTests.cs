@@ -16,9 +16,11 @@ public sealed class ConsistentBackupTests(ITestOutputHelper output) : IDisposabl
     private const int Shards = 8;
     private const int Groups = 3;
 
-    private static readonly Key[] Accounts = [.. Enumerable.Range(0, 24).Select(number => Key.FromText($"account-{number}"))];
+    private static readonly Key[] Accounts =
+        [.. Enumerable.Range(0, 24).Select(number => Key.FromText($"account-{number}"))];
 
-    /// <summary>They are written one after another with the same number, like an event and a projection's offset.</summary>
+    /// <summary>They are written one after another with the same number, like an event and a projection's
+    /// offset.</summary>
     private static readonly Key[] Chain = [.. Enumerable.Range(0, 6).Select(number => Key.FromText($"chain-{number}"))];
 
     private readonly TestFolder _folder = new();
@@ -39,14 +41,17 @@ public sealed class ConsistentBackupTests(ITestOutputHelper output) : IDisposabl
     {
         var backups = int.Parse(Environment.GetEnvironmentVariable("SKV_BACKUPS") ?? "3", CultureInfo.InvariantCulture);
         await using var nodes = await StartAsync();
-        await using var target = await RunningCluster.StartAsync(_folder.Sub("target"), FreePorts.Blocks(1), "--nodes", "1", "--shards", "3");
+        await using var target = await RunningCluster.StartAsync(
+            _folder.Sub("target"), FreePorts.Blocks(1), "--nodes", "1", "--shards", "3");
         using var source = new KvClient(new KvClientOptions(nodes.Addresses) { Timeout = TimeSpan.FromSeconds(60) });
         using var restored = new KvClient(new KvClientOptions(target.Addresses));
-        Assert.IsType<ManyAnswered>(await source.Store.AskAsync(new PutMany([.. Accounts.Concat(Chain).Select(key => Put(key, 0))])));
+        Assert.IsType<ManyAnswered>(
+            await source.Store.AskAsync(new PutMany([.. Accounts.Concat(Chain).Select(key => Put(key, 0))])));
         using var end = new CancellationTokenSource();
         Func<Task>[] steps =
         [
-            .. Enumerable.Repeat(() => TransferAsync(source), 4), () => ExtendChainAsync(source), () => MoveAsync(nodes), () => KillAsync(nodes),
+            .. Enumerable.Repeat(() => TransferAsync(source), 4), () => ExtendChainAsync(source),
+            () => MoveAsync(nodes), () => KillAsync(nodes),
         ];
         var load = Task.WhenAll(steps.Select(step => Task.Run(async () =>
         {
@@ -75,11 +80,13 @@ public sealed class ConsistentBackupTests(ITestOutputHelper output) : IDisposabl
         finally
         {
             await end.CancelAsync();
-            await load.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
+            await load.ConfigureAwait(
+                ConfigureAwaitOptions.SuppressThrowing | ConfigureAwaitOptions.ContinueOnCapturedContext);
         }
 
         await load;
-        output.WriteLine($"{backups} backups, {restarts} restarts, {_transfers} transfers, {_moves} moves, {_kills} kills");
+        output.WriteLine(
+            $"{backups} backups, {restarts} restarts, {_transfers} transfers, {_moves} moves, {_kills} kills");
         Assert.True(_transfers > backups && _acknowledged > 0, "Nothing was written during the backups.");
     }
 
@@ -88,9 +95,11 @@ public sealed class ConsistentBackupTests(ITestOutputHelper output) : IDisposabl
     {
         await using var nodes = await StartAsync();
         using var client = new KvClient(new KvClientOptions(nodes.Addresses));
-        Assert.IsType<ManyAnswered>(await client.Store.AskAsync(new PutMany([.. Accounts.Select(key => Put(key, 111_111))])));
+        Assert.IsType<ManyAnswered>(
+            await client.Store.AskAsync(new PutMany([.. Accounts.Select(key => Put(key, 111_111))])));
         var cut = await TakeCutAsync(nodes[0].Address);
-        Assert.IsType<ManyAnswered>(await client.Store.AskAsync(new PutMany([.. Accounts.Select(key => Put(key, 222_222))])));
+        Assert.IsType<ManyAnswered>(
+            await client.Store.AskAsync(new PutMany([.. Accounts.Select(key => Put(key, 222_222))])));
 
         var text = new StringBuilder();
         foreach (var (place, export) in cut.Index())
@@ -98,7 +107,8 @@ public sealed class ConsistentBackupTests(ITestOutputHelper output) : IDisposabl
             using var head = new HttpRequestMessage(HttpMethod.Head, new Uri(nodes[(place + 1) % 3].Address, export));
             using var kept = await _http.SendAsync(head);
             Assert.Equal(HttpStatusCode.OK, kept.StatusCode);
-            text.Append(Encoding.Latin1.GetString(await _http.GetByteArrayAsync(new Uri(nodes[place % 3].Address, export))));
+            text.Append(
+                Encoding.Latin1.GetString(await _http.GetByteArrayAsync(new Uri(nodes[place % 3].Address, export))));
         }
 
         Assert.Equal(Accounts.Length, text.ToString().Split("111111").Length - 1);
@@ -167,7 +177,8 @@ public sealed class ConsistentBackupTests(ITestOutputHelper output) : IDisposabl
     {
         await Task.Delay(Random.Shared.Next(1_500));
         var (code, _, _) = await SkvProcess.RunAsync(
-            "move", $"s{Random.Shared.Next(Shards)}", $"g{1 + Random.Shared.Next(Groups)}", "--wait", "--address", string.Join(',', nodes.Addresses));
+            "move", $"s{Random.Shared.Next(Shards)}", $"g{1 + Random.Shared.Next(Groups)}", "--wait", "--address",
+                string.Join(',', nodes.Addresses));
         _moves += code == 0 ? 1 : 0;
     }
 
@@ -179,6 +190,7 @@ public sealed class ConsistentBackupTests(ITestOutputHelper output) : IDisposabl
         Interlocked.Increment(ref _kills);
         await Task.Delay(Random.Shared.Next(1_000));
         victim.Start();
-        await nodes.Status.WaitForAsync(victim.Address, "the node catches up", status => StatusClient.CaughtUp(status, victim.Name));
+        await nodes.Status.WaitForAsync(victim.Address, "the node catches up", status =>
+            StatusClient.CaughtUp(status, victim.Name));
     }
 }

@@ -30,7 +30,8 @@ internal static class ExportDirections
             }
             else
             {
-                asker.Tell(node is null || node == self ? new ExportAnswer.CutGone() : new ExportAnswer.Elsewhere(HttpAddressOf(node, meta)));
+                asker.Tell(node is null || node == self ? new ExportAnswer.CutGone()
+                    : new ExportAnswer.Elsewhere(HttpAddressOf(node, meta)));
             }
         }
         else if (replicas.Find(shard.Group)?.Actor is { } replica)

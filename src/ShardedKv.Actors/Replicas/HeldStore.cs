@@ -32,7 +32,8 @@ internal sealed class HeldStore(StoreGeneration generation, IStoreSnapshot snaps
 
     public void Dispose()
     {
-        if (Interlocked.Exchange(ref _disposed, 1) == 0 && (_holders is null || Interlocked.Decrement(ref _holders.Value) == 0))
+        if (Interlocked.Exchange(ref _disposed, 1) == 0
+            && (_holders is null || Interlocked.Decrement(ref _holders.Value) == 0))
         {
             snapshot.Dispose();
             generation.Leave();

@@ -9,8 +9,8 @@ namespace ShardedKv.Cli.Backups;
 
 /// <summary>The journals of Akka.Persistence in a backup, and how far each of their partitions had been written.
 /// </summary>
-/// <remarks>A restore keeps the keys that the backup lacks. In a journal those would be events that their actors no longer
-/// know, and that queries show in the wrong order.</remarks>
+/// <remarks>A restore keeps the keys that the backup lacks. In a journal those would be events that their actors no
+/// longer know, and that queries show in the wrong order.</remarks>
 internal sealed class BackedUpJournals
 {
     private readonly ConcurrentDictionary<string, byte[]> _layouts = new(StringComparer.Ordinal);
@@ -47,14 +47,16 @@ internal sealed class BackedUpJournals
         foreach (var (name, layout) in _layouts)
         {
             var keys = new JournalKeys(name, Layout.Parser.ParseFrom(layout).Partitions);
-            if (await cluster.GetAsync(keys.Index.Layout, cancellation).ConfigureAwait(false) is { } other && !other.Value.Span.SequenceEqual(layout))
+            if (await cluster.GetAsync(keys.Index.Layout, cancellation).ConfigureAwait(false) is { } other
+                && !other.Value.Span.SequenceEqual(layout))
             {
                 return name;
             }
 
             foreach (var tip in keys.Partitions.Select(partition => partition.Tip))
             {
-                if (await cluster.GetAsync(tip, cancellation).ConfigureAwait(false) is { } found && found.Revision != _tips.GetValueOrDefault(tip))
+                if (await cluster.GetAsync(tip, cancellation).ConfigureAwait(false) is { } found
+                    && found.Revision != _tips.GetValueOrDefault(tip))
                 {
                     return name;
                 }

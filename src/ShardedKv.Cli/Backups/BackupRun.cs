@@ -9,7 +9,8 @@ using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Backups;
 
-/// <summary>Makes a backup: a cut, a file for each shard of it, then what they lack of large values, then the manifest.</summary>
+/// <summary>Makes a backup: takes a cut, writes a file for each shard, adds missing parts of large values, and writes
+/// the manifest.</summary>
 internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimeProvider time)
 {
     /// <summary>A node gives so many at once (ShardEndpoint.ExportsMax), and its disk has other work.</summary>
@@ -39,11 +40,13 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
             }
             catch (CutLostException lost) when (cuts < CutsMax)
             {
-                await cluster.Warn($"The backup starts again, because its cut is lost: {lost.Message}").ConfigureAwait(false);
+                await cluster.Warn($"The backup starts again, because its cut is lost: {lost.Message}")
+                    .ConfigureAwait(false);
             }
             catch (CutLostException lost)
             {
-                throw new TransferException(ExitCode.Unavailable, $"the backup has lost its cut {CutsMax} times; last at {lost.Message}");
+                throw new TransferException(ExitCode.Unavailable,
+                    $"the backup has lost its cut {CutsMax} times. The last cause: {lost.Message}");
             }
         }
     }
@@ -61,7 +64,8 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
         {
             await ForEachAsync("backing up", configuration.Shards, async (shard, token) =>
             {
-                var (file, header, seen) = await CopyAsync(directory, configuration, shard, cut?[shard.Shard], token).ConfigureAwait(false);
+                var (file, header, seen) = await CopyAsync(directory, configuration, shard, cut?[shard.Shard], token)
+                    .ConfigureAwait(false);
                 files[shard.Shard] = (file, header);
                 lock (objects)
                 {
@@ -89,7 +93,8 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
         }
 
         var manifest = new BackupManifest(
-            BackupManifest.FormatNow, Guid.NewGuid(), taken, configuration, [.. files.Values.Select(made => made.File).OrderBy(file => file.Shard)])
+            BackupManifest.FormatNow, Guid.NewGuid(), taken, configuration,
+            [.. files.Values.Select(made => made.File).OrderBy(file => file.Shard)])
         {
             Consistent = cut is not null,
         };
@@ -110,7 +115,8 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
             await Parallel.ForEachAsync(
                 cut.Where(shard => !isCopied(shard.Key)).DistinctBy(shard => shard.Value),
                 new ParallelOptions { MaxDegreeOfParallelism = ShardsAtOnce, CancellationToken = cancellation },
-                (shard, token) => new ValueTask(cluster.KeepCutAsync(shard.Key, shard.Value, token))).ConfigureAwait(false);
+                (shard, token) =>
+                    new ValueTask(cluster.KeepCutAsync(shard.Key, shard.Value, token))).ConfigureAwait(false);
         }
     }
 
@@ -125,7 +131,8 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
             }));
 
     private Task<(BackupFile File, BackupHeader Header, ObjectTally Seen)> CopyAsync(
-        BackupDirectory directory, ConfigurationDocument configuration, ShardDocument shard, string? cut, CancellationToken cancellation) =>
+        BackupDirectory directory, ConfigurationDocument configuration, ShardDocument shard, string? cut,
+        CancellationToken cancellation) =>
         cluster.ExportAsync(
             shard.Shard,
             cut,

@@ -44,7 +44,8 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         return await AskAsync<ConfigurationDocument>(
             "the configuration",
             null,
-            async attempt => await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false) switch
+            async attempt => await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation)
+                .ConfigureAwait(false) switch
             {
                 NodeAnswer.Answered { IsSuccess: true } answer => new Verdict<ConfigurationDocument>.Settled(ConfigurationJson.Read(answer.Body.Span)),
                 var refusal => Refused<ConfigurationDocument>(refusal, request.Target),
@@ -52,8 +53,8 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             cancellation).ConfigureAwait(false);
     }
 
-    /// <returns>For each shard, what names the cut to its export. Null if the cluster refuses to take cuts, which the user
-    /// has then been warned of.</returns>
+    /// <returns>For each shard, what names the cut to its export. Null if the cluster refuses to take cuts, which the
+    /// user has then been warned of.</returns>
     /// <exception cref="TransferException">No attempt succeeds for as long as the patience lasts.</exception>
     public async Task<Dictionary<int, string>?> TakeCutAsync(CancellationToken cancellation)
     {
@@ -61,7 +62,8 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         var (cut, refusal) = await AskAsync<(CutDocument?, string?)>(
             "a consistent cut of all shards",
             null,
-            async attempt => await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false) switch
+            async attempt => await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation)
+                .ConfigureAwait(false) switch
             {
                 NodeAnswer.Answered { IsSuccess: true } taken => new Verdict<(CutDocument?, string?)>.Settled(
                     (JsonSerializer.Deserialize(taken.Body.Span, ContractJson.Types.CutDocument), null)),
@@ -74,8 +76,9 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         if (cut is null)
         {
             await Warn(
-                "Each shard is copied at a different instant, so the backup can have a part of a transaction. A consistent "
-                + $"backup needs POST {request.Target} and a newer version on all nodes, but the answer was: {refusal}")
+                "Each shard is copied at a different instant, so the backup can have a part of a transaction. "
+                + $"A consistent backup needs all nodes to support POST {request.Target}, but the answer was: "
+                + refusal)
                 .ConfigureAwait(false);
         }
 
@@ -86,10 +89,11 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     /// </summary>
     public Task KeepCutAsync(int shard, string cut, CancellationToken cancellation)
     {
-        var request = new NodeRequest(HttpMethod.Head, ExportTarget(shard, cut)) { IsRead = true };
+        var request = new NodeRequest(HttpMethod.Head, ClusterRoutes.ExportTarget(shard, cut)) { IsRead = true };
         return _cluster.AskAsync<bool>(
             CutSilenceMax,
-            async attempt => await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false)
+            async attempt =>
+                await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false)
                 is NodeAnswer.Answered { IsSuccess: true }
                 ? new Verdict<bool>.Settled(true)
                 : new Verdict<bool>.Elsewhere("the cut was not found"),
@@ -98,7 +102,8 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
 
     /// <summary>Calls <paramref name="read"/> with an export of the shard, from its beginning again when it is broken off.</summary>
     /// <exception cref="TransferException">No node gives it, for longer than the patience lasts.</exception>
-    public Task<T> ExportAsync<T>(int shard, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation) =>
+    public Task<T> ExportAsync<T>(
+        int shard, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation) =>
         ExportAsync(shard, null, read, cancellation);
 
     /// <param name="cut">From <see cref="TakeCutAsync"/>; null for the shard as it is now.</param>
@@ -106,7 +111,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     public Task<T> ExportAsync<T>(
         int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
-        var target = ExportTarget(shard, cut);
+        var target = ClusterRoutes.ExportTarget(shard, cut);
         Stopwatch? silence = null;
         return AskAsync(
             $"shard {shard}",
@@ -117,9 +122,12 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
                 async (stream, token) =>
                 {
                     silence = null;
-                    return new Verdict<T>.Settled(await read(new ExportReader(stream, attempt.Node + target[1..]), token).ConfigureAwait(false));
+                    return new Verdict<T>.Settled(
+                        await read(new ExportReader(stream, attempt.Node + target[1..]), token).ConfigureAwait(false));
                 },
-                refusal => cut is not null && IsLost(refusal) ? throw new CutLostException($"shard {shard}: {refusal.Words}") : Refused<T>(refusal, target),
+                refusal => cut is not null && IsLost(refusal)
+                    ? throw new CutLostException($"shard {shard}: {refusal.Words}")
+                    : Refused<T>(refusal, target),
                 cancellation),
             cancellation);
 
@@ -216,10 +224,6 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             return outcome;
         }
     }
-
-    private static string ExportTarget(int shard, string? cut) =>
-        ClusterRoutes.Export.PathWith(shard.ToString(CultureInfo.InvariantCulture))
-        + (cut is null ? "" : $"?{QueryNames.Cut}={Uri.EscapeDataString(cut)}");
 
     /// <summary>What came is not whole: the connection was broken off, or a proxy's page came instead.</summary>
     private static async Task<Verdict<T>> TryAsync<T>(Func<Attempt, Task<Verdict<T>>> ask, Attempt attempt)

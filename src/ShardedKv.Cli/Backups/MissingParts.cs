@@ -6,7 +6,8 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Backups;
 
-/// <summary>Adds to a backup's files the parts of large values that were uploaded while it was made shard by shard (<see cref="ObjectTally"/>).</summary>
+/// <summary>Adds to a backup's files the parts of large values that were uploaded while it was made shard by shard
+/// (<see cref="ObjectTally"/>).</summary>
 /// <remarks>A part never changes, so it fits a shard's file of any moment. Rejected: copying those shards again, which may bring newer large values, and so never end.</remarks>
 internal sealed class MissingParts(ClusterClient cluster, BackupDirectory directory)
 {

@@ -37,7 +37,8 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
                 + "Restore into a new cluster, or use --overwrite to replace the keys that are in the backup.");
         }
 
-        if (written.Count > 0 && await backup.Journals.FindDivergedAsync(cluster, cancellation).ConfigureAwait(false) is { } journal)
+        if (written.Count > 0
+            && await backup.Journals.FindDivergedAsync(cluster, cancellation).ConfigureAwait(false) is { } journal)
         {
             throw new TransferException(
                 ExitCode.Refused,

@@ -37,7 +37,7 @@ internal static class UpVerb
         var remote = WholeNumber.Option<int>(
             "--remote-port",
             $"Port of the first node for traffic between nodes (its HTTP port plus {RemotePortDistance} by default). "
-            + "Each node also listens 1000 ports above its own.",
+            + "Each node also uses its port plus 1000, for its links to the others.",
             1, IPEndPoint.MaxPort, help: "port");
         var bind = new Option<string>("--bind")
         {

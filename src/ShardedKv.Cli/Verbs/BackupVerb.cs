@@ -28,8 +28,8 @@ internal static class BackupVerb
         };
         var command = new Command(
             "backup",
-            "Back up a running cluster to a new directory. The backup has every key with its revision, as of one instant, "
-            + "and includes every write that was acknowledged before the command started.")
+            "Back up a running cluster to a new directory. The backup has every key with its revision, "
+            + "as of one instant, and includes every write that was acknowledged before the command started.")
         {
             output,
             shardByShard,

@@ -88,7 +88,8 @@ internal static class RestoreVerb
         {
             { Skipped: 0 } => $"{result.Shards - result.Different.Length} of {result.Shards} shards are equal to the backup",
             { Different.IsEmpty: false } => $"{result.Shards - result.Different.Length} of {result.Shards} shards have what the backup has",
-            _ => $"{result.Rows - since} of {result.Rows} keys are as the backup has them{(since == 0 ? "" : $"; clients have changed or deleted the other {since} since, or they have expired")}",
+            _ => $"{result.Rows - since} of {result.Rows} keys are as the backup has them"
+                + (since == 0 ? "" : $"; clients have changed or deleted the other {since} since, or they expired"),
         };
         return string.Join(
             Environment.NewLine,

@@ -4,8 +4,9 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Backups;
 
-/// <summary>Which large values a backup names, and which of their rows it has. Without a cut, each shard is copied at a moment of its own, so a value that is uploaded meanwhile can be in the backup while
-/// some of its parts are not.</summary>
+/// <summary>Which large values a backup names, and which of their rows it has. Without a cut, each shard is copied at a
+/// moment of its own, so a value that is uploaded meanwhile can be in the backup while some of its parts are
+/// not.</summary>
 internal sealed class ObjectTally
 {
     private readonly Dictionary<Guid, Seen> objects = [];

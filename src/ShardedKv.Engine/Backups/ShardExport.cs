@@ -91,12 +91,14 @@ public sealed class ShardExport
         var hasRow = stored.MoveNext();
         foreach (var (key, value) in changes)
         {
-            for (; hasRow && stored.Current.Key.Span.SequenceCompareTo(key) is <= 0 and var order; hasRow = stored.MoveNext())
+            while (hasRow && stored.Current.Key.Span.SequenceCompareTo(key) is <= 0 and var order)
             {
                 if (order < 0)
                 {
                     yield return stored.Current;
                 }
+
+                hasRow = stored.MoveNext();
             }
 
             if (value is { } row)

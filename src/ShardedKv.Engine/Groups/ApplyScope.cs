@@ -16,7 +16,8 @@ internal sealed class ApplyScope : IDisposable
     public ApplyScope(IOrderedStore store, StoreBatch batch) => (this.store, Batch) = (store, batch);
 
     /// <summary>For writes that no store will get. The snapshot stays the caller's.</summary>
-    public ApplyScope(IStoreSnapshot snapshot) => (before, Batch) = (new ReadRows(snapshot), new StoreBatch(snapshot.Applied));
+    public ApplyScope(IStoreSnapshot snapshot) =>
+        (before, Batch) = (new ReadRows(snapshot), new StoreBatch(snapshot.Applied));
 
     /// <summary>For writes that go to the entry's only with <see cref="Keep"/>.</summary>
     public ApplyScope(ApplyScope parent) => (this.parent, Batch) = (parent, new StoreBatch(parent.Batch.Applied));

@@ -13,7 +13,8 @@ using ShardedKv.Node.Metrics;
 namespace ShardedKv.Node.Door;
 
 /// <summary>The door of this process's actor system.</summary>
-internal sealed class ExtensionDoor(ShardedKvExtension extension) : IStoreDoor, IExportsCuts, IReportsLiveness, IDisposable
+internal sealed class ExtensionDoor(ShardedKvExtension extension)
+    : IStoreDoor, IExportsCuts, IReportsLiveness, IDisposable
 {
     private readonly MeterCollector _metrics = new(extension.Meter);
 

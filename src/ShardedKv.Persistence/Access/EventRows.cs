@@ -99,7 +99,8 @@ internal static class EventRows
     {
         // Copied, because a slice would keep the whole page in memory.
         After = Key.Of(next.Span.ToArray()),
-        Limit = (int)Math.Clamp((long)PageBytes * page.Rows.Length / (1 + page.Rows.Sum(row => row.Value.Length)), 1, scan.Limit),
+        Limit = (int)Math.Clamp(
+            (long)PageBytes * page.Rows.Length / (1 + page.Rows.Sum(row => row.Value.Length)), 1, scan.Limit),
     };
 
     private static Task<Scanned> PageAsync(StoreCalls store, Scan scan) =>

@@ -1,6 +1,7 @@
 namespace ShardedKv.Persistence.Access;
 
-/// <summary>Lets only so many reads of megabytes run at once, so that many recoveries do not exhaust the heap.</summary>
+/// <summary>Lets only so many reads of megabytes run at once, so that many recoveries do not exhaust the
+/// heap.</summary>
 /// <param name="turnMax">A read that takes longer is probably waiting for its shard. It goes on, but gives up its turn.
 /// </param>
 internal sealed class LargeReads(int atOnce, TimeSpan turnMax) : IDisposable
@@ -15,7 +16,8 @@ internal sealed class LargeReads(int atOnce, TimeSpan turnMax) : IDisposable
 
     /// <summary>All journals of a process share its heap.</summary>
     public static LargeReads Shared { get; } = new(
-        (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapBytesPerRead, 1, AtOnceMax), TimeSpan.FromSeconds(1));
+        (int)Math.Clamp(GC.GetGCMemoryInfo().TotalAvailableMemoryBytes / HeapBytesPerRead, 1, AtOnceMax),
+        TimeSpan.FromSeconds(1));
 
     public async Task<T> RunAsync<T>(Func<Task<T>> read)
     {

@@ -45,7 +45,8 @@ internal sealed class JournalKeys
         catch (EncoderFallbackException invalid)
         {
             throw new ArgumentException(
-                $"A {what} must be valid Unicode, but this one has half a surrogate pair at position {invalid.Index}.", invalid);
+                $"A {what} must be valid Unicode, but this one has half a surrogate pair at position {invalid.Index}.",
+                invalid);
         }
 
         return bytes.Length > 0 && bytes.Length <= bytesMax

@@ -68,7 +68,9 @@ internal sealed class Payloads(ExtendedActorSystem system, string? defaultSerial
 
     /// <summary>A parsed field has an array of its own, which needs no copy.</summary>
     private static byte[] ArrayOf(ByteString bytes) =>
-        MemoryMarshal.TryGetArray(bytes.Memory, out var part) && part.Array?.Length == bytes.Length ? part.Array : bytes.ToByteArray();
+        MemoryMarshal.TryGetArray(bytes.Memory, out var part) && part.Array?.Length == bytes.Length
+            ? part.Array
+            : bytes.ToByteArray();
 }
 
 internal readonly record struct NumberedEvent(long SequenceNr, StoredEvent Event);

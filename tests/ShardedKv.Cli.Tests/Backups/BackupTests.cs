@@ -42,7 +42,8 @@ public sealed class BackupTests : IDisposable
         using var warnings = new StringWriter();
         using var cluster = new ClusterClient(new([source.Address]), Patience) { Warn = warnings.WriteLineAsync };
 
-        var manifest = await new BackupRun(cluster, new ProgressLines(TextWriter.Null, TimeProvider.System), TimeProvider.System).RunAsync(Sub("b"), default);
+        var manifest = await new BackupRun(cluster, new ProgressLines(TextWriter.Null, TimeProvider.System),
+            TimeProvider.System).RunAsync(Sub("b"), default);
 
         Assert.Equal((10, false), (manifest.Rows, manifest.Consistent));
         Assert.Contains("can have a part of a transaction", warnings.ToString(), StringComparison.Ordinal);

@@ -67,7 +67,8 @@ public sealed class LostCutTests : IDisposable
         /// <summary>The cut that each shard was last asked for with.</summary>
         public int[] LastExported { get; } = new int[Shards];
 
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
         {
             var target = request.RequestUri!;
             if (target.AbsolutePath == "/v1/cuts")
@@ -75,7 +76,8 @@ public sealed class LostCutTests : IDisposable
                 var cut = $"{++Taken}";
                 return IsForbidden
                     ? Answer(HttpStatusCode.MethodNotAllowed, "Only GET is allowed.")
-                    : Answer(HttpStatusCode.OK, new { shards = Enumerable.Range(0, Shards).Select(shard => new { shard, cut }) });
+                    : Answer(HttpStatusCode.OK,
+                        new { shards = Enumerable.Range(0, Shards).Select(shard => new { shard, cut }) });
             }
 
             if (target.Query.Split("?cut=") is ["", var number])
@@ -84,7 +86,8 @@ public sealed class LostCutTests : IDisposable
                 LastExported[shard] = int.Parse(number, provider: null);
                 if (shard == Shards - 1 && LastExported[shard] <= lost)
                 {
-                    return Answer(HttpStatusCode.Gone, new { type = "urn:sharded-kv:problem:cut-gone", title = "Gone", detail = "It is gone." });
+                    return Answer(HttpStatusCode.Gone,
+                        new { type = "urn:sharded-kv:problem:cut-gone", title = "Gone", detail = "It is gone." });
                 }
 
                 request.RequestUri = new Uri(target.GetLeftPart(UriPartial.Path));
@@ -95,7 +98,8 @@ public sealed class LostCutTests : IDisposable
 
         private static Task<HttpResponseMessage> Answer(HttpStatusCode status, object body)
         {
-            var type = new MediaTypeHeaderValue(status == HttpStatusCode.OK ? "application/json" : "application/problem+json");
+            var type =
+                new MediaTypeHeaderValue(status == HttpStatusCode.OK ? "application/json" : "application/problem+json");
             return Task.FromResult(new HttpResponseMessage(status) { Content = JsonContent.Create(body, type) });
         }
     }

@@ -42,7 +42,8 @@ public sealed class CutPinsTests : IDisposable
         var export = store.Machine.Export(Shard, default, store.Snapshot, decisions)!;
         Assert.Equal(
             ["a=old", "b=new", "d=old", "f=new", "g=new"],
-            export.Rows().Select(row => $"{Encoding.UTF8.GetString(row.Key.Span)}={Encoding.UTF8.GetString(row.Value.Span)}"));
+            export.Rows().Select(row =>
+                $"{Encoding.UTF8.GetString(row.Key.Span)}={Encoding.UTF8.GetString(row.Value.Span)}"));
         Assert.Equal(export.Header.Revision, export.Rows().Max(row => row.Revision));
         Assert.DoesNotContain(export.Rows(), row => row.Revision.Value is > 4 and < 1_000_000_000);
     }
@@ -117,7 +118,11 @@ public sealed class CutPinsTests : IDisposable
 
     private Guid Take(long now, params CutDecision[] decisions)
     {
-        var step = new CutStep(Guid.NewGuid(), CutPhase.Pin, default) { At = _group.Store.Applied.Index, Decisions = [.. decisions] };
+        var step = new CutStep(Guid.NewGuid(), CutPhase.Pin, default)
+        {
+            At = _group.Store.Applied.Index,
+            Decisions = [.. decisions],
+        };
         foreach (var phase in (CutPhase[])[CutPhase.Pin, CutPhase.Check, CutPhase.Keep])
         {
             Assert.False(_pins.Serve(step with { Phase = phase }, new(now)).HasFailed);

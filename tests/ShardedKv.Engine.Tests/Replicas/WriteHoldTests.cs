@@ -79,5 +79,6 @@ public sealed class WriteHoldTests
     private void Ask(Guid cut, CutPhase phase, LogIndex at = default) =>
         _under.Replica.Read("cut", RequestCodec.Encode(new CutStep(cut, phase, default) { At = at }));
 
-    private IEnumerable<string?> Applied() => [.. _under.Effects().OfType<ApplyEntry<string>>().SelectMany(apply => apply.Origins)];
+    private IEnumerable<string?> Applied() =>
+        [.. _under.Effects().OfType<ApplyEntry<string>>().SelectMany(apply => apply.Origins)];
 }

@@ -76,7 +76,8 @@ internal sealed class MemoryDoor : IStoreDoor, IExportsCuts
         }
     }
 
-    Task<ExportAnswer> IExportsCuts.ExportAsync(ShardId shard, CutPlace? cut, TimeSpan deadline) => ExportAsync(shard, deadline);
+    Task<ExportAnswer> IExportsCuts.ExportAsync(ShardId shard, CutPlace? cut, TimeSpan deadline) =>
+        ExportAsync(shard, deadline);
 
     public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline) => Task.FromResult(Export(shard));
 

@@ -6,7 +6,8 @@ using ShardedKv.Simulation.Clients;
 
 namespace ShardedKv.Simulation.Checks;
 
-/// <summary>A cut is a state that the cluster had at one instant after the cut began, with whole transactions.</summary>
+/// <summary>A cut is a state that the cluster had at one instant after the cut began, with whole
+/// transactions.</summary>
 internal sealed class CutCheck(Checks checks, ReferenceStore reference, int shards)
 {
     public long Count { get; private set; }
@@ -48,7 +49,8 @@ internal sealed class CutCheck(Checks checks, ReferenceStore reference, int shar
                 var value = ReferenceStore.Text(row.Value);
                 if (row.Revision.Value <= made && value != reference.Value(row.Key, row.Revision.Value))
                 {
-                    throw new PropertyViolation(Property.Cut, $"a cut has {row.Key} = {value} at {row.Revision}, which it never was");
+                    throw new PropertyViolation(
+                        Property.Cut, $"a cut has {row.Key} = {value} at {row.Revision}, which it never was");
                 }
 
                 sum += BankingClient.Accounts.Contains(row.Key) ? long.Parse(value, CultureInfo.InvariantCulture) : 0;

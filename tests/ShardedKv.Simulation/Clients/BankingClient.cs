@@ -11,7 +11,8 @@ namespace ShardedKv.Simulation.Clients;
 /// <summary>Moves money between accounts of several shards, and gives some of its transactions up in their midst. Whoever reads all accounts together sees the sum that there always is.</summary>
 internal sealed class BankingClient(World world, int number)
 {
-    public static readonly Key[] Accounts = [.. Enumerable.Range(0, 5).Select(account => Key.FromText($"account{account}"))];
+    public static readonly Key[] Accounts =
+        [.. Enumerable.Range(0, 5).Select(account => Key.FromText($"account{account}"))];
 
     private readonly SeededRandom _random = world.Source($"bank {number}");
 

@@ -7,17 +7,21 @@ using ShardedKv.Simulation.Network;
 
 namespace ShardedKv.Simulation.Nodes;
 
-/// <summary>Answers the steps of cuts from a replica's store, at once or later, and keeps copies of it for them.</summary>
+/// <summary>Answers the steps of cuts from a replica's store, at once or later, and keeps copies of it for
+/// them.</summary>
 internal sealed class CutKeeper(ReplicaContext context) : IDisposable
 {
     private readonly CutPins<Pinned> _pins = new(
         context.Disk.Group, context.Disk.Replica, () => new Pinned(context.Machine, context.Disk.Store.Copy()));
 
-    public void Serve(ServeCut<Caller> cut) => context.After(context.Random.Chance(20) ? context.DiskTime : TimeSpan.Zero, () =>
+    public void Serve(ServeCut<Caller> cut) =>
+        context.After(context.Random.Chance(20) ? context.DiskTime : TimeSpan.Zero, () =>
     {
         _pins.Sweep(context.Node.Clock.Now);
         var (request, answer) = ((RequestPacket)cut.Origin.Packet, _pins.Serve(cut.Step, context.Node.Clock.Now));
-        context.Trace.Line(context.Who, $"answers {cut.Step.Phase} of cut {cut.Step.Cut}: {(answer.HasFailed ? "failed" : answer.Applied.ToString())}");
+        context.Trace.Line(
+            context.Who,
+            $"answers {cut.Step.Phase} of cut {cut.Step.Cut}: {(answer.HasFailed ? "failed" : answer.Applied.ToString())}");
         context.World.Send(context.Node, request.Region, Replies.To(request, answer));
     });
 

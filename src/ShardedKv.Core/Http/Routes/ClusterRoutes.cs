@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using ShardedKv.Actors.Status;
 using ShardedKv.Node.Http;
 
@@ -40,9 +41,9 @@ internal static class ClusterRoutes
     {
         Tag = RouteTags.Cluster,
         Summary = "Fix one instant of all shards for a backup",
-        Description = "Holds all writes back briefly, and has replicas keep the state of that instant for exports. They "
-            + "keep a group's shards until all have been exported, or until none has been asked for, by GET or HEAD, for "
-            + "a minute. After a 503, try again.",
+        Description = "Holds all writes back briefly, and has replicas keep the state of that instant for exports. "
+            + "They keep a group's shards until all have been exported, or until none has been asked for, by GET or "
+            + "HEAD, for a minute. After a 503, try again.",
         Responses = () =>
         [
             new(200, "What to pass to each shard's export.") { Contents = [new(typeof(CutDocument))] },
@@ -226,4 +227,9 @@ internal static class ClusterRoutes
     [
         Status, Configuration, Cut, Export, Restore, Join, Leave, Move, Drain, Operations, Operation, Query,
     ];
+
+    /// <param name="cut">Null for the shard as it is now.</param>
+    public static string ExportTarget(int shard, string? cut) =>
+        Export.PathWith(shard.ToString(CultureInfo.InvariantCulture))
+        + (cut is null ? "" : $"?{QueryNames.Cut}={Uri.EscapeDataString(cut)}");
 }

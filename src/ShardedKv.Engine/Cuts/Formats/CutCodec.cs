@@ -33,7 +33,8 @@ internal static class CutCodec
     /// <exception cref="CoreFormatException">The bytes are no valid step.</exception>
     public static CutStep DecodeStep(ReadOnlyMemory<byte> request)
     {
-        var step = StrictParser.Parse(CutStepMessage.Parser, StrictParser.Parse(RequestMessage.Parser, request).Value.Memory);
+        var step =
+            StrictParser.Parse(CutStepMessage.Parser, StrictParser.Parse(RequestMessage.Parser, request).Value.Memory);
         return Enum.IsDefined((CutPhase)step.Phase)
             ? new CutStep(Ids.Read(step.Cut), (CutPhase)step.Phase, new RoutingKey(step.Place))
             {
@@ -63,7 +64,8 @@ internal static class CutCodec
 
     private static ImmutableArray<CutDecision> Read(IEnumerable<CutDecisionMessage> decisions) =>
     [
-        .. decisions.Select(one => (Decision)one.Decision is Decision.Then or Decision.Else && Key.TryOf(one.Waiting.Memory, out var key)
+        .. decisions.Select(one => (Decision)one.Decision is Decision.Then or Decision.Else
+            && Key.TryOf(one.Waiting.Memory, out var key)
             ? new CutDecision(Ids.Read(one.Transaction), (Decision)one.Decision, key)
             : throw new CoreFormatException("a cut names an invalid decision of a transaction")),
     ];

@@ -50,7 +50,8 @@ internal readonly record struct CutDecision(Guid Transaction, Decision Decision,
 
 /// <param name="Applied">The newest entry in the snapshot.</param>
 /// <param name="Shards">Those that the group serves in it.</param>
-internal sealed record CutAnswer(GroupId Group, ReplicaId Replica, LogIndex Applied, ImmutableArray<ShardId> Shards) : KvReply
+internal sealed record CutAnswer(GroupId Group, ReplicaId Replica, LogIndex Applied, ImmutableArray<ShardId> Shards)
+    : KvReply
 {
     /// <summary>The step cannot succeed any more. Only a new cut can.</summary>
     public static CutAnswer Failed { get; } = new(default, default, default, []);

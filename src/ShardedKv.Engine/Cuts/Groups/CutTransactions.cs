@@ -20,7 +20,7 @@ internal static class CutTransactions
 
     private const int DecisionOverheadBytes = 28;
 
-    /// <summary>The cluster will give the next revisions to writes of its own choice. The values that only an export has
+    /// <summary>The cluster may give the next revisions to other writes. So the values that only an export has
     /// get revisions this far above, so that a revision never names two values of a key.</summary>
     private const long RevisionGap = 100_000_000_000;
 
@@ -49,9 +49,11 @@ internal static class CutTransactions
 
     /// <summary>Applies the parts that wait for these decisions, without changing the store.</summary>
     /// <param name="time">The shard's.</param>
-    /// <returns>The writes that this makes and the shard's revision after them, or null if no part was waiting.</returns>
+    /// <returns>The writes that this makes and the shard's revision after them, or null if no part was
+    /// waiting.</returns>
     public static (StoreBatch Writes, Revision Revision)? Finish(
-        ShardId id, ShardRecord record, ImmutableArray<CutDecision> decisions, LogTime time, StoreLimits limits, IStoreSnapshot snapshot)
+        ShardId id, ShardRecord record, ImmutableArray<CutDecision> decisions, LogTime time, StoreLimits limits,
+        IStoreSnapshot snapshot)
     {
         if (decisions.IsEmpty)
         {

@@ -30,7 +30,8 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
     /// </summary>
     public const int CutsMax = 4;
 
-    /// <summary>A running backup asks more often than this. Until then its cut does not make room for another.</summary>
+    /// <summary>A running backup asks more often than this. Until then its cut does not make room for
+    /// another.</summary>
     public const long InUseMilliseconds = 25_000;
 
     private readonly List<Pinned> _pins = [];
@@ -52,7 +53,8 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
                 // A late duplicate must not replace the snapshot that has been checked.
                 return AnswerOf((pinned ?? Add(step.Cut, now)).Store);
             case CutPhase.Check when pinned is { Store: var store } && store.Snapshot.Applied.Index == step.At:
-                return CutTransactions.DecisionsOf(store.Machine.ServedAt(store.Snapshot), store.Snapshot) is { } decisions
+                return CutTransactions.DecisionsOf(
+                    store.Machine.ServedAt(store.Snapshot), store.Snapshot) is { } decisions
                     ? AnswerOf(store) with { Decisions = decisions }
                     : CutAnswer.Failed;
             case CutPhase.Keep when pinned is not null && pinned.Store.Snapshot.Applied.Index == step.At
@@ -123,7 +125,8 @@ internal sealed class CutPins<TStore>(GroupId group, ReplicaId replica, Func<TSt
     }
 
     private bool HasRoom(MonotonicTime now) =>
-        _pins.Count(one => one.IsValid && one.Until - now.Milliseconds > IdleMillisecondsMax - InUseMilliseconds) < CutsMax;
+        _pins.Count(one => one.IsValid
+            && one.Until - now.Milliseconds > IdleMillisecondsMax - InUseMilliseconds) < CutsMax;
 
     private void MakeRoom(bool isValid)
     {

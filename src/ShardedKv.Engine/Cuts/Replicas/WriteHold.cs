@@ -8,7 +8,7 @@ namespace ShardedKv.Engine.Cuts;
 /// <summary>A leader's part in a cut: it keeps new commands out of its log from the pin to the check.</summary>
 /// <remarks>The hold only gives the cut a chance. It is in no log, and may end at any time: a cut is valid because the
 /// check has found the log unchanged.</remarks>
-/// <param name="holdMax">After this long the writes go on, and the cut will fail.</param>
+/// <param name="holdMax">After this long the writes go on, which makes the cut fail if there are any.</param>
 internal sealed class WriteHold<TOrigin>(ReplicaLife life, ClientRequests<TOrigin> requests, TimeSpan holdMax)
 {
     /// <summary>After a hold, writes flow for this many times as long before the next one.</summary>
@@ -92,7 +92,8 @@ internal sealed class WriteHold<TOrigin>(ReplicaLife life, ClientRequests<TOrigi
         {
             Close();
             _hold = null;
-            _restUntil = now.Milliseconds + (RestFactor * Math.Min(now.Milliseconds - since, (long)holdMax.TotalMilliseconds));
+            _restUntil =
+                now.Milliseconds + (RestFactor * Math.Min(now.Milliseconds - since, (long)holdMax.TotalMilliseconds));
             life.HoldCommands(false);
         }
     }

@@ -6,12 +6,12 @@ using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Cuts;
 
-/// <summary>Takes every group through the steps of a cut. Each step begins when all groups have answered the one before.
-/// </summary>
+/// <summary>Takes every group through the steps of a cut. Each step begins when all groups have answered the one
+/// before.</summary>
 /// <remarks>
 /// <para>
-/// There is an instant after the last pin and before the first check. If every check succeeds, each group's snapshot was
-/// its committed state at that instant. So the cut is a state that the cluster really had, without any clock.
+/// There is an instant after the last pin and before the first check. If every check succeeds, each group's snapshot
+/// was its committed state at that instant. So the cut is a state that the cluster really had, without a clock.
 /// </para>
 /// <para>
 /// The holds could be in the logs instead, where they would survive elections. That would take three more entries in
@@ -38,7 +38,8 @@ internal sealed class CutCoordinator(Guid cut) : Coordinator
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
         (_configuration, _hashing) = (configuration, hashing);
-        _places = [.. configuration.Shards.DistinctBy(shard => shard.Group).Select(shard => new RoutingKey((uint)shard.Range.First))];
+        _places = [.. configuration.Shards.DistinctBy(shard => shard.Group).Select(shard =>
+            new RoutingKey((uint)shard.Range.First))];
         _answers = new CutAnswer[_missing = _places.Length];
         return [.. _places.Select(place => new CutStep(cut, CutPhase.Probe, place))];
     }
@@ -46,7 +47,8 @@ internal sealed class CutCoordinator(Guid cut) : Coordinator
     public override KvRequest? Take(int part, KvReply reply)
     {
         if (reply is not CutAnswer { HasFailed: false } answer
-            || (_phase > CutPhase.Pin && (answer.Group, answer.Replica) != (_answers[part].Group, _answers[part].Replica)))
+            || (_phase > CutPhase.Pin
+                && (answer.Group, answer.Replica) != (_answers[part].Group, _answers[part].Replica)))
         {
             Abandon(FailureOf(reply));
             return null;
@@ -74,7 +76,8 @@ internal sealed class CutCoordinator(Guid cut) : Coordinator
         if (_phase == CutPhase.Keep)
         {
             _result = new CutTaken(_answers
-                .SelectMany(answer => answer.Shards, (answer, shard) => (shard, new CutPlace(cut, answer.Group.Value, answer.Replica.Value)))
+                .SelectMany(answer => answer.Shards, (answer, shard) =>
+                    (shard, new CutPlace(cut, answer.Group.Value, answer.Replica.Value)))
                 .ToImmutableSortedDictionary(pair => pair.shard, pair => pair.Item2));
             return;
         }

@@ -93,7 +93,8 @@ internal static class TransactionWrites
         (Key Key, StoredReply Why)? refused = null;
         if (decision is Decision.Then or Decision.Else)
         {
-            refused = Do(decision == Decision.Then ? prepared.Then : prepared.Else, replies, shard, time, limits, scope, isDecided: true);
+            var operations = decision == Decision.Then ? prepared.Then : prepared.Else;
+            refused = Do(operations, replies, shard, time, limits, scope, isDecided: true);
         }
 
         // What was prepared can be done, unless a restore has written over it meanwhile.

@@ -20,8 +20,10 @@ internal sealed class CutEndpoint(IStoreDoor door, HttpSettings settings)
 
         var cut = new CutDocument
         {
-            Shards = [.. taken.Shards.Select(kept => new CutShardDocument { Shard = kept.Key.Value, Cut = kept.Value.ToString() })],
+            Shards = [.. taken.Shards.Select(kept =>
+                new CutShardDocument { Shard = kept.Key.Value, Cut = kept.Value.ToString() })],
         };
-        await exchange.ContentAsync(ContractJson.Write(cut, ContractJson.Types.CutDocument), "application/json").ConfigureAwait(false);
+        await exchange.ContentAsync(ContractJson.Write(cut, ContractJson.Types.CutDocument), "application/json")
+            .ConfigureAwait(false);
     }
 }

@@ -1,4 +1,3 @@
-using System.Globalization;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
@@ -43,7 +42,8 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
 
     private static readonly Problem CutGone = new(
         ProblemTypes.CutGone,
-        "No node keeps the shard for this cut any more. The node may have restarted, or the cut was not used for a minute.");
+        "No node keeps the shard for this cut any more. The node may have restarted, the group's shards may all have "
+        + "been sent, or the cut was left unused for too long.");
 
     private static readonly Problem OtherShard = new(
         ProblemTypes.Malformed, "The shard in the body does not match the shard in the path.");
@@ -53,7 +53,8 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
     private int _exports;
 
     public Task HandleAsync(Exchange exchange, RequestTarget target) =>
-        target.Resource == Resource.Export ? ExportAsync(exchange, target.Shard, target.Cut) : RestoreAsync(exchange, target.Shard);
+        target.Resource == Resource.Export ? ExportAsync(exchange, target.Shard, target.Cut)
+            : RestoreAsync(exchange, target.Shard);
 
     private static Problem NoSuchShard(ShardId shard) => new(
         ProblemTypes.NoSuchShard, $"The newest configuration has no shard {shard.Value}; see /v1/configuration.");
@@ -61,8 +62,7 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
     private static Problem Elsewhere(ShardId shard, CutPlace? cut, string address) => new(
         ProblemTypes.Elsewhere, $"Send the request to {address}.")
     {
-        Location = UrlOf(address) + ClusterRoutes.Export.PathWith(shard.Value.ToString(CultureInfo.InvariantCulture))
-            + (cut is null ? "" : $"?{QueryNames.Cut}={cut}"),
+        Location = UrlOf(address) + ClusterRoutes.ExportTarget(shard.Value, cut?.ToString()),
     };
 
     private static string UrlOf(string address) =>
@@ -81,7 +81,8 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
             }
 
             var answer = cut is null ? await door.ExportAsync(shard, settings.Deadline).ConfigureAwait(false)
-                : door is IExportsCuts cuts ? await cuts.ExportAsync(shard, cut, settings.Deadline).ConfigureAwait(false)
+                : door is IExportsCuts cuts
+                    ? await cuts.ExportAsync(shard, cut, settings.Deadline).ConfigureAwait(false)
                 : new ExportAnswer.CutGone();
             if (answer is ExportAnswer.Ready && exchange.IsHead)
             {
@@ -98,7 +99,8 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
             var refusal = answer switch
             {
                 ExportAnswer.NoSuchShard => NoSuchShard(shard),
-                ExportAnswer.Elsewhere { HttpAddress: { } address } => Elsewhere(shard, cut, exchange.Mount?.AddressOf(address) ?? address),
+                ExportAnswer.Elsewhere { HttpAddress: { } address } =>
+                    Elsewhere(shard, cut, exchange.Mount?.AddressOf(address) ?? address),
                 ExportAnswer.Elsewhere => NobodyKnown,
                 ExportAnswer.CutGone => CutGone,
                 ExportAnswer.Later later => ReplyProblems.NotServing(later.Reason),

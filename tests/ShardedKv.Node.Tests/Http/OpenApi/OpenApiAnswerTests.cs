@@ -37,7 +37,8 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         {
             Restore => Task.FromResult<KvReply>(new Restored(300)),
             TakeCut take => Task.FromResult<KvReply>(
-                new CutTaken(ImmutableSortedDictionary<ShardId, CutPlace>.Empty.Add(new ShardId(0), new CutPlace(take.Cut, 1, 2)))),
+                new CutTaken(ImmutableSortedDictionary<ShardId, CutPlace>.Empty
+                    .Add(new ShardId(0), new CutPlace(take.Cut, 1, 2)))),
             _ => _region.AskAsync(request, deadline, cancellation),
         };
         door.Export = _ => new ExportAnswer.Ready(() => _shard.Open(_shard.Export(), new MemoryStream()));
