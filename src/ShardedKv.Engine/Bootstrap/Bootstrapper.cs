@@ -103,7 +103,9 @@ public sealed class Bootstrapper
         }
         else if (member.Incarnation != self.Incarnation)
         {
-            Refuse(self.Name, Wiped(self.Name));
+            // The first node sends the record only to the data directory that it names. This copy was still on its way
+            // when that directory was lost, and the node now joins as a new one.
+            return;
         }
         else if (!record.Members.Select(each => each.Name).SequenceEqual(named))
         {

@@ -109,12 +109,23 @@ public sealed class BootstrapperTests
     }
 
     [Fact]
+    public void A_late_record_for_the_lost_data_directory_is_neither_taken_nor_reported()
+    {
+        var (second, members) = (Fresh(2), Record().Members);
+        var late = Record() with { Members = members.SetItem(1, members[1] with { Incarnation = default }) };
+
+        second.BootstrapReceived(new("n1"), late);
+
+        Assert.Empty(Drain(second));
+        Assert.Null(second.Record);
+    }
+
+    [Fact]
     public void A_record_of_who_is_not_first_or_of_other_members_is_refused()
     {
         Refuses(Record(), from: 3);
         Refuses(Record() with { Members = Record().Members.RemoveAt(1) });
         Refuses(Record() with { Members = Record().Members.RemoveAt(2) });
-        Refuses(Record() with { Members = Record().Members.SetItem(1, Record().Members[1] with { Incarnation = default }) });
 
         static void Refuses(BootstrapRecord record, int from = 1)
         {
