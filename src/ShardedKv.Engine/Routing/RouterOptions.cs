@@ -1,5 +1,6 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Transactions;
+using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Core.Routing;
 
@@ -7,6 +8,8 @@ namespace ShardedKv.Core.Routing;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record RouterOptions
 {
+    private const int DoublingsMax = 4;
+
     /// <summary>Requests that may wait at once; the next one is answered Busy.</summary>
     public int RequestsMax { get; init; } = 65_536;
 
@@ -53,8 +56,12 @@ public sealed record RouterOptions
     /// <summary>A large request takes longer, and sending it again would add to the load that has delayed it. So an
     /// attempt gets another <see cref="AttemptTimeout"/> for each half mebibyte, and three of them at most.</summary>
     /// <param name="bytes">The size of the encoded request.</param>
-    internal TimeSpan TimeoutOf(KvRequest request, int bytes) => request switch
+    /// <param name="attempt">The number of the attempt, from 1.</param>
+    internal TimeSpan TimeoutOf(KvRequest request, int bytes, int attempt) => request switch
     {
+        // It has no session, so a leader cannot tell a copy from a new request and logs every one. Copies at a fixed
+        // rate would keep a slow group busy for good.
+        KeepChanges => AttemptTimeout * (1 << Math.Min(attempt - 1, DoublingsMax)),
         { IsLongRead: true } => ScanTimeout,
         { MayBeHeld: true } => WatchTimeout,
         _ => AttemptTimeout * Math.Min(1 + (bytes >> 19), 3),

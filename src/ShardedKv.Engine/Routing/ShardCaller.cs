@@ -183,7 +183,7 @@ internal sealed class ShardCaller<TClient>(
         request.Attempts++;
         request.InFlight = true;
         request.SentAt = now.Milliseconds;
-        var timeout = options.TimeoutOf(request.Request, request.Bytes.Length);
+        var timeout = options.TimeoutOf(request.Request, request.Bytes.Length, request.Attempts);
         request.WakeAt = Math.Min(request.Deadline, now.Milliseconds + (long)timeout.TotalMilliseconds);
         outbox.Send(request, target);
         if (request.Follower is { InFlight: false, IsAnswered: false } follower)

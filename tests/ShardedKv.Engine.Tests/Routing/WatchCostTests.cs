@@ -91,6 +91,24 @@ public sealed class WatchCostTests
         Assert.Equal(0, renewals);
     }
 
+    [Fact]
+    public void A_slow_shard_gets_few_renewals_however_often_watchers_come_and_go()
+    {
+        var (bench, range) = (new WatchBench(), KeyRange.Only(Key.FromText("k")));
+        var from = bench.Begin(range);
+        var renewals = 0;
+        bench.Loses = request => request is KeepChanges && ++renewals > 0;
+
+        for (var watcher = 0; watcher < 5; watcher++)
+        {
+            bench.Ask($"{watcher}", new Watch(range) { From = from }, TimeSpan.FromSeconds(1));
+            bench.Pass(TimeSpan.FromSeconds(6));
+        }
+
+        // After 0, 1, 3, 7 and 15 seconds, and one more when the first request has ended.
+        Assert.InRange(renewals, 5, 6);
+    }
+
     private static WatchBench Waiting(int count, out List<Watch> watches)
     {
         var bench = new WatchBench { IsEmbedded = true };

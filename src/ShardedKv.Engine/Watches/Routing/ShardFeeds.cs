@@ -41,6 +41,9 @@ internal sealed class ShardFeeds<TClient>(
 
     // When the shards of dropped feeds need their next renewal, so that a slow poller does not cause one each time.
     private readonly Dictionary<ShardId, long> _renewals = [];
+
+    // The shards with a renewal under way. It outlives its feed, so that the next feed does not add another to the log.
+    private readonly HashSet<ShardId> _renewing = [];
     private bool _omitsParts;
     private int _shards = 1;
 
@@ -225,10 +228,33 @@ internal sealed class ShardFeeds<TClient>(
 
     private void RenewWhenDue(ShardFeed feed, MonotonicTime now)
     {
-        if (feed.RenewAt <= now.Milliseconds)
+        if (feed.RenewAt > now.Milliseconds || !_renewing.Add(feed.Shard))
         {
-            feed.RenewAt = null;
-            Ask(feed, new KeepChanges(feed.Assignment.Range) { OmitsParts = _omitsParts }, TakeRenewal, now);
+            return;
+        }
+
+        var (shard, renewal) = (feed.Shard, new KeepChanges(feed.Assignment.Range) { OmitsParts = _omitsParts });
+        feed.RenewAt = null;
+        caller.Call(renewal, now.Milliseconds + RequestMillisecondsMax, Take, now);
+
+        void Take(KvReply reply, MonotonicTime at)
+        {
+            _renewing.Remove(shard);
+
+            // After a rise of the feature level the renewal has to be made again, in its new form.
+            if (renewal.OmitsParts != _omitsParts)
+            {
+                return;
+            }
+
+            if (_feeds.TryGetValue(shard, out var current))
+            {
+                TakeRenewal(current, reply, at);
+            }
+            else if (reply is Watched)
+            {
+                _renewals[shard] = at.Milliseconds + RenewalMilliseconds;
+            }
         }
     }
 
