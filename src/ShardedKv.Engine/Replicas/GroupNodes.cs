@@ -11,6 +11,7 @@ internal sealed class GroupNodes(ReplicaLife life)
 {
     private ImmutableSortedDictionary<ReplicaId, NodeName> nodes = ImmutableSortedDictionary<ReplicaId, NodeName>.Empty;
     private ImmutableDictionary<NodeName, DiskReport> reports = ImmutableDictionary<NodeName, DiskReport>.Empty;
+    private Membership? refusedFor;
 
     /// <summary>The disks of the group's replicas.</summary>
     public GroupDisks Disks { get; private set; } = GroupDisks.Unknown;
@@ -21,6 +22,12 @@ internal sealed class GroupNodes(ReplicaLife life)
     /// <returns><see cref="Refusal"/>, unless the write may use the disks' reserve.</returns>
     public ReadOnly? RefusalOf(ReadOnlyMemory<byte> command)
     {
+        // The members may have changed since the last tick, and the new ones may have room.
+        if (Refusal is not null && !ReferenceEquals(life.Status.Membership, refusedFor))
+        {
+            Look();
+        }
+
         if (Refusal is null || ReserveRules.TakenDownTo(command) is not { } level)
         {
             return Refusal;
@@ -53,8 +60,12 @@ internal sealed class GroupNodes(ReplicaLife life)
     }
 
     /// <summary>On each tick, and when another replica leads: not for each write, since most of the disks' troubles leave a majority to write to.</summary>
-    public void Look() =>
-        Refusal = life.WithoutRoom is [_, ..] full && life.Status is { Role: ReplicaRole.Leader, Membership: var members } ? RefusalOf(full, members) : null;
+    public void Look()
+    {
+        Refusal = life.WithoutRoom is [_, ..] full
+            && life.Status is { Role: ReplicaRole.Leader, Membership: var members } ? RefusalOf(full, members) : null;
+        refusedFor = Refusal is null ? null : life.Status.Membership;
+    }
 
     private void Update()
     {
