@@ -82,6 +82,9 @@ internal enum RequestTraits
 
     /// <summary>It is a step of a cut, for which a leader holds writes back or releases them.</summary>
     HoldsWrites = 512,
+
+    /// <summary>It has no session, so a leader cannot tell a copy from a new request and logs every one.</summary>
+    LoggedPerCopy = 1024,
 }
 
 /// <summary>The reply to an operation that succeeded.</summary>

@@ -156,7 +156,10 @@ internal static class RequestTypes
         new("restore", RequestKind.None, FeatureLevels.Restores, Subject.Shard, Access.Write);
 
     public static readonly RequestType KeepChanges =
-        new("watch", RequestKind.None, FeatureLevels.Watches, Subject.Shard, Access.Write);
+        new("watch", RequestKind.None, FeatureLevels.Watches, Subject.Shard, Access.Write)
+        {
+            Traits = RequestTraits.LoggedPerCopy,
+        };
 
     public static readonly RequestType FinishTransaction =
         new("finish-transaction", RequestKind.None, FeatureLevels.Transactions, Subject.Shard, Access.Write)

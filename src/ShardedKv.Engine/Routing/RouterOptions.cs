@@ -1,6 +1,5 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Transactions;
-using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Core.Routing;
 
@@ -59,9 +58,9 @@ public sealed record RouterOptions
     /// <param name="attempt">The number of the attempt, from 1.</param>
     internal TimeSpan TimeoutOf(KvRequest request, int bytes, int attempt) => request switch
     {
-        // It has no session, so a leader cannot tell a copy from a new request and logs every one. Copies at a fixed
-        // rate would keep a slow group busy for good.
-        KeepChanges => AttemptTimeout * (1 << Math.Min(attempt - 1, DoublingsMax)),
+        // Copies at a fixed rate would keep a slow group busy for good.
+        _ when request.Type.Has(RequestTraits.LoggedPerCopy) =>
+            AttemptTimeout * (1 << Math.Min(attempt - 1, DoublingsMax)),
         { IsLongRead: true } => ScanTimeout,
         { MayBeHeld: true } => WatchTimeout,
         _ => AttemptTimeout * Math.Min(1 + (bytes >> 19), 3),
