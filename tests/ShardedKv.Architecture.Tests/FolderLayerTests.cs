@@ -15,7 +15,7 @@ public sealed class FolderLayerTests
             ["Store"], ["Integrity"], ["Formats"], ["Sessions"], ["Backups"], ["Groups", "HandOff"],
             ["Meta"], ["Bootstrap"], ["Snapshots"], ["Life"], ["Controller"], ["Members"], ["Replicas"], ["Routing"], ["Nodes"],
         ],
-        ["ShardedKv.Storage"] = [["Files"], ["Memory", "Sqlite", "RocksDb"], ["Stores"], ["Scrubs"], ["Directories"], ["Logs"], ["Snapshots"]],
+        ["ShardedKv.Storage"] = [["Files"], ["Memory", "Sqlite", "RocksDb"], ["Stores"], ["Scrubs"], ["Directories"], ["Logs"], ["Snapshots"], ["Backups"]],
     };
 
     public static TheoryData<string> Projects() => new(Layers.Keys);

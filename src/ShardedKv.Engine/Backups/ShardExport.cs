@@ -29,6 +29,9 @@ public sealed class ShardExport
 
     public BackupHeader Header { get; }
 
+    /// <summary>The shard's time, from which the rows' times to live count.</summary>
+    internal LogTime Time => time;
+
     /// <summary>What the stored keys of all its rows begin with.</summary>
     internal byte[] ValuePrefix => valuePrefix;
 
