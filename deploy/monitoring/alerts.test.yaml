@@ -195,6 +195,18 @@ tests:
       - { eval_time: 80m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvCertificateExpiring"}', value: 1 }] }
       - { eval_time: 110m, expr: *firing, exp_samples: [] }
 
+  - name: backups every ten minutes that stop, and go on at another node after 100 minutes
+    interval: 1m
+    input_series:
+      - *led
+      - { series: 'shardedkv_backup_interval_seconds{node="n1"}', values: '600x120' }
+      - { series: 'shardedkv_backup_last_success_timestamp_seconds{node="n1"}', values: '60x120' }
+      - { series: 'shardedkv_backup_last_success_timestamp_seconds{node="n2"}', values: '0x100 6000x20' }
+    promql_expr_test:
+      - { eval_time: 45m, expr: *firing, exp_samples: [] }
+      - { eval_time: 60m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvBackupTooOld"}', value: 1 }] }
+      - { eval_time: 110m, expr: *firing, exp_samples: [] }
+
   - name: a slow disk
     interval: 1m
     input_series:

@@ -212,6 +212,20 @@ groups:
             Once it has expired, the node cannot connect to the others or start. `skv health` names the certificate.
             Overwrite its file with a renewed one; no restart is needed.
 
+      # Only the node that directs the backups knows the newest one. A cluster that has none yet reports 0.
+      - alert: SkvBackupTooOld
+        expr: >-
+          time() - max(shardedkv_backup_last_success_timestamp_seconds)
+          > 2 * max(shardedkv_backup_interval_seconds)
+        for: 30m
+        labels:
+          severity: critical
+        annotations:
+          summary: "The newest restore point is more than two backup intervals old."
+          description: >-
+            Scheduled backups fail, or take longer than their interval. The log of the meta group's leader gives the
+            cause. Check the target's free space and credentials, and that all nodes reach it.
+
       - alert: SkvScrubBehind
         expr: time() - shardedkv_scrub_last_pass_timestamp_seconds > 7 * 86400
         for: 1h

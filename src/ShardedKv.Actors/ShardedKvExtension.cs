@@ -2,6 +2,7 @@ using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
+using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Gatherings;
@@ -76,7 +77,7 @@ public sealed class ShardedKvExtension : IExtension
             _certificates = door?.Links.Certificates;
             CertificateInstruments.Create(Meter, _certificates);
             var end = new NodeEnd(CoordinatedShutdown.Get(system));
-            var (placement, condition) = (_placement, _condition);
+            var (placement, condition, calls) = (_placement, _condition, new NodeCalls(settings.Node));
             var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
             var gate = _gate = new NodeGate(fence);
             var region = system.SystemActorOf(
@@ -89,9 +90,10 @@ public sealed class ShardedKvExtension : IExtension
                 : Start(settings);
             Ended = EndAsync(_node, end, door);
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
+            ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
 
             IActorRef Start(ShardedKvSettings with) => system.SystemActorOf(
-                Props.Create(() => new NodeActor(new NodeSpec(with, directory, clock, region, fence, meter, end, opened, placement, condition))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
+                Props.Create(() => new NodeActor(new NodeSpec(with, directory, clock, region, fence, meter, end, opened, placement, condition, calls))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
         }
         catch
         {

@@ -51,6 +51,7 @@ internal static class CommandLine
             MoveVerb.Create(),
             DrainVerb.Create(),
             BackupVerb.Create(),
+            BackupsVerb.Create(),
             RestoreVerb.Create(),
             BenchVerb.Create(),
             RepairVerb.Create(),

@@ -21,13 +21,14 @@ public sealed class LayeringTests
         ["ShardedKv.Cluster"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Cluster.Sharding", "Akka.Cluster.Tools", "Akka.DistributedData", "Akka.Hosting", "Akka.DependencyInjection"],
         ["ShardedKv.Hosting"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Discovery", "Akka.Hosting", "Akka.DependencyInjection"],
         ["ShardedKv.Persistence"] = ["ShardedKv.Core", "ShardedKv.Actors", "Akka", "Akka.Streams", "Akka.Persistence", "Akka.Persistence.Query", "Akka.Persistence.Hosting", "Akka.Hosting"],
+        ["ShardedKv.S3"] = ["ShardedKv.Storage", "ShardedKv.Actors"],
         ["ShardedKv.TestKit"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka"],
 
         // The engine is only for obsolete members that take or return its MetaState. DoorTests keeps HTTP free of it.
         ["ShardedKv.Node"] =
             ["ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Hocon", .. ActorRuntime],
         ["ShardedKv.Cli"] =
-            ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Client", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Node", "ShardedKv.Hocon", "ShardedKv.Persistence", .. ActorRuntime],
+            ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Client", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Node", "ShardedKv.Hocon", "ShardedKv.Persistence", "ShardedKv.S3", .. ActorRuntime],
     };
 
     public static TheoryData<string> ProjectNames() => new(Repository.Projects.Keys.Order(StringComparer.Ordinal));

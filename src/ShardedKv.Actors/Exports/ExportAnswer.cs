@@ -15,6 +15,9 @@ public abstract record ExportAnswer
     {
         /// <summary>To be called when the export has been sent to its end.</summary>
         internal Action? Sent { get; init; }
+
+        /// <summary>Like <see cref="Open"/>, without a temporary file. Only the export of a cut has it.</summary>
+        internal Func<HeldExport?>? Hold { get; init; }
     }
 
     /// <summary>The shard's group is led, or at least hosted, by another node.</summary>

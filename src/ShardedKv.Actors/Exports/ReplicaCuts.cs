@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Replicas;
+using ShardedKv.Core.Backups;
 using ShardedKv.Engine.Cuts;
 
 namespace ShardedKv.Actors.Exports;
@@ -32,7 +33,11 @@ internal sealed class ReplicaCuts(ReplicaSpec spec, GroupStore store, ILoggingAd
             asker.Tell(
                 _pins.Use(export.Cut, export.Shard, spec.Clock.Now) is null
                     ? new ExportAnswer.CutGone()
-                    : new ExportAnswer.Ready(() => Open(export)) { Sent = () => Sent(export) },
+                    : new ExportAnswer.Ready(() => Open(export))
+                    {
+                        Sent = () => Sent(export),
+                        Hold = () => Hold(export),
+                    },
                 ActorRefs.NoSender);
         }
     });
@@ -80,20 +85,40 @@ internal sealed class ReplicaCuts(ReplicaSpec spec, GroupStore store, ILoggingAd
         }
     }
 
-    private OpenExport? Open(CutExport export)
-    {
-        (HeldStore Store, ImmutableArray<CutDecision> Decisions) held;
-        lock (_gate)
-        {
-            if (_pins.Use(export.Cut, export.Shard, spec.Clock.Now) is not var (pinned, decisions))
-            {
-                return null;
-            }
+    private OpenExport? Open(CutExport export) => Share(export) is var (held, decisions)
+        ? store.OpenExport(held, export.Shard, export.Cluster, decisions, spec.Room)
+        : null;
 
-            held = (pinned.Share(), decisions);
+    private HeldExport? Hold(CutExport export)
+    {
+        if (Share(export) is not var (held, decisions))
+        {
+            return null;
         }
 
-        return store.OpenExport(held.Store, export.Shard, export.Cluster, held.Decisions, spec.Room);
+        ShardExport? rows = null;
+        try
+        {
+            rows = held.Generation.Shards?.Export(export.Shard, export.Cluster, held.Snapshot, decisions);
+            return rows is null ? null : new HeldExport(rows, held);
+        }
+        finally
+        {
+            if (rows is null)
+            {
+                held.Dispose();
+            }
+        }
+    }
+
+    private (HeldStore Store, ImmutableArray<CutDecision> Decisions)? Share(CutExport export)
+    {
+        lock (_gate)
+        {
+            return _pins.Use(export.Cut, export.Shard, spec.Clock.Now) is var (pinned, decisions)
+                ? (pinned.Share(), decisions)
+                : null;
+        }
     }
 
     private void Sent(CutExport export)

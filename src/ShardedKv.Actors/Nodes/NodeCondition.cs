@@ -6,6 +6,7 @@ internal sealed class NodeCondition
     private readonly TaskCompletionSource<string> _gaveUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string? _restartReason;
     private volatile bool _refusesWrites;
+    private volatile bool _leadsMetaGroup;
 
     /// <summary>Why only a restart of the process can help; null: nothing calls for one.</summary>
     public string? RestartReason
@@ -20,6 +21,13 @@ internal sealed class NodeCondition
     {
         get => _refusesWrites;
         set => _refusesWrites = value;
+    }
+
+    /// <summary>As of the node's last tick.</summary>
+    public bool LeadsMetaGroup
+    {
+        get => _leadsMetaGroup;
+        set => _leadsMetaGroup = value;
     }
 
     /// <summary>Completes, with the reason, when a restart has been due for <c>liveness.exit-after</c>.</summary>

@@ -37,6 +37,7 @@ internal sealed class NodeParts : IDisposable
         Self = NodeIdentity.Of(settings, directory, context.System, spec.Door?.Links);
         var record = Self.Record();
         Peers = new PeerTable(clock);
+        spec.Calls.SendThrough(Peers.LinkTo);
         Entry = new EntryWork(
             new ClusterEntry(record, [.. settings.BootstrapNodes.Select(n => n.Name)], directory.Bootstrap, new ClusterId(Guid.NewGuid()), directory.Path),
             directory, Peers, _log, Enter, Withdraw);
@@ -128,6 +129,9 @@ internal sealed class NodeParts : IDisposable
             case PeerMessageKind.Bootstrap:
                 Entry.Read(peerMessage);
                 break;
+            case PeerMessageKind.Call or PeerMessageKind.CallAnswer:
+                _spec.Calls.Read(peerMessage);
+                break;
             case PeerMessageKind.StatusQuery:
                 Peers.Tell(peerMessage.Peer, new PeerMessage(peerMessage.Peer, PeerMessageKind.StatusAnswer, OwnReport().Encode()));
                 break;
@@ -151,6 +155,7 @@ internal sealed class NodeParts : IDisposable
     /// <summary>Called on each tick of the node.</summary>
     public void LookAround()
     {
+        _spec.Condition.LeadsMetaGroup = IsStaying && MetaReplica is { Leads: true };
         if (Entry.Entry.Copied is not null || Stop.IsClosing)
         {
             return;

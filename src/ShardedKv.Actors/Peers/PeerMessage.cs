@@ -31,4 +31,10 @@ internal enum PeerMessageKind
 
     /// <summary>The question's number, then a MetaStateMessage of the engine's meta.proto; that is left out when the version asked with is still the newest.</summary>
     MetaConfirmed = 10,
+
+    /// <summary>A call's number (8 bytes, big-endian), its <c>NodeCallKind</c> (1 byte) and its body.</summary>
+    Call = 11,
+
+    /// <summary>The call's number, 0 and the answer, or 1 and the reason for a failure in UTF-8.</summary>
+    CallAnswer = 12,
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json;
 using Akka.Configuration;
+using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Memory;
 using ShardedKv.Actors.Peers;
@@ -86,6 +87,9 @@ internal sealed record ShardedKvSettings
     /// <summary>How long a leader holds writes back for a backup's cut, at most.</summary>
     public required TimeSpan WriteHoldMax { get; init; }
 
+    /// <summary>Null if no backups are scheduled. A client has none.</summary>
+    public BackupSettings? Backup { get; init; }
+
     /// <summary>Bytes; 0: the disk's room is not looked at.</summary>
     public required long DiskFreeBytesMin { get; init; }
 
@@ -97,7 +101,10 @@ internal sealed record ShardedKvSettings
     public static Config Defaults { get; } = ReadDefaults();
 
     /// <exception cref="SettingsException">A value is missing or out of range; names the full path.</exception>
-    public static ShardedKvSettings From(Config system) => Read(system, mayNameNoNode: false);
+    public static ShardedKvSettings From(Config system) => Read(system, mayNameNoNode: false) with
+    {
+        Backup = BackupSettings.Read(new SettingsReader(system.WithFallback(ReadDefaults()), Root)),
+    };
 
     private static ShardedKvSettings Read(Config system, bool mayNameNoNode)
     {

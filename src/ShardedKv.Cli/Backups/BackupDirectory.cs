@@ -1,10 +1,15 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using ShardedKv.Core.Backups;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Cli.Backups;
 
 /// <summary>A directory with a backup's files, as it is made or read.</summary>
-internal sealed class BackupDirectory(string path)
+internal sealed class BackupDirectory(string path) : IBackupRows
 {
+    public int OpenShardsMax => 256;
+
     public string Path => path;
 
     public string ManifestFile => FileOf(BackupManifest.FileName);
@@ -76,6 +81,18 @@ internal sealed class BackupDirectory(string path)
 
     public FileStream Read(string name) =>
         new(FileOf(name), FileMode.Open, FileAccess.Read, FileShare.Read, 64 * 1024, FileOptions.Asynchronous | FileOptions.SequentialScan);
+
+    public async IAsyncEnumerable<ImmutableArray<BackupRow>> ReadAsync(
+        int shard, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var name = BackupFile.NameOf(shard);
+        await using var stream = Read(name);
+        var reader = new ExportReader(stream, FileOf(name));
+        while (await reader.MoveNextAsync(cancellation).ConfigureAwait(false))
+        {
+            yield return reader.Rows;
+        }
+    }
 
     private static string FullPathOf(string path) => path.Length > 0
         ? System.IO.Path.GetFullPath(path)

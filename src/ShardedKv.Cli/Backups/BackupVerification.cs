@@ -1,9 +1,9 @@
+using System.Collections.Immutable;
 using System.Security.Cryptography;
 using ShardedKv.Cli.Progress;
-using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Objects;
+using ShardedKv.Node.Http;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Cli.Backups;
@@ -14,7 +14,24 @@ internal static class BackupVerification
     private const int FilesAtOnce = 4;
 
     /// <exception cref="DamagedBackupException">A file is missing, or not what the manifest says.</exception>
-    public static async Task<VerifiedBackup> RunAsync(BackupDirectory directory, ProgressView view, CancellationToken cancellation)
+    public static async Task<VerifiedBackup> RunAsync(
+        BackupDirectory directory, ProgressView view, CancellationToken cancellation, Key? prefix = null)
+    {
+        var manifest = await ManifestOfAsync(directory, cancellation).ConfigureAwait(false);
+        CheckShards(directory, manifest);
+        var survey = new BackupSurvey(manifest.Configuration, prefix);
+        await view.RunAsync("verifying the backup", manifest.Shards.Sum(shard => shard.Bytes), "bytes", meter => Parallel.ForEachAsync(
+            manifest.Shards,
+            new ParallelOptions { MaxDegreeOfParallelism = FilesAtOnce, CancellationToken = cancellation },
+            async (file, token) => await VerifyAsync(directory, manifest, file, survey, meter, token).ConfigureAwait(false))).ConfigureAwait(false);
+        var revisions = manifest.Shards.ToImmutableDictionary(file => file.Shard, file => file.Revision);
+        return new VerifiedBackup(
+            $"backup {manifest.Backup}", manifest.Backup, manifest.Taken, manifest.Configuration, revisions, directory,
+            survey).Selected();
+    }
+
+    /// <exception cref="DamagedBackupException">The manifest is not as it was written.</exception>
+    public static async Task<BackupManifest> ManifestOfAsync(BackupDirectory directory, CancellationToken cancellation)
     {
         if (new FileInfo(directory.ManifestFile).Length > BackupManifest.BytesMax)
         {
@@ -23,31 +40,23 @@ internal static class BackupVerification
         }
 
         var bytes = await File.ReadAllBytesAsync(directory.ManifestFile, cancellation).ConfigureAwait(false);
-        var manifest = BackupManifest.Read(directory.ManifestFile, bytes);
-        CheckShards(directory, manifest);
-        var sizes = new Sizes();
-        var places = manifest.Shards.ToDictionary(file => file.Shard, _ => new OtherPlaces(manifest.Configuration.Limits.Hashing));
-        await view.RunAsync("verifying the backup", manifest.Shards.Sum(shard => shard.Bytes), "bytes", meter => Parallel.ForEachAsync(
-            manifest.Shards,
-            new ParallelOptions { MaxDegreeOfParallelism = FilesAtOnce, CancellationToken = cancellation },
-            async (file, token) => await VerifyAsync(directory, manifest, file, sizes, places[file.Shard], meter, token).ConfigureAwait(false))).ConfigureAwait(false);
-        return new VerifiedBackup(directory, manifest, sizes.Key, sizes.Value)
-        {
-            Places = places,
-            HasLargeValues = sizes.HasLargeValues,
-            Journals = sizes.Journals,
-        };
+        return BackupManifest.Read(directory.ManifestFile, bytes);
     }
+
+    /// <returns>Null if the configuration's shards cover all keys and are the listed ones.</returns>
+    public static string? FaultOfShards(ConfigurationDocument configuration, IEnumerable<int> listed) =>
+        ConfigurationRules.Fault(
+        [
+            .. configuration.Shards.Select(
+                shard => new ShardAssignment(shard.Range, new ShardId(shard.Shard), new GroupId(shard.Group))),
+        ])
+        ?? (listed.Order().SequenceEqual(configuration.Shards.Select(shard => shard.Shard).Order())
+            ? null
+            : "its list of files does not match the shards in its configuration");
 
     private static void CheckShards(BackupDirectory directory, BackupManifest manifest)
     {
-        var fault = ConfigurationRules.Fault(
-            [.. manifest.Configuration.Shards.Select(shard => new ShardAssignment(shard.Range, new ShardId(shard.Shard), new GroupId(shard.Group)))]);
-        if (fault is null && !manifest.Shards.Select(file => file.Shard).Order().SequenceEqual(manifest.Configuration.Shards.Select(shard => shard.Shard).Order()))
-        {
-            fault = "its list of files does not match the shards in its configuration";
-        }
-
+        var fault = FaultOfShards(manifest.Configuration, manifest.Shards.Select(file => file.Shard));
         if (fault is null && manifest.Shards.Any(file => file.File != BackupFile.NameOf(file.Shard)))
         {
             fault = "a file name does not match its shard";
@@ -60,7 +69,7 @@ internal static class BackupVerification
     }
 
     private static async Task VerifyAsync(
-        BackupDirectory directory, BackupManifest manifest, BackupFile file, Sizes sizes, OtherPlaces places, IMeter meter, CancellationToken cancellation)
+        BackupDirectory directory, BackupManifest manifest, BackupFile file, BackupSurvey survey, IMeter meter, CancellationToken cancellation)
     {
         var path = directory.FileOf(file.File);
         try
@@ -74,7 +83,7 @@ internal static class BackupVerification
                         path, Math.Min(stream.Length, file.Bytes), $"it has {stream.Length} bytes, and the manifest says {file.Bytes}");
                 }
 
-                await VerifyAsync(manifest, file, path, stream, sizes, places, meter, cancellation).ConfigureAwait(false);
+                await VerifyAsync(manifest, file, path, stream, survey, meter, cancellation).ConfigureAwait(false);
             }
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
@@ -84,15 +93,14 @@ internal static class BackupVerification
     }
 
     private static async Task VerifyAsync(
-        BackupManifest manifest, BackupFile file, string path, FileStream stream, Sizes sizes, OtherPlaces places, IMeter meter, CancellationToken cancellation)
+        BackupManifest manifest, BackupFile file, string path, FileStream stream, BackupSurvey survey, IMeter meter, CancellationToken cancellation)
     {
         using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var reader = new ExportReader(stream, path);
         while (await reader.MoveNextAsync(cancellation).ConfigureAwait(false))
         {
             sha.AppendData(reader.Piece.Span);
-            sizes.Saw(reader.Rows);
-            places.Saw(reader.Rows);
+            survey.Saw(file.Shard, reader.Rows);
             meter.Add(reader.Piece.Length);
         }
 
@@ -108,34 +116,6 @@ internal static class BackupVerification
         if (Convert.ToHexStringLower(sha.GetHashAndReset()) != file.Sha256)
         {
             throw new DamagedBackupException(path, 0, "its SHA-256 does not match the manifest");
-        }
-    }
-
-    /// <summary>What a restore has to know of all rows before it begins.</summary>
-    private sealed class Sizes
-    {
-        private readonly Lock _gate = new();
-
-        public int Key { get; private set; }
-
-        public int Value { get; private set; }
-
-        public bool HasLargeValues { get; private set; }
-
-        public BackedUpJournals Journals { get; } = new();
-
-        public void Saw(IEnumerable<BackupRow> rows)
-        {
-            Journals.Saw(rows);
-            lock (_gate)
-            {
-                foreach (var row in rows)
-                {
-                    Key = Math.Max(Key, row.Key.Memory.Length);
-                    Value = Math.Max(Value, row.Value.Length);
-                    HasLargeValues |= ObjectKeys.IsRecord(row.Key);
-                }
-            }
         }
     }
 }

@@ -5,10 +5,11 @@ using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Backups;
 
-/// <summary>Which files go to one shard of the target, and in which order: by their ranges. The same each time, so that a restore that is
-/// taken up again counts the same rows.</summary>
-/// <param name="Floor">The highest revision that any of the files' shards had.</param>
-internal sealed record RestorePlan(ShardDocument Target, ImmutableArray<BackupFile> Files, Revision Floor)
+/// <summary>Which shards of a backup go to one shard of the target, and in which order: by their ranges. The same each
+/// time, so that a restore that is run again counts the same rows.</summary>
+/// <param name="Floor">The highest revision that any of those shards had.</param>
+/// <param name="Age">Of the backup.</param>
+internal sealed record RestorePlan(ShardDocument Target, ImmutableArray<int> Sources, Revision Floor, TimeSpan Age)
 {
     /// <summary>The source cluster may have run on after the backup. A shard that takes 10,000 writes a second needs
     /// three years for this many revisions.</summary>
@@ -16,29 +17,33 @@ internal sealed record RestorePlan(ShardDocument Target, ImmutableArray<BackupFi
 
     /// <summary>The restored shard counts on from here, so that it gives out no revision, and so no fencing token, that
     /// a client may still have from the source cluster.</summary>
-    public Revision Restart => new(Floor.Value + RevisionGap);
+    /// <remarks>The same backup may have been restored before, and that cluster has given out revisions too. So the
+    /// start rises with the backup's age, by one per microsecond, which is faster than any shard counts.</remarks>
+    public Revision Restart => new(Floor.Value + RevisionGap + Math.Max(0, (long)Age.TotalMicroseconds));
 
     /// <summary>By which the target's keys lie in its shards.</summary>
     public KeyHashing Hashing { get; init; }
 
     public bool Takes(Key key) => Target.Range.Contains(RoutingKey.Of(key.Span, Hashing));
 
-    public static ImmutableArray<RestorePlan> For(VerifiedBackup verified, ConfigurationDocument target)
+    public static ImmutableArray<RestorePlan> For(
+        VerifiedBackup backup, ConfigurationDocument target, DateTimeOffset now)
     {
-        var backup = verified.Manifest;
-        var sources = backup.Configuration.Shards.OrderBy(shard => shard.First)
-            .Select(shard => (shard.Range, File: backup.Shards.Single(file => file.Shard == shard.Shard))).ToArray();
+        var sources = backup.Configuration.Shards.OrderBy(shard => shard.First).ToArray();
 
-        // Where the two look at other parts of keys, a file may have some for shards that its own range has nothing to do with.
+        // If the two clusters hash different parts of a key, a shard can have keys for shards outside its own range.
         var isAlike = backup.Configuration.Limits.Hashing == target.Limits.Hashing;
-        return
-        [
-            .. target.Shards.Select(shard =>
-            {
-                ImmutableArray<BackupFile> files =
-                    [.. sources.Where(source => (source.Range.First < shard.End && shard.First < source.Range.End) || (!isAlike && verified.Places[source.File.Shard].MayReach(shard.Range))).Select(source => source.File)];
-                return new RestorePlan(shard, files, new Revision(files.Max(file => file.Revision))) { Hashing = target.Limits.Hashing };
-            }),
-        ];
+        return [.. target.Shards.Select(PlanOf)];
+
+        RestorePlan PlanOf(ShardDocument shard)
+        {
+            var reaching = sources
+                .Where(source => (source.First < shard.End && shard.First < source.End)
+                    || (!isAlike && backup.Survey.Places[source.Shard].MayReach(shard.Range)))
+                .Select(source => source.Shard)
+                .ToImmutableArray();
+            var floor = new Revision(reaching.Max(source => backup.Revisions[source]));
+            return new RestorePlan(shard, reaching, floor, now - backup.Taken) { Hashing = target.Limits.Hashing };
+        }
     }
 }

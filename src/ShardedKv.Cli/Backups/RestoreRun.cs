@@ -18,12 +18,14 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
     /// <summary>Written to at once, one part under way in each.</summary>
     private const int ShardsAtOnce = 16;
 
+    public TimeProvider Time { get; init; } = TimeProvider.System;
+
     /// <exception cref="TransferException">The target does not take the backup.</exception>
     public async Task<RestoreResult> RunAsync(VerifiedBackup backup, bool overwrite, CancellationToken cancellation)
     {
         var target = await cluster.ConfigurationAsync(cancellation).ConfigureAwait(false);
         Check(backup, target);
-        var plans = RestorePlan.For(backup, target);
+        var plans = RestorePlan.For(backup, target, Time.GetUtcNow());
         var headers = await HeadersAsync(plans, cancellation).ConfigureAwait(false);
         var (id, recordsLast) = OrderOf(backup, overwrite, headers);
         var written = headers.Where(header => header.Revision.Value != 0 && header.Restored?.Id != id)
@@ -38,7 +40,7 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         }
 
         if (written.Count > 0
-            && await backup.Journals.FindDivergedAsync(cluster, cancellation).ConfigureAwait(false) is { } journal)
+            && await backup.Survey.Journals.FindDivergedAsync(cluster, cancellation).ConfigureAwait(false) is { } journal)
         {
             throw new TransferException(
                 ExitCode.Refused,
@@ -47,12 +49,12 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         }
 
         // A node may be about to delete the very parts that the restore brings back.
-        var mayBeCleaned = backup.HasLargeValues && written.Count > 0 && target.FeatureLevel >= FeatureLevels.Objects;
+        var mayBeCleaned = backup.Survey.HasLargeValues && written.Count > 0 && target.FeatureLevel >= FeatureLevels.Objects;
         await using var paused = mayBeCleaned
             ? await cluster.PauseCleaningAsync(cancellation).ConfigureAwait(false)
             : null;
         var sums = await LoadAsync(backup, plans, id, overwrite, recordsLast, cancellation).ConfigureAwait(false);
-        return await CompareAsync(backup.Directory, plans, sums, written, cancellation).ConfigureAwait(false);
+        return await CompareAsync(backup.Source, plans, sums, written, cancellation).ConfigureAwait(false);
     }
 
     private static void Check(VerifiedBackup backup, ConfigurationDocument target)
@@ -65,11 +67,11 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
                 + $"and a restore needs level {FeatureLevels.Restores}. Upgrade all nodes first.");
         }
 
-        if (backup.KeyBytes > target.Limits.KeyBytesMax || backup.ValueBytes > target.Limits.ValueBytesMax)
+        if (backup.Survey.KeyBytes > target.Limits.KeyBytesMax || backup.Survey.ValueBytes > target.Limits.ValueBytesMax)
         {
             throw new TransferException(
                 ExitCode.Refused,
-                $"the backup has keys of up to {backup.KeyBytes} and values of up to {backup.ValueBytes} bytes; "
+                $"the backup has keys of up to {backup.Survey.KeyBytes} and values of up to {backup.Survey.ValueBytes} bytes; "
                 + $"the cluster allows only {target.Limits.KeyBytesMax} and {target.Limits.ValueBytesMax} bytes.");
         }
     }
@@ -79,14 +81,14 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
     private static (RestoreId Id, bool RecordsLast) OrderOf(
         VerifiedBackup backup, bool overwrite, BackupHeader[] headers)
     {
-        var inFileOrder = new RestoreId(backup.Manifest.Backup);
+        var inFileOrder = new RestoreId(backup.Id);
         if (overwrite)
         {
             return (new RestoreId(Guid.NewGuid()), true);
         }
 
-        return backup.HasLargeValues && headers.All(header => header.Restored?.Id != inFileOrder)
-            ? (new RestoreId(RequestId.FromText($"{backup.Manifest.Backup:n} records last").Value), true)
+        return backup.Survey.HasLargeValues && headers.All(header => header.Restored?.Id != inFileOrder)
+            ? (new RestoreId(RequestId.FromText($"{backup.Id:n} records last").Value), true)
             : (inFileOrder, false);
     }
 
@@ -116,11 +118,11 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         CancellationToken cancellation)
     {
         var sums = new ConcurrentDictionary<int, BackupSum>();
-        await view.RunAsync("restoring", backup.Manifest.Rows, "rows", async meter =>
+        await view.RunAsync("restoring", backup.Survey.Rows, "rows", async meter =>
         {
             var shards = plans.ToDictionary(
                 plan => plan.Target.Shard,
-                plan => new ShardRestorer(cluster, backup.Directory, plan, id, overwrite, meter));
+                plan => new ShardRestorer(cluster, backup.Source, plan, id, overwrite, meter));
             await ForEachAsync(plans, ShardsAtOnce, async (plan, token) =>
                 sums[plan.Target.Shard] =
                     await shards[plan.Target.Shard].RunAsync(recordsLast, token).ConfigureAwait(false),
@@ -134,7 +136,7 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
 
     /// <summary>Whole shards are read back. One that was written to before or meanwhile holds more than the backup, and is compared key by key.</summary>
     private async Task<RestoreResult> CompareAsync(
-        BackupDirectory backup, ImmutableArray<RestorePlan> plans, IReadOnlyDictionary<int, BackupSum> sums, List<int> written, CancellationToken cancellation)
+        IBackupRows backup, ImmutableArray<RestorePlan> plans, IReadOnlyDictionary<int, BackupSum> sums, List<int> written, CancellationToken cancellation)
     {
         var different = new ConcurrentBag<ShardDifference>();
         var besides = new ConcurrentBag<ShardKeys>();
@@ -169,13 +171,13 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         };
     }
 
-    private async Task<ShardKeys> CompareKeysAsync(BackupDirectory backup, RestorePlan plan, CancellationToken cancellation)
+    private async Task<ShardKeys> CompareKeysAsync(IBackupRows backup, RestorePlan plan, CancellationToken cancellation)
     {
         var all = default(ShardKeys);
-        foreach (var files in plan.Files.Chunk(ShardComparison.FilesMax))
+        foreach (var sources in plan.Sources.Chunk(backup.OpenShardsMax))
         {
             all += await cluster.ExportAsync(
-                plan.Target.Shard, (reader, token) => ShardComparison.RunAsync(reader, backup, plan with { Files = [.. files] }, token), cancellation).ConfigureAwait(false);
+                plan.Target.Shard, (reader, token) => ShardComparison.RunAsync(reader, backup, plan with { Sources = [.. sources] }, token), cancellation).ConfigureAwait(false);
         }
 
         return all;

@@ -8,14 +8,11 @@ namespace ShardedKv.Cli.Backups;
 /// and one row of each is held.</summary>
 internal static class ShardComparison
 {
-    /// <summary>Files of the backup that are open at once.</summary>
-    public const int FilesMax = 256;
-
-    /// <param name="plan">With <see cref="FilesMax"/> files at most.</param>
-    public static async Task<ShardKeys> RunAsync(ExportReader shard, BackupDirectory backup, RestorePlan plan, CancellationToken cancellation)
+    /// <param name="plan">With <see cref="IBackupRows.OpenShardsMax"/> sources at most.</param>
+    public static async Task<ShardKeys> RunAsync(ExportReader shard, IBackupRows backup, RestorePlan plan, CancellationToken cancellation)
     {
         var keys = default(ShardKeys);
-        var rows = RowsAsync(shard, null, cancellation).GetAsyncEnumerator(cancellation);
+        var rows = RowsAsync(shard, cancellation).GetAsyncEnumerator(cancellation);
         await using (rows.ConfigureAwait(false))
         {
             var isMore = await rows.MoveNextAsync().ConfigureAwait(false);
@@ -37,9 +34,11 @@ internal static class ShardComparison
 
     /// <summary>What all files have for the shard, in the order of keys.</summary>
     private static async IAsyncEnumerable<BackupRow> MergedAsync(
-        BackupDirectory backup, RestorePlan plan, [EnumeratorCancellation] CancellationToken cancellation)
+        IBackupRows backup, RestorePlan plan, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var files = plan.Files.Select(file => FileAsync(backup, file.File, plan, cancellation).GetAsyncEnumerator(cancellation)).ToArray();
+        var files = plan.Sources
+            .Select(source => SourceAsync(backup, source, plan, cancellation).GetAsyncEnumerator(cancellation))
+            .ToArray();
         var next = new PriorityQueue<IAsyncEnumerator<BackupRow>, Key>();
         try
         {
@@ -71,31 +70,26 @@ internal static class ShardComparison
         }
     }
 
-    private static async IAsyncEnumerable<BackupRow> FileAsync(
-        BackupDirectory backup, string name, RestorePlan plan, [EnumeratorCancellation] CancellationToken cancellation)
+    private static async IAsyncEnumerable<BackupRow> SourceAsync(
+        IBackupRows backup, int source, RestorePlan plan, [EnumeratorCancellation] CancellationToken cancellation)
     {
-        var stream = backup.Read(name);
-        await using (stream.ConfigureAwait(false))
+        await foreach (var block in backup.ReadAsync(source, cancellation).ConfigureAwait(false))
         {
-            await foreach (var row in RowsAsync(new ExportReader(stream, backup.FileOf(name)), plan, cancellation).ConfigureAwait(false))
+            foreach (var row in block.Where(row => plan.Takes(row.Key)))
             {
                 yield return row;
             }
         }
     }
 
-    /// <param name="plan">Whose keys are wanted; null: all.</param>
     private static async IAsyncEnumerable<BackupRow> RowsAsync(
-        ExportReader reader, RestorePlan? plan, [EnumeratorCancellation] CancellationToken cancellation)
+        ExportReader reader, [EnumeratorCancellation] CancellationToken cancellation)
     {
         while (await reader.MoveNextAsync(cancellation).ConfigureAwait(false))
         {
             foreach (var row in reader.Rows)
             {
-                if (plan is null || plan.Takes(row.Key))
-                {
-                    yield return row;
-                }
+                yield return row;
             }
         }
     }

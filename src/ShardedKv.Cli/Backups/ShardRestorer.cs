@@ -9,7 +9,7 @@ namespace ShardedKv.Cli.Backups;
 
 /// <summary>Brings one shard of the target to what the backup has for it: one part after the other, each sent until the shard has it. Holds
 /// one part.</summary>
-internal sealed class ShardRestorer(ClusterClient cluster, BackupDirectory backup, RestorePlan plan, RestoreId id, bool overwrite, IMeter meter)
+internal sealed class ShardRestorer(ClusterClient cluster, IBackupRows backup, RestorePlan plan, RestoreId id, bool overwrite, IMeter meter)
 {
     /// <summary>Room for what a request has beside its rows.</summary>
     private const int RowBytesMax = Restore.BytesMax - 128;
@@ -26,26 +26,21 @@ internal sealed class ShardRestorer(ClusterClient cluster, BackupDirectory backu
     {
         var sum = default(BackupSum);
         _there = await cluster.RestoreAsync(Part(0), cancellation).ConfigureAwait(false);
-        foreach (var file in plan.Files)
+        foreach (var source in plan.Sources)
         {
-            var stream = backup.Read(file.File);
-            await using (stream.ConfigureAwait(false))
+            await foreach (var block in backup.ReadAsync(source, cancellation).ConfigureAwait(false))
             {
-                var reader = new ExportReader(stream, backup.FileOf(file.File));
-                while (await reader.MoveNextAsync(cancellation).ConfigureAwait(false))
+                foreach (var row in block.Where(row => plan.Takes(row.Key)))
                 {
-                    foreach (var row in reader.Rows.Where(row => plan.Takes(row.Key)))
+                    sum = sum.With(row);
+                    if (recordsLast && ObjectKeys.IsRecord(row.Key))
                     {
-                        sum = sum.With(row);
-                        if (recordsLast && ObjectKeys.IsRecord(row.Key))
-                        {
-                            // Copied, because a slice would keep its whole block in memory.
-                            _records.Add(row with { Key = Key.Of(row.Key.Span.ToArray()), Value = row.Value.ToArray() });
-                        }
-                        else
-                        {
-                            await TakeAsync(row, cancellation).ConfigureAwait(false);
-                        }
+                        // Copied, because a slice would keep its whole block in memory.
+                        _records.Add(row with { Key = Key.Of(row.Key.Span.ToArray()), Value = row.Value.ToArray() });
+                    }
+                    else
+                    {
+                        await TakeAsync(row, cancellation).ConfigureAwait(false);
                     }
                 }
             }

@@ -1,13 +1,27 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Meta;
+using ShardedKv.Node.Http;
+
 namespace ShardedKv.Cli.Backups;
 
-/// <param name="KeyBytes">The longest key.</param>
-/// <param name="ValueBytes">The longest value.</param>
-internal sealed record VerifiedBackup(BackupDirectory Directory, BackupManifest Manifest, int KeyBytes, int ValueBytes)
+/// <summary>A backup that has been read to its end and found intact, or the part of one that is to be restored.
+/// </summary>
+/// <param name="Name">What the user knows it by.</param>
+/// <param name="Id">A restore that is run again is recognized by it.</param>
+/// <param name="Revisions">The revision of each of its shards.</param>
+internal sealed record VerifiedBackup(
+    string Name,
+    Guid Id,
+    DateTimeOffset Taken,
+    ConfigurationDocument Configuration,
+    ImmutableDictionary<int, long> Revisions,
+    IBackupRows Source,
+    BackupSurvey Survey)
 {
-    /// <summary>By the shards of the backup's cluster.</summary>
-    public required IReadOnlyDictionary<int, OtherPlaces> Places { get; init; }
-
-    public bool HasLargeValues { get; init; }
-
-    public BackedUpJournals Journals { get; init; } = new();
+    /// <summary>Leaves out the keys that the survey has left out.</summary>
+    public VerifiedBackup Selected() => Survey.Prefix is not { } prefix ? this : this with
+    {
+        Id = RequestId.FromText($"{Id:n} {prefix.Hash()}").Value,
+        Source = prefix.Of(Source),
+    };
 }

@@ -1,81 +1,134 @@
 using System.CommandLine;
+using System.Diagnostics;
 using System.Globalization;
 using ShardedKv.Cli.Backups;
 using ShardedKv.Cli.Progress;
+using ShardedKv.Core.Keys;
+using ShardedKv.Storage.Backups;
 
 namespace ShardedKv.Cli.Verbs;
 
 /// <summary><c>skv restore</c>: a backup into a cluster that runs.</summary>
-internal static class RestoreVerb
+internal sealed class RestoreVerb
 {
+    private readonly ConnectionOptions _connection = new();
+    private readonly BackupSourceOptions _source = new();
+
+    private readonly Option<string> _timeout = SharedOptions.Timeout(
+        "How long to retry while a shard is unavailable, for example during an election.",
+        TransferVerb.PatienceDefault);
+
+    private readonly Option<string?> _at = new("--at")
+    {
+        Description = "Which restore point to use: its id, or a time like 2027-01-31T14:05 (UTC unless it has an "
+            + "offset) for the last point until then. The default is the newest.",
+        HelpName = "point",
+    };
+
+    private readonly Option<string?> _prefix = new("--prefix")
+    {
+        Description = "Restore only the keys with this prefix.",
+        HelpName = "key",
+    };
+
+    private readonly Option<bool> _key64 = new("--key64")
+    {
+        Description = "--prefix is given in base64url (RFC 4648 §5).",
+    };
+
+    private readonly Option<bool> _overwrite = new("--overwrite")
+    {
+        Description = "Allow restoring into a cluster that has been written to. "
+            + "Keys in the backup get the backup's values and revisions; other keys are kept.",
+    };
+
+    private readonly Option<bool> _check = new("--check", "--dry-run")
+    {
+        Description = "Verify the whole backup without restoring it. No cluster is contacted.",
+    };
+
     public static Command Create()
     {
-        var connection = new ConnectionOptions();
-        var timeout = SharedOptions.Timeout(
-            "How long to retry while a shard is unavailable, for example during an election.",
-            TransferVerb.PatienceDefault);
-        var input = new Option<string>("--from")
-        {
-            Description = "The backup's directory.",
-            Required = true,
-            HelpName = "path",
-        };
-        var overwrite = new Option<bool>("--overwrite")
-        {
-            Description = "Allow restoring into a cluster that has been written to. "
-                + "Keys in the backup get the backup's values and revisions; other keys are kept.",
-        };
-        var check = new Option<bool>("--check", "--dry-run")
-        {
-            Description = "Verify the whole backup without restoring it. No cluster is contacted.",
-        };
+        var verb = new RestoreVerb();
         var command = new Command(
             "restore",
             "Restore a backup into a running cluster. "
             + "skv verifies the backup, loads it, and compares the cluster with it. "
             + "The cluster can have any number of shards. Run the same command again to resume an interrupted restore. "
-            + "Exit code 10 means that the backup is damaged and nothing was written.")
+            + "Exit code 10 means that the backup is damaged and nothing was written.");
+        verb._source.AddTo(command);
+        foreach (var option in new Option[] { verb._at, verb._prefix, verb._key64, verb._check, verb._overwrite })
         {
-            input, check, overwrite,
-        };
-        connection.AddTo(command);
-        command.Options.Add(timeout);
-        command.SetAction((arguments, cancellation) => TransferVerb.RunAsync(async () =>
-        {
-            var (options, patience) = (connection.Read(arguments), DurationOption.Read("--timeout", arguments.GetValue(timeout)!));
-            var view = ProgressView.ForConsole();
-            if (arguments.GetValue(check))
-            {
-                return await CheckAsync(arguments.GetValue(input)!, view, cancellation).ConfigureAwait(false);
-            }
+            command.Options.Add(option);
+        }
 
-            using var cluster = new ClusterClient(options, patience);
-            return await RunAsync(cluster, arguments.GetValue(input)!, arguments.GetValue(overwrite), view, cancellation).ConfigureAwait(false);
-        }));
+        verb._connection.AddTo(command);
+        command.Options.Add(verb._timeout);
+        command.SetAction((arguments, cancellation) =>
+            TransferVerb.RunAsync(() => verb.RunAsync(arguments, cancellation)));
         return command;
     }
 
-    private static async Task<ExitCode> CheckAsync(string path, ProgressView view, CancellationToken cancellation)
+    private async Task<ExitCode> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
-        var backup = await BackupVerification.RunAsync(BackupDirectory.Open(path), view, cancellation).ConfigureAwait(false);
-        await Output.LineAsync(string.Create(
-            CultureInfo.InvariantCulture,
-            $"sound: backup {backup.Manifest.Backup} of {backup.Manifest.Taken:yyyy-MM-dd HH:mm:ss} UTC, {backup.Manifest.Rows} keys in {backup.Manifest.Shards.Length} shards"))
-            .ConfigureAwait(false);
-        return ExitCode.Ok;
+        var options = _connection.Read(arguments);
+        var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
+        var (view, at, prefix) = (ProgressView.ForConsole(), arguments.GetValue(_at), PrefixOf(arguments));
+        var directory = _source.Directory(arguments, at is null ? null : _at.Name);
+        using var repository = directory is null ? _source.Repository(arguments) : null;
+        var backup = await (repository is null
+            ? BackupVerification.RunAsync(directory!, view, cancellation, prefix)
+            : RestorePoint.VerifyAsync(
+                repository,
+                PointChoice.Of(BackupSourceOptions.PointsOf(repository, cancellation), at, _source.Cluster(arguments)),
+                prefix,
+                view,
+                cancellation)).ConfigureAwait(false);
+        if (prefix is not null && backup.Survey.Rows == 0)
+        {
+            throw new TransferException(
+                ExitCode.Refused, $"{backup.Name} has no key with the prefix {prefix}. Nothing was changed.");
+        }
+
+        if (arguments.GetValue(_check))
+        {
+            await Output.LineAsync(
+                $"sound: {backup.Name} of {PointChoice.Text(backup.Taken)}, "
+                + $"{backup.Survey.Rows} keys in {backup.Revisions.Count} shards").ConfigureAwait(false);
+            return ExitCode.Ok;
+        }
+
+        using var cluster = new ClusterClient(options, patience);
+        try
+        {
+            return await RestoreAsync(new RestoreRun(cluster, view), backup, arguments.GetValue(_overwrite), cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (BackupException lost)
+        {
+            throw new TransferException(
+                ExitCode.Unavailable, $"the restore is incomplete, because {lost.Message}. Run it again to resume it.");
+        }
     }
 
-    private static async Task<ExitCode> RunAsync(ClusterClient cluster, string path, bool overwrite, ProgressView view, CancellationToken cancellation)
+    /// <summary>A variable that a script did not set leaves the prefix empty, which must not mean all keys.</summary>
+    private Key? PrefixOf(ParseResult arguments) => arguments.GetValue(_prefix) switch
     {
-        var time = TimeProvider.System;
-        var backup = await BackupVerification.RunAsync(BackupDirectory.Open(path), view, cancellation).ConfigureAwait(false);
-        var began = time.GetTimestamp();
-        var result = await new RestoreRun(cluster, view).RunAsync(backup, overwrite, cancellation).ConfigureAwait(false);
-        var seconds = time.GetElapsedTime(began).TotalSeconds;
+        null => null,
+        "" => throw new UsageException("--prefix is empty. Leave it out to restore all keys."),
+        var text => SharedOptions.KeyOf(text, arguments.GetValue(_key64)),
+    };
+
+    private static async Task<ExitCode> RestoreAsync(
+        RestoreRun run, VerifiedBackup backup, bool overwrite, CancellationToken cancellation)
+    {
+        var watch = Stopwatch.StartNew();
+        var result = await run.RunAsync(backup, overwrite, cancellation).ConfigureAwait(false);
+        var seconds = watch.Elapsed.TotalSeconds;
         await Output.LineAsync(string.Create(
             CultureInfo.InvariantCulture,
-            $"{result.Rows} keys of backup {backup.Manifest.Backup} in {result.Shards} shards in {seconds:f1} s ({result.Rows / Math.Max(0.001, seconds):f0} keys/s)"))
-            .ConfigureAwait(false);
+            $"{result.Rows} keys of {backup.Name} in {result.Shards} shards in {seconds:f1} s "
+            + $"({result.Rows / Math.Max(0.001, seconds):f0} keys/s)")).ConfigureAwait(false);
         await Output.LineAsync(Verdict(result)).ConfigureAwait(false);
         return result.Different.IsEmpty ? ExitCode.Ok : ExitCode.Failed;
     }

@@ -1,4 +1,5 @@
 using ShardedKv.Cli.Backups;
+using ShardedKv.Storage.Backups;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -19,10 +20,20 @@ internal static class TransferVerb
             await ErrorOutput.LineAsync(failure.Message).ConfigureAwait(false);
             return (int)failure.Code;
         }
-        catch (DamagedBackupException failure)
+        catch (Exception failure) when (failure is DamagedBackupException or BackupDamageException)
         {
             await ErrorOutput.LineAsync($"{failure.Message}. Nothing was written.").ConfigureAwait(false);
             return (int)ExitCode.Damaged;
+        }
+        catch (BackupKeyException failure)
+        {
+            await ErrorOutput.LineAsync($"{failure.Message}. See --encryption-key-file.").ConfigureAwait(false);
+            return (int)ExitCode.Refused;
+        }
+        catch (BackupTargetException failure)
+        {
+            await ErrorOutput.LineAsync(failure.Message).ConfigureAwait(false);
+            return (int)ExitCode.Unavailable;
         }
         catch (OperationCanceledException)
         {

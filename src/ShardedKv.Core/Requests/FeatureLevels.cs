@@ -136,7 +136,11 @@ public static class FeatureLevels
     /// changes out.</summary>
     internal const int PersistenceWatches = 40;
 
+    /// <summary>Nodes answer each other's calls, which scheduled backups need. Groups can be halted and resumed by a
+    /// recovery, and the meta group keeps a record of it.</summary>
+    internal const int Recoveries = 41;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = PersistenceWatches;
+    public const int Known = Recoveries;
 #pragma warning restore RS0016
 }

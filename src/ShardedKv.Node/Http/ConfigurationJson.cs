@@ -13,18 +13,7 @@ namespace ShardedKv.Node.Http;
 public static class ConfigurationJson
 {
     /// <param name="record">With a configuration at least.</param>
-    public static ConfigurationDocument Of(ClusterRecord record)
-    {
-        var (limits, last) = (record.Limits, record.LastConfiguration());
-        return new ConfigurationDocument(
-            record.Cluster.Value, last.Number.Value, record.FeatureLevel,
-            new LimitsDocument(
-                limits.KeyBytesMax, limits.ValueBytesMax, (long)limits.SessionLifetime.TotalMilliseconds, limits.SessionRepliesMax, limits.SessionsMax)
-            {
-                Hashing = limits.Hashing,
-            },
-            [.. last.Shards.Select(shard => new ShardDocument(shard.Shard.Value, shard.Range.First, shard.Range.End, shard.Group.Value))]);
-    }
+    public static ConfigurationDocument Of(ClusterRecord record) => ConfigurationDocuments.Of(record);
 
     [Obsolete("Pass a ClusterRecord."), EditorBrowsable(EditorBrowsableState.Never)]
     [OverloadResolutionPriority(-1)]

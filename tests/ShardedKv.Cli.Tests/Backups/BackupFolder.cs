@@ -1,5 +1,6 @@
 using ShardedKv.Cli.Backups;
 using ShardedKv.Cli.Progress;
+using ShardedKv.Core.Keys;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Backups;
@@ -11,6 +12,9 @@ internal sealed class BackupFolder : IDisposable
 
     private readonly string _path = Directory.CreateTempSubdirectory("skv-backup-").FullName;
 
+    /// <summary>How old a backup is when it is restored.</summary>
+    public TimeSpan Age { get; set; }
+
     public string Sub(string name) => Path.Combine(_path, name);
 
     public async Task<BackupManifest> BackUpAsync(StoreInProcess store, string name)
@@ -19,15 +23,23 @@ internal sealed class BackupFolder : IDisposable
         return await new BackupRun(cluster, new ProgressLines(TextWriter.Null, TimeProvider.System), TimeProvider.System).RunAsync(Sub(name), default);
     }
 
-    public async Task<RestoreResult> RestoreAsync(StoreInProcess store, string name, bool overwrite = false)
+    public async Task<RestoreResult> RestoreAsync(
+        StoreInProcess store, string name, bool overwrite = false, string? prefix = null)
     {
         var view = new ProgressLines(TextWriter.Null, TimeProvider.System);
-        var backup = await BackupVerification.RunAsync(BackupDirectory.Open(Sub(name)), view, default);
+        var backup = await BackupVerification.RunAsync(
+            BackupDirectory.Open(Sub(name)), view, default, prefix is null ? (Key?)null : Key.FromText(prefix));
         using var cluster = new ClusterClient(new([store.Address]), Patience);
-        return await new RestoreRun(cluster, view).RunAsync(backup, overwrite, default);
+        return await new RestoreRun(cluster, view) { Time = new StoppedClock(backup.Taken + Age) }
+            .RunAsync(backup, overwrite, default);
     }
 
     public void Dispose() => Directory.Delete(_path, true);
+
+    private sealed class StoppedClock(DateTimeOffset now) : TimeProvider
+    {
+        public override DateTimeOffset GetUtcNow() => now;
+    }
 }
 
 internal static class StoreRows

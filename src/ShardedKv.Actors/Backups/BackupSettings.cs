@@ -1,0 +1,48 @@
+using ShardedKv.Actors.Settings;
+using ShardedKv.Storage.Backups;
+
+namespace ShardedKv.Actors.Backups;
+
+/// <summary>The settings of scheduled backups, from <c>sharded-kv.backup</c>.</summary>
+/// <param name="Key">Null if backups are not encrypted.</param>
+internal sealed record BackupSettings(
+    string Target, BackupKey? Key, TimeSpan Interval, TimeSpan KeepFor, TimeSpan FullEvery, long BytesPerSecond)
+{
+    private static readonly TimeSpan DurationMin = TimeSpan.FromSeconds(1);
+    private static readonly TimeSpan DurationMax = TimeSpan.FromDays(36_500);
+
+    /// <returns>Null if no target is set.</returns>
+    /// <exception cref="SettingsException">A value is not valid, or the key cannot be read.</exception>
+    public static BackupSettings? Read(SettingsReader read)
+    {
+        var settings = new BackupSettings(
+            read.Text("backup.target"),
+            null,
+            Duration(read, "backup.interval"),
+            Duration(read, "backup.keep-for"),
+            Duration(read, "backup.full-every"),
+            read.Bytes("backup.bytes-per-second", 1_024, 1L << 40));
+        if (settings.Target.Length == 0)
+        {
+            return null;
+        }
+
+        const string keyFile = "backup.encryption-key-file";
+        try
+        {
+            BackupTargets.Open(settings.Target).Dispose();
+            return read.Text(keyFile) is { Length: > 0 } path ? settings with { Key = BackupKey.Load(path) } : settings;
+        }
+        catch (BackupException failure)
+        {
+            throw new SettingsException(
+                read.Path(failure is BackupKeyException ? keyFile : "backup.target"),
+                $"cannot be used: {failure.Message}");
+        }
+    }
+
+    private static TimeSpan Duration(SettingsReader read, string key) =>
+        read.Duration(key) is var value && value >= DurationMin && value <= DurationMax
+            ? value
+            : throw new SettingsException(read.Path(key), $"must be 1 second to 100 years, but is {value}");
+}

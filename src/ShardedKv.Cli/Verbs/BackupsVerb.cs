@@ -1,0 +1,114 @@
+using System.CommandLine;
+using System.Globalization;
+using System.Text.Json.Nodes;
+using ShardedKv.Cli.Backups;
+using ShardedKv.Engine.Backups;
+using ShardedKv.Storage.Backups;
+
+namespace ShardedKv.Cli.Verbs;
+
+/// <summary><c>skv backups</c>: lists restore points.</summary>
+internal sealed class BackupsVerb
+{
+    private const int LimitDefault = 20;
+
+    private readonly BackupSourceOptions _source = new();
+    private readonly Option<bool> _json = new("--json") { Description = "Print one JSON object per line." };
+
+    private readonly Option<bool> _all = new("--all")
+    {
+        Description = $"List all restore points instead of the newest {LimitDefault} of each cluster.",
+    };
+
+    public static Command Create()
+    {
+        var verb = new BackupsVerb();
+        var command = new Command(
+            "backups",
+            "List the restore points in a backup target. No cluster is contacted. "
+            + "`skv restore --check` verifies one of them.");
+        verb._source.AddTo(command);
+        command.Options.Add(verb._all);
+        command.Options.Add(verb._json);
+        command.SetAction((arguments, cancellation) =>
+            TransferVerb.RunAsync(() => verb.RunAsync(arguments, cancellation)));
+        return command;
+    }
+
+    private async Task<ExitCode> RunAsync(ParseResult arguments, CancellationToken cancellation)
+    {
+        var isJson = arguments.GetValue(_json);
+        if (_source.Directory(arguments) is { } directory)
+        {
+            var backup = await BackupVerification.ManifestOfAsync(directory, cancellation).ConfigureAwait(false);
+            var only = new Row(
+                backup.Backup.ToString(), backup.Taken, backup.Configuration.Cluster, backup.Rows,
+                backup.Shards.Sum(file => file.Bytes), null);
+            await PrintAsync([only], isJson).ConfigureAwait(false);
+            return ExitCode.Ok;
+        }
+
+        using var repository = _source.Repository(arguments);
+        var points = PointChoice.OfCluster(
+            BackupSourceOptions.PointsOf(repository, cancellation), _source.Cluster(arguments));
+        var limit = arguments.GetValue(_all) ? int.MaxValue : LimitDefault;
+        var rows = points.GroupBy(point => point.Cluster).SelectMany(cluster => cluster.TakeLast(limit))
+            .Select(point => RowOf(repository, point, cancellation)).ToList();
+        await PrintAsync(rows, isJson).ConfigureAwait(false);
+        if (rows.Count < points.Count)
+        {
+            await ErrorOutput.LineAsync(
+                $"{points.Count - rows.Count} older points, from {PointChoice.Text(points[0].Id.Time)} on, "
+                + "are not shown. Use --all to list them.").ConfigureAwait(false);
+        }
+
+        return ExitCode.Ok;
+    }
+
+    /// <summary>A point whose manifest cannot be read is listed too, because its name tells its time.</summary>
+    private static Row RowOf(BackupRepository repository, PointName point, CancellationToken cancellation)
+    {
+        var row = new Row(point.Id.ToString(), point.Id.Time, point.Cluster, null, null, null);
+        try
+        {
+            var manifest = repository.ManifestOf(point, cancellation);
+            return row with { Keys = manifest.Rows, NewBytes = manifest.BytesAddedBy(point.Id) };
+        }
+        catch (BackupException unreadable) when (unreadable is BackupKeyException or BackupDamageException)
+        {
+            return row with { Fault = unreadable is BackupKeyException key ? key.Fault : "is damaged" };
+        }
+    }
+
+    private static async Task PrintAsync(List<Row> rows, bool isJson)
+    {
+        var width = rows.Max(row => row.Id.Length);
+        if (!isJson)
+        {
+            await Output.LineAsync($"{"ID".PadRight(width)}  {"TIME",-23}  {"CLUSTER",-8}  {"KEYS",12}  {"NEW BYTES",14}")
+                .ConfigureAwait(false);
+        }
+
+        foreach (var row in rows)
+        {
+            await Output.LineAsync(isJson ? row.Json() : row.Text(width)).ConfigureAwait(false);
+        }
+    }
+
+    private sealed record Row(string Id, DateTimeOffset Time, Guid Cluster, long? Keys, long? NewBytes, string? Fault)
+    {
+        public string Text(int idWidth) =>
+            $"{Id.PadRight(idWidth)}  {PointChoice.Text(Time)}  {Cluster.ToString()[..8]}  "
+            + (Fault is null ? string.Create(CultureInfo.InvariantCulture, $"{Keys,12}  {NewBytes,14}") : $"({Fault})");
+
+        public string Json() => new JsonObject
+        {
+            ["id"] = Id,
+            ["time"] = Time.UtcDateTime,
+            ["cluster"] = Cluster,
+            ["keys"] = Keys,
+            ["newBytes"] = NewBytes,
+            ["fault"] = Fault,
+        }.ToJsonString();
+    }
+}
