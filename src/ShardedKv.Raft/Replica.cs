@@ -157,6 +157,24 @@ public sealed class Replica
         return _state.Leadership is { } leadership ? leadership.MemberChanges.Propose(target) : new MembershipResult.NotLeader(_state.Leader);
     }
 
+    /// <summary>Makes this replica its group's only member, with no quorum's consent. All of its log then commits.
+    /// </summary>
+    /// <remarks>This breaks Raft's guarantees: entries that only the other members have are lost, and those members
+    /// must never take part again.</remarks>
+    /// <param name="payload">Of an entry that is appended in the same write.</param>
+    /// <returns>False while a snapshot is being installed; nothing has changed then.</returns>
+    public bool TakeOver(ReadOnlyMemory<byte> payload)
+    {
+        if (_installing.Pending is not null)
+        {
+            return false;
+        }
+
+        TakingOver.Apply(_state, payload);
+        _election.Campaign(transfer: false);
+        return true;
+    }
+
     /// <summary>Brings <paramref name="target"/> up to date and has it campaign. Gives up after the longest election timeout.</summary>
     public TransferResult TransferLeadership(ReplicaId target)
     {
