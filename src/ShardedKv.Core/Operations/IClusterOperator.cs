@@ -59,4 +59,29 @@ public interface IClusterOperator
     /// </summary>
     /// <returns>The metadata, or null if the node has not received any yet.</returns>
     Task<ClusterRecord?> KnownRecordAsync();
+
+#pragma warning disable RS0030 // The defaults, for implementations that are older than these members, answer at once.
+    /// <summary>
+    /// Inspects the nodes that this one reaches, and says what a recovery from a lost majority would do. It changes
+    /// nothing.
+    /// </summary>
+    /// <param name="wait">
+    /// How long to wait for the nodes to answer. A node counts as lost only after some seconds of silence.
+    /// </param>
+    /// <returns><see cref="RecoveryAnswer.Planned"/> or <see cref="RecoveryAnswer.Refused"/>.</returns>
+    Task<RecoveryAnswer> PlanRecoveryAsync(TimeSpan wait) =>
+        Task.FromResult<RecoveryAnswer>(new RecoveryAnswer.Refused($"{GetType()} cannot recover a cluster"));
+
+    /// <summary>
+    /// Gives up the lost nodes of a plan for good, and lets the cluster go on with the survivors. This can lose
+    /// acknowledged writes. Never call it automatically: a node cannot tell a lost majority from a network partition.
+    /// </summary>
+    /// <param name="plan">
+    /// From <see cref="PlanRecoveryAsync"/>. The recovery stops if it would lose more than this plan says.
+    /// </param>
+    /// <param name="wait">How long it may take. After that the result is
+    /// <see cref="RecoveryAnswer.Unfinished"/>.</param>
+    Task<RecoveryAnswer> RecoverAsync(RecoveryPlan plan, TimeSpan wait) =>
+        Task.FromResult<RecoveryAnswer>(new RecoveryAnswer.Refused($"{GetType()} cannot recover a cluster"));
+#pragma warning restore RS0030
 }

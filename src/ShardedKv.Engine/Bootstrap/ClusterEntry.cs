@@ -54,8 +54,9 @@ internal sealed class ClusterEntry
     /// <summary>Why this node is of the cluster no more; null: it is, or was not yet.</summary>
     public string? Drained { get; private set; }
 
-    /// <summary>Another process goes on with a copy of the data directory; in words. Until this process ends, also when the other ends before: this one lacks what was acknowledged
-    /// meanwhile. Null: nobody has said so.</summary>
+    /// <summary>Why the cluster goes on without this data directory: another process runs with a copy of it, or a
+    /// recovery has barred it. That holds until this process ends, because it lacks what was acknowledged meanwhile.
+    /// Null: nobody has said so.</summary>
     public string? Copied { get; private set; }
 
     /// <summary>The cluster's feature level is above what this program knows; in words. Until another program is started. Null: nobody has said so.</summary>
@@ -145,6 +146,18 @@ internal sealed class ClusterEntry
                     $"the cluster is at feature level {meta.FeatureLevel}, but this version supports only levels up to "
                     + $"{FeatureLevels.Known}: start {self.Name} with the version that the other nodes run";
                 effects.Enqueue(new ProgramIsOutdated(Outdated));
+            }
+
+            return false;
+        }
+
+        if (meta.Recovery?.Bars(self.Name, self.Incarnation) == true)
+        {
+            // It does not follow the state, which would delete its replicas. They may have writes that the others lost.
+            if (Copied is null)
+            {
+                Copied = Registration.Refusal(meta, self)!;
+                effects.Enqueue(new NodeIsCopied(Copied));
             }
 
             return false;

@@ -27,6 +27,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     private NodeAbsences absences = new();
     private HashSet<NodeName> there = [];
     private Term? term;
+    private long? recovery;
     private bool hadEpoch;
     private MonotonicTime now;
     private MonotonicTime? askedAt;
@@ -54,9 +55,11 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     {
         now = at;
         there = [.. others, self];
-        if (term != leadership)
+
+        // A recovery founds a new meta group, whose terms begin again.
+        if (term != leadership || recovery != meta?.Recovery?.Number)
         {
-            (term, hadEpoch, askedAt, plan) = (leadership, false, null, null);
+            (term, recovery, hadEpoch, askedAt, plan) = (leadership, meta?.Recovery?.Number, false, null, null);
             absences = new NodeAbsences();
             reports.Clear();
         }

@@ -128,6 +128,16 @@ internal sealed class ClusterNode<TAsker>
         }
     }
 
+    /// <summary>Another node has said hello. If a recovery has barred it, it learns that at once, and stops serving.
+    /// </summary>
+    public void Greeted(NodeName node, IncarnationId incarnation)
+    {
+        if (Meta?.Recovery?.Bars(node, incarnation) == true)
+        {
+            effects.Enqueue(new ClusterEffect.Tell(node, ClusterMessageKind.State, MetaStateCodec.Encode(Meta)));
+        }
+    }
+
     /// <summary>What a node says of itself, this one included.</summary>
     public void Heard(NodeFacts report) => controller.Heard(report);
 

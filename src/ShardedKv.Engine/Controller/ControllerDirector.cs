@@ -1,5 +1,6 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Core.Controller;
 
@@ -15,6 +16,11 @@ public static class ControllerDirector
         if (state is null)
         {
             return Founding.Initialize(settings);
+        }
+
+        if (state.Version == state.Recovery?.Version)
+        {
+            return new RestoreMeta(StepId.Of(state, "restore", state.Version), state);
         }
 
         if (Step(state, settings, facts) is not { } command)

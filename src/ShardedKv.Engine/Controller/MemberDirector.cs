@@ -28,7 +28,8 @@ public static class MemberDirector
         return (MetaCommand?)Removal(state, settings, groups)
             ?? changes.Instead(loads.IsLost)
             ?? changes.Instead(replica => loads.IsDraining(replica.Node))
-            ?? (settings.GroupsAuto ? changes.Missing() ?? changes.Evening() : null);
+            ?? changes.Missing()
+            ?? (settings.GroupsAuto ? changes.Evening() : null);
     }
 
     private static RemoveReplica? Removal(MetaState state, DirectorSettings settings, PlacedGroup[] groups)

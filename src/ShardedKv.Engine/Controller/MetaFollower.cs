@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Core.Controller;
 
@@ -14,7 +15,12 @@ namespace ShardedKv.Core.Controller;
 /// <param name="newRequest">The id of a registration.</param>
 internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects, MetaProposals proposals, Func<RequestId> newRequest)
 {
+    /// <summary>Every so many ticks a node asks any other node. If g0 has lost its majority, a node outside of it may
+    /// have the newest state, and a recovery may have replaced the whole group.</summary>
+    private const int TicksBetweenChecks = 7;
+
     private readonly MetaTurns turns = new();
+    private long ticks;
 
     /// <summary>Asks for a state that is newer than <paramref name="known"/>.</summary>
     public static ReadOnlyMemory<byte> Question(MetaState? known)
@@ -33,6 +39,15 @@ internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects
         if (view.Local?.Leader is null && next is { } asked)
         {
             effects.Enqueue(new ClusterEffect.Tell(asked, ClusterMessageKind.AskState, Question(known)));
+        }
+
+        if (++ticks % TicksBetweenChecks == 0 && known is not null && view.There.Count > 0)
+        {
+            // A replica with a leader needs only the state of a later recovery.
+            var gap = view.Local?.Leader is null ? 0 : RecoveryRecord.VersionGap / 2;
+            var other = view.There[(int)(ticks / TicksBetweenChecks % view.There.Count)];
+            var question = Question(known with { Version = known.Version + gap });
+            effects.Enqueue(new ClusterEffect.Tell(other, ClusterMessageKind.AskState, question));
         }
 
         if (known is null ? view.Local is null : Registration.IsDue(known, self) && !Registration.IsDrained(known, self))

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
@@ -24,7 +25,11 @@ internal sealed class NodeLoads
         draining = state.Draining();
         Balanced = [.. state.Placements.Values.Where(placement => IsBalanced(state, placement.Group))];
         held = Balanced.SelectMany(placement => placement.Staying).CountBy(replica => replica.Node).ToDictionary();
-        Usable = [.. state.Nodes.Values.Where(node => !draining.Contains(node.Name) && !IsAway(node.Name))];
+        Usable =
+        [
+            .. state.Nodes.Values.Where(node =>
+                !draining.Contains(node.Name) && !IsAway(node.Name) && node.Incarnation != RecoveryRecord.NoDirectory),
+        ];
         areFine = facts.Disks.Values.All(disk => !disk.IsWorseThan(DiskReport.Fine));
         usable = [.. Usable.Select(node => (node.Name, node.Incarnation))];
     }
@@ -42,6 +47,7 @@ internal sealed class NodeLoads
     /// <summary>The replica will not come back: its node is gone for too long, or lost the data directory that had it.</summary>
     public bool IsLost(ReplicaPlacement replica) =>
         !state.Nodes.TryGetValue(replica.Node, out var node) || node.Incarnation != replica.Incarnation
+        || node.Incarnation == RecoveryRecord.NoDirectory
         || facts.GoneFor.GetValueOrDefault(node.Name) >= settings.ReplaceAfter;
 
     /// <summary>The replica is on a node that can be used, and still there.</summary>

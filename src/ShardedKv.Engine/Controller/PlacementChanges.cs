@@ -27,7 +27,8 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
 
     /// <summary>For the first group that has too few, while there is a node that has none of it.</summary>
     public PlaceReplica? Missing() => groups
-        .Where(group => MayChange(group) && group.Placement.Staying.Count() < settings.ReplicationFactor && !state.Left.ContainsKey(group.Placement.Group))
+        .Where(group => MayChange(group) && group.Placement.Staying.Count() < SizeOf(group)
+            && !state.Left.ContainsKey(group.Placement.Group))
         .Select(group => Place(group.Placement, null))
         .FirstOrDefault(place => place is not null);
 
@@ -56,6 +57,11 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
 
         return null;
     }
+
+    /// <summary>The fewest replicas that a group is to have.</summary>
+    private int SizeOf(PlacedGroup group) => Math.Max(
+        settings.GroupsAuto ? settings.ReplicationFactor : 0,
+        state.Recovery?.Sizes.GetValueOrDefault(group.Placement.Group) ?? 0);
 
     private bool MayChange(PlacedGroup group) => !group.IsUnderWay && group.Fact is not null && HasRoom(group);
 

@@ -69,6 +69,11 @@ internal static class ConfigurationStep
 
     private static string? Refusal(Configuration current, Configuration next, ShardMoves moves, int level, GroupState state)
     {
+        if (state.Recovery.IsHalted)
+        {
+            return "a recovery has halted the group";
+        }
+
         if (next.Number != current.Number.Next())
         {
             return $"after {current.Number} comes {current.Number.Next()}, not {next.Number}";

@@ -3,6 +3,7 @@ using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Watches;
 
 namespace ShardedKv.Core.Groups;
@@ -16,6 +17,8 @@ internal enum GroupCommandKind
     RemoveExpired,
     KeepChanges,
     TrimChanges,
+    Halt,
+    Resume,
 }
 
 /// <summary>One command of a data group's log as it is read; a write without an object.</summary>
@@ -43,6 +46,10 @@ internal readonly struct GroupCommand
     public RemoveExpired? Expired => other as RemoveExpired;
 
     public KeepChanges Keep => (KeepChanges)other!;
+
+    public HaltGroup Halt => (HaltGroup)other!;
+
+    public ResumeGroup Resume => (ResumeGroup)other!;
 
     /// <summary>Encodes a request that is a command of its own, and needs no session.</summary>
     /// <returns>Null for all other requests.</returns>
@@ -98,6 +105,14 @@ internal readonly struct GroupCommand
                     case TrimChanges.Field when level >= FeatureLevels.TrimmedChanges:
                         reader.Skip(type);
                         kind = GroupCommandKind.TrimChanges;
+                        break;
+                    case HaltGroup.Field when level >= FeatureLevels.Recoveries:
+                        other = HaltGroup.Decode(reader.ReadBytes(type));
+                        kind = GroupCommandKind.Halt;
+                        break;
+                    case ResumeGroup.Field when level >= FeatureLevels.Recoveries:
+                        other = ResumeGroup.Decode(reader.ReadBytes(type));
+                        kind = GroupCommandKind.Resume;
                         break;
                     default:
                         reader.Skip(type);

@@ -4,6 +4,7 @@ using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;
@@ -12,13 +13,21 @@ namespace ShardedKv.Core.Groups;
 /// time. Two rows, because the log time changes with every entry.</summary>
 internal static class GroupRecord
 {
-    public static byte[] Encode(GroupId group, ApplyConfiguration applied) => new GroupRow
+    public static byte[] Encode(GroupId group, ApplyConfiguration applied, RecoveryMark recovery) => new GroupRow
     {
         Format = 1,
         Group = group.Value,
         Configuration = Messages.Write(applied.Configuration),
         Limits = Messages.Write(applied.Limits),
+        HaltedBy = recovery.HaltedBy,
+        ResumedBy = recovery.ResumedBy,
+        RolledBack = recovery.IsRolledBack,
     }.ToByteArray();
+
+    public static RecoveryMark LoadRecovery(IStoreSnapshot snapshot) =>
+        snapshot.TryGet(StoreKeys.Group, out var bytes) && Messages.Parse(GroupRow.Parser, bytes) is var row
+            ? new RecoveryMark(row.HaltedBy, row.ResumedBy, row.RolledBack)
+            : default;
 
     /// <returns>The empty configuration when the group has applied none.</returns>
     /// <exception cref="CoreFormatException">The store is not this group's.</exception>

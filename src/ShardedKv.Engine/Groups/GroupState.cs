@@ -5,6 +5,7 @@ using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;
@@ -26,11 +27,12 @@ internal sealed class GroupState
     {
         Group = group;
         Applied = GroupRecord.Load(group, snapshot);
+        Recovery = GroupRecord.LoadRecovery(snapshot);
         LogTime = GroupRecord.LoadLogTime(snapshot);
         Hashes = StateHashes.Load(snapshot);
         ShardGenerations = ShardGenerations.Load(snapshot);
         Duties = CollectDuties.Load(snapshot);
-        Serving = ShardGenerations.Serving();
+        Serving = FindServing();
         ownership = ViewOfOwnership(snapshot.Applied.Index);
         handOffs = ViewOfHandOffs();
         FindFirstTimes();
@@ -39,6 +41,8 @@ internal sealed class GroupState
     public GroupId Group { get; }
 
     public ApplyConfiguration Applied { get; private set; }
+
+    public RecoveryMark Recovery { get; private set; }
 
     public Configuration Configuration => Applied.Configuration;
 
@@ -75,17 +79,19 @@ internal sealed class GroupState
     /// <summary>Log time never goes back.</summary>
     public void Advance(LogTime time) => LogTime = LogTime.Max(LogTime, time);
 
-    public void Take(ApplyConfiguration next, LogIndex at, StoreBatch batch)
+    public void Take(ApplyConfiguration next, LogIndex at, StoreBatch batch) => Take(next, Recovery, at, batch);
+
+    public void Take(ApplyConfiguration next, RecoveryMark recovery, LogIndex at, StoreBatch batch)
     {
-        Applied = next;
-        batch.Put(StoreKeys.Group, GroupRecord.Encode(Group, next));
+        (Applied, Recovery) = (next, recovery);
+        batch.Put(StoreKeys.Group, GroupRecord.Encode(Group, next, recovery));
         OwnershipChanged(at);
     }
 
     /// <summary>At once: the entry's further commands are judged by it.</summary>
     public void OwnershipChanged(LogIndex at)
     {
-        Serving = ShardGenerations.Serving();
+        Serving = FindServing();
         ownership = ViewOfOwnership(at);
         handOffsChanged = true;
     }
@@ -113,6 +119,8 @@ internal sealed class GroupState
             handOffs = ViewOfHandOffs();
         }
     }
+
+    private ImmutableArray<ShardGeneration> FindServing() => Recovery.IsRolledBack ? [] : ShardGenerations.Serving();
 
     private void FindFirstTimes()
     {
@@ -147,5 +155,8 @@ internal sealed class GroupState
             .. ShardGenerations.All.Where(generation => generation.State == ShardState.Frozen)
                 .Select(generation => new FrozenShard(generation.Shard, generation.Generation, generation.LostAt!.Value, generation.To!.Value)),
         ],
-        Duties.All());
+        Duties.All())
+    {
+        Recovery = Recovery,
+    };
 }

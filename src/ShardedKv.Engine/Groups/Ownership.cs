@@ -41,8 +41,9 @@ internal sealed record Ownership(LogIndex Since, ConfigNumber Number, StoreLimit
     public static Ownership Load(GroupId group, IStoreSnapshot snapshot)
     {
         var applied = GroupRecord.Load(group, snapshot);
+        var isRolledBack = GroupRecord.LoadRecovery(snapshot).IsRolledBack;
         var shards = ShardGenerations.Records(snapshot)
-            .Where(stored => stored.Record.State == ShardState.Serving)
+            .Where(stored => stored.Record.State == ShardState.Serving && !isRolledBack)
             .Select(stored => OwnedShard.Of(stored.Shard, stored.Record.Range, stored.Record.Generation, stored.Record.TimeOffset, new NewestRevision()));
         return new Ownership(
             snapshot.Applied.Index, applied.Configuration.Number, applied.Limits, [.. shards.OrderBy(shard => shard.Range.First)]);

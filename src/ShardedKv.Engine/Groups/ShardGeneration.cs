@@ -173,6 +173,14 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         }
     }
 
+    /// <summary>A recovery has found this to be the shard's newest complete copy, so it is served here.</summary>
+    /// <param name="floor">The shard's revision becomes at least this.</param>
+    public void Reopen(Revision floor)
+    {
+        (State, LostAt, To, FrozenAt) = (ShardState.Serving, null, null, default);
+        Revision = Revision < floor ? floor : Revision;
+    }
+
     /// <summary>Ends an entry.</summary>
     /// <param name="logTime">Of this group.</param>
     public void Flush(LogTime logTime, StoreLimits limits, ApplyScope scope)

@@ -13,6 +13,7 @@ using ShardedKv.Core.Store;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
@@ -230,6 +231,8 @@ public sealed class ShardGroupMachine : IGroupMachine
             GroupCommandKind.RemoveExpired => ExpiryRules.Apply(command.Expired!, state, scope),
             GroupCommandKind.KeepChanges => ShardWatch.Keep(command.Keep, state),
             GroupCommandKind.TrimChanges => TrimChanges.Apply(state),
+            GroupCommandKind.Halt => RecoveryRules.Apply(command.Halt, state, index, scope),
+            GroupCommandKind.Resume => RecoveryRules.Apply(command.Resume, state, index, scope),
             _ => throw new InvariantException("every type of group command is handled"),
         };
     }

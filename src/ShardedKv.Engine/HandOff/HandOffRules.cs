@@ -12,6 +12,7 @@ internal static class HandOffRules
     {
         var refusal = command switch
         {
+            _ when state.Recovery.IsHalted => HandOffRefusal.NotReady,
             Stage stage => Staging.Stage(stage, state, scope),
             StageAgain again => Staging.StageAgain(again, state, scope),
             Install install => Install(install, state, index, scope),

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.HandOff;
@@ -17,6 +18,8 @@ public sealed record HandOffView(
     ImmutableArray<FrozenShard> Frozen,
     ImmutableArray<CollectDuty> Duties)
 {
+    internal RecoveryMark Recovery { get; init; }
+
     /// <summary>Nothing of another group's is here and nothing is owed: what the group serves apart, it could end.</summary>
     public bool IsClear => Staging.IsEmpty && Frozen.IsEmpty && Duties.IsEmpty;
 

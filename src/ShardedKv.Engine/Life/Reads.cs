@@ -113,6 +113,14 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
         }
     }
 
+    /// <summary>Refuses the reads that wait for an entry of an earlier leader, which may never come.</summary>
+    public void RefuseConfirmed()
+    {
+        effects.Refuse([.. confirmed.Select(read => read.Tag).OfType<ReadTag>()], RefusalKind.LeadershipLost, null);
+        confirmed.Clear();
+        bounded.Failed(null);
+    }
+
     public void End()
     {
         ImmutableArray<ReadTag> tags =

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.ComponentModel;
 using System.Diagnostics.CodeAnalysis;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
@@ -107,6 +108,17 @@ public sealed class ReplicaLife
         if (TakesPart)
         {
             replica.Campaign();
+            Settle();
+        }
+    }
+
+    /// <summary>As <see cref="Replica.TakeOver"/>, with one command in the entry.</summary>
+    internal void TakeOver(ReadOnlyMemory<byte> command)
+    {
+        if (TakesPart && replica.TakeOver(EntryBatchCodec.Encode(parts.Clock.Now ?? default, [command])))
+        {
+            parts.Reads.RefuseConfirmed();
+            parts.Memberships.End();
             Settle();
         }
     }

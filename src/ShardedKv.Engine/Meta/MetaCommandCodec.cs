@@ -4,6 +4,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
@@ -16,6 +17,7 @@ public static class MetaCommandCodec
     internal static int LevelOf(MetaCommand command) => command switch
     {
         InitializeMeta initialize => initialize.FeatureLevel,
+        RestoreMeta restore => restore.State.FeatureLevel,
         AcquireEpoch { Expected: not null } or FormGroup { Part: not null } or PutConfiguration { Operation: not null } =>
             FeatureLevels.HandOff,
         PlaceReplica or RemoveReplica or SubmitOperation { Body: Drain } => FeatureLevels.Members,
@@ -38,6 +40,9 @@ public static class MetaCommandCodec
         {
             case InitializeMeta initialize:
                 message.Initialize = Write(initialize);
+                break;
+            case RestoreMeta restore:
+                message.RestoreState = ByteString.CopyFrom(MetaStateCodec.Encode(restore.State));
                 break;
             case RegisterNode register:
                 message.RegisterNode = Messages.Write(register.Node);
@@ -99,6 +104,8 @@ public static class MetaCommandCodec
         return message.CommandCase switch
         {
             MetaCommandMessage.CommandOneofCase.Initialize => Read(request, message.Initialize),
+            MetaCommandMessage.CommandOneofCase.RestoreState =>
+                new RestoreMeta(request, MetaStateCodec.Decode(message.RestoreState.Memory)),
             MetaCommandMessage.CommandOneofCase.RegisterNode =>
                 new RegisterNode(request, Messages.Read(message.RegisterNode)),
             MetaCommandMessage.CommandOneofCase.AcquireEpoch => Read(request, message.AcquireEpoch),

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
@@ -18,6 +19,11 @@ internal static class MetaRules
         if (command is InitializeMeta initialize)
         {
             return Initialize(state, initialize, index);
+        }
+
+        if (command is RestoreMeta restore)
+        {
+            return (state ?? Changed(restore.State, index), new MetaAccepted());
         }
 
         if (state is null)
@@ -40,8 +46,12 @@ internal static class MetaRules
             RaiseLevel raise => Raise(state, raise),
             _ => throw new InvariantException("every type of meta command is handled"),
         };
-        return (ReferenceEquals(next, state) ? state : next with { Version = index.Value }, reply);
+        return (ReferenceEquals(next, state) ? state : Changed(next, index), reply);
     }
+
+    /// <summary>After a recovery the log begins again, but versions must go on rising.</summary>
+    private static MetaState Changed(MetaState state, LogIndex index) =>
+        state with { Version = (state.Recovery?.Version ?? 0) + index.Value };
 
     private static (MetaState?, MetaReply) Initialize(MetaState? state, InitializeMeta command, LogIndex index)
     {

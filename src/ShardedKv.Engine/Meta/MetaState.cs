@@ -2,12 +2,14 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
 
 /// <summary>What the meta group knows, at one position of its log. Immutable.</summary>
-/// <param name="Version">The log index of the newest change; of two states of a cluster the greater version is the newer.</param>
+/// <param name="Version">The log index of the newest change, which a recovery raises; of two states of a cluster the
+/// greater version is the newer.</param>
 /// <param name="Configurations">All that were published, from number 1 on.</param>
 /// <param name="Placements">Of g0 and of every data group.</param>
 /// <param name="Epoch">The newest; 0 before the first.</param>
@@ -57,6 +59,9 @@ public sealed record MetaState(
     /// <summary>Nodes that were drained, with the data directories that they had then; the oldest first, at most <see cref="DrainedMax"/>. One that is forgotten may
     /// register again, and holds nothing.</summary>
     public ImmutableArray<DrainedNode> Drained { get; init; } = [];
+
+    /// <summary>Null if the cluster has never been recovered from a lost majority.</summary>
+    internal RecoveryRecord? Recovery { get; init; }
 
     /// <summary>Short: it stands in logs.</summary>
     public override string ToString() => $"state {Version} of cluster {Cluster}";

@@ -4,6 +4,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
@@ -57,11 +58,8 @@ public static class MetaStateCodec
         message.Placements.AddRange(state.Placements.Values.Select(PlacementCodec.Write));
         message.Operations.AddRange(state.Operations.Select(OperationCodec.Write));
         message.Left.AddRange(state.Left.Select(left => new LeftGroupMessage { Group = left.Key.Value, Number = left.Value.Value }));
-        message.Drained.AddRange(state.Drained.Select(node => new DrainedNodeMessage
-        {
-            Name = node.Name.Value,
-            Incarnation = Ids.Write(node.Incarnation.Value),
-        }));
+        message.Drained.AddRange(state.Drained.Select(Write));
+        message.Recovery = state.Recovery?.ToMessage();
         if (state.Planned is { } planned && state.PlannedFor is { } operation)
         {
             message.Planned = ConfigurationChanges.Write(planned, state.LastConfiguration());
@@ -70,6 +68,12 @@ public static class MetaStateCodec
 
         return message;
     }
+
+    internal static DrainedNodeMessage Write(DrainedNode node) =>
+        new() { Name = node.Name.Value, Incarnation = Ids.Write(node.Incarnation.Value) };
+
+    internal static DrainedNode Read(DrainedNodeMessage node) =>
+        new(new NodeName(node.Name), new IncarnationId(Ids.Read(node.Incarnation)));
 
     internal static MetaState Read(MetaStateMessage message, ImmutableArray<Configuration> configurations)
     {
@@ -93,7 +97,8 @@ public static class MetaStateCodec
             Planned = message.Planned is null
                 ? null
                 : ConfigurationChanges.Read(message.Planned, configurations.IsEmpty ? Configuration.Empty : configurations[^1]),
-            Drained = [.. message.Drained.Select(node => new DrainedNode(new NodeName(node.Name), new IncarnationId(Ids.Read(node.Incarnation))))],
+            Drained = [.. message.Drained.Select(Read)],
+            Recovery = message.Recovery is null ? null : RecoveryRecord.Of(message.Recovery),
             PlannedFor = message.PlannedFor.IsEmpty ? null : new RequestId(Ids.Read(message.PlannedFor)),
         };
     }

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Operations;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
@@ -88,6 +89,8 @@ public static class OperationRules
         var draining = state.Draining();
         return Twice(nodes)
             ?? nodes.Where(node => !state.Nodes.ContainsKey(node)).Select(node => $"{node} is not a node of this cluster").FirstOrDefault()
+            ?? nodes.Where(node => state.Nodes[node].Incarnation == RecoveryRecord.NoDirectory)
+                .Select(node => $"{node} was lost, and has not joined again").FirstOrDefault()
             ?? nodes.Where(draining.Contains).Select(node => $"{node} is being drained").FirstOrDefault();
     }
 
@@ -98,7 +101,8 @@ public static class OperationRules
             return $"a group has 1 to {MetaRules.ReplicasMax} replicas, not {replicas}";
         }
 
-        var nodes = state.Nodes.Count - state.Draining().Count;
+        var nodes = state.Nodes.Values.ExceptBy(state.Draining(), node => node.Name)
+            .Count(node => node.Incarnation != RecoveryRecord.NoDirectory);
         return replicas > nodes
             ? $"{replicas} replicas need as many nodes; the cluster has {nodes}"
             : null;

@@ -30,6 +30,12 @@ public static class Registration
             return $"{node.Name} was drained and holds nothing; stop it; it can join again with an empty data directory";
         }
 
+        if (state.Recovery?.Bars(node.Name, node.Incarnation) == true)
+        {
+            return $"the cluster was recovered without this data directory of {node.Name}, which counted as lost; "
+                + "stop the node; it can join again with an empty data directory";
+        }
+
         return Stranger(state, node) is { } stranger
             ? $"{node.Name} holds replicas as incarnation {stranger.Incarnation} and comes as {node.Incarnation}"
             : null;

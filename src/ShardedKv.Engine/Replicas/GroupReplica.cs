@@ -10,6 +10,7 @@ using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
@@ -36,6 +37,7 @@ internal sealed class GroupReplica<TOrigin>
     private readonly MemberChanges members;
     private readonly LateHeartbeats? heartbeats;
     private readonly GroupHandOffs<TOrigin> handOffs;
+    private readonly GroupRecovery recovery;
     private readonly CatchUp catchUp = new();
     private readonly ExpirySweep expired = new();
     private readonly TransactionSweep unfinished = new();
@@ -62,6 +64,7 @@ internal sealed class GroupReplica<TOrigin>
         members = new MemberChanges(life, options.LagMax);
         heartbeats = options.HeartbeatInterval is { } interval ? new((long)interval.TotalMilliseconds) : null;
         handOffs = new GroupHandOffs<TOrigin>(life, options);
+        recovery = new GroupRecovery(group, life, Propose);
     }
 
     public ReplicaStatus Status => life.Status;
@@ -143,7 +146,7 @@ internal sealed class GroupReplica<TOrigin>
 
         locked.Tick(now);
         nodes.Look();
-        members.Reconcile(status, now);
+        FollowMembers(status);
         FollowShards(status);
         handOffs.Tick(now);
         Look(expired.Tick(status.Role == ReplicaRole.Leader, life.LogTime, firstExpiry));
@@ -159,7 +162,7 @@ internal sealed class GroupReplica<TOrigin>
         cluster = newest;
         members.Follow(newest.Placements.GetValueOrDefault(group));
         var status = life.Status;
-        members.Reconcile(status, now);
+        FollowMembers(status);
         FollowShards(status);
     }
 
@@ -216,6 +219,9 @@ internal sealed class GroupReplica<TOrigin>
 
     /// <summary>A command of the node itself, whose outcome shows in the state.</summary>
     public void Propose(ReadOnlyMemory<byte> command) => requests.Propose(command);
+
+    /// <summary>The outcome shows in the group's <see cref="RecoveryMark"/>.</summary>
+    public void Halt(HaltOrder order) => recovery.Halt(order);
 
     /// <summary>Starts an election now, without waiting for the timeout.</summary>
     public void Campaign() => life.Campaign();
@@ -381,11 +387,26 @@ internal sealed class GroupReplica<TOrigin>
         }
     }
 
+    private void FollowMembers(ReplicaStatus status)
+    {
+        if (shards is null || GroupRecovery.MayFollow(shards.Recovery, cluster))
+        {
+            members.Reconcile(status, now);
+        }
+    }
+
     /// <summary>After everything that may have changed who leads, what is applied or what the cluster wants.</summary>
     private void FollowShards(ReplicaStatus status)
     {
         if (shards is null || cluster is null)
         {
+            return;
+        }
+
+        if (!GroupRecovery.MayFollow(shards.Recovery, cluster))
+        {
+            recovery.ResumeWhenDue(shards.Recovery, cluster, status, now);
+            handOffs.Look(null, cluster, now);
             return;
         }
 

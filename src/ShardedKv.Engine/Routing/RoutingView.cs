@@ -28,8 +28,10 @@ internal sealed class RoutingView
             return false;
         }
 
+        // The lost nodes may have published configurations that a recovery has undone.
+        var isRecovered = meta.Recovery?.Number != _meta?.Recovery?.Number;
         _meta = meta;
-        if (meta.Configurations is not [.., var newest] || newest.Number.Value <= Configuration.Number.Value)
+        if (meta.Configurations is not [.., var newest] || (newest.Number <= Configuration.Number && !isRecovered))
         {
             return false;
         }

@@ -79,5 +79,6 @@ internal static class ContractJson
 [JsonSerializable(typeof(MoveDocument))]
 [JsonSerializable(typeof(DrainDocument))]
 [JsonSerializable(typeof(CutDocument))]
+[JsonSerializable(typeof(RecoveryPlanDocument))]
 [JsonSerializable(typeof(RestoredDocument))]
 internal sealed partial class ContractJsonContext : JsonSerializerContext;

@@ -125,6 +125,10 @@ internal static class ProblemTypes
     public static readonly ProblemType NotConfirmed =
         Declare(503, "not-confirmed", "Not confirmed", NothingDone, "a quorum of the meta group did not respond.");
 
+    public static readonly ProblemType RecoveryUnfinished = Declare(
+        504, "recovery-unfinished", "The recovery did not finish", MayBeDone,
+        "the recovery has begun, and `detail` says why it stopped. Get a new plan, and recover again.");
+
     public static readonly ProblemType NotKnownTaken = Declare(
         503, "not-known-taken", "The operation may or may not have been accepted", MayBeDone,
         "the change may or may not have been accepted. Retry with the same `Idempotency-Key`.");
@@ -182,6 +186,7 @@ internal static class ProblemTypes
         Invalid(400, "repeated-parameter", "Repeated query parameter");
     public static readonly ProblemType TwoConditions = Invalid(400, "two-conditions", "More than one condition");
     public static readonly ProblemType TwoKeys = Invalid(400, "two-keys", "The key is given twice");
+    public static readonly ProblemType UnknownAsIs = Invalid(400, "unknown-as-is", "Unknown value of as-is");
     public static readonly ProblemType UnknownContent = Invalid(400, "unknown-content", "Unknown content");
     public static readonly ProblemType UnknownOrder = Invalid(400, "unknown-order", "Unknown order");
     public static readonly ProblemType UnknownParameter = Invalid(400, "unknown-parameter", "Unknown query parameter");
@@ -194,7 +199,8 @@ internal static class ProblemTypes
         404, "no-such-operation", "No such operation",
         "the operation was never submitted, or its record has been removed.");
     public static readonly ProblemType NoSuchShard =
-        Invalid(404, "no-such-shard", "No such shard", "the newest configuration has no shard with this number.");
+        Invalid(404, "no-such-shard", "No such shard",
+            "the newest configuration has no shard with this number, or with `as-is`, the node has none.");
     public static readonly ProblemType CutGone =
         Invalid(410, "cut-gone", "The cut is gone", "no node keeps the shard for this cut any more; take a new cut.");
     public static readonly ProblemType MethodNotAllowed = Invalid(405, "method-not-allowed", "Method not allowed");

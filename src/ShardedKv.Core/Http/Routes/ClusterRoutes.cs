@@ -57,7 +57,7 @@ internal static class ClusterRoutes
         Summary = "Export a shard",
         Description = "Returns a whole shard, including every write acknowledged before the request. A node that does "
             + "not lead the shard's group relays the export from the leader.",
-        Parameters = [Parameters.ShardInPath, Parameters.Cut, Parameters.ExportRelayed],
+        Parameters = [Parameters.ShardInPath, Parameters.Cut, Parameters.AsIs, Parameters.ExportRelayed],
         Responses = () =>
         [
             new(200, "The shard in the backup format. An export without its trailer is incomplete.")
@@ -157,6 +157,42 @@ internal static class ClusterRoutes
         ],
     };
 
+    public static readonly HttpRoute RecoveryPlan = new("GET", "/v1/recovery-plan", Resource.Recovery, "planRecovery")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Plan a recovery from a lost majority",
+        Description = "Inspects the nodes that this one reaches, and changes nothing. It is refused while every group "
+            + "has a majority.",
+        Parameters = [Parameters.RecoveryTimeout],
+        Responses = () =>
+        [
+            new(200, "What a recovery would do.") { Contents = [new(typeof(RecoveryPlanDocument))] },
+            Responses.Malformed, new([ProblemTypes.Refused]), Responses.NothingDone,
+        ],
+    };
+
+    public static readonly HttpRoute Recover = new("POST", "/v1/recover", Resource.Recovery, "recover")
+    {
+        Tag = RouteTags.Cluster,
+        Summary = "Recover from a lost majority",
+        Description = "Gives up the plan's lost nodes for good, and lets the cluster go on with the survivors. This "
+            + "can lose acknowledged writes, but none outside the plan's `shardsAtRisk`.",
+        Parameters = [Parameters.RecoveryTimeout],
+        Body = new(typeof(RecoveryPlanDocument))
+        {
+            Example = """
+                {"cluster":"5f0c1b7e9a2d4c38b6e1f4a7d3c90e25","survivors":["n1"],"lostNodes":["n2","n3"],
+                "rebuiltGroups":[{"group":0,"node":"n1"},{"group":1,"node":"n1"}],"shardsAtRisk":[0,1],"emptyShards":[]}
+                """,
+        },
+        Responses = () =>
+        [
+            new(200, "What was done.") { Contents = [new(typeof(RecoveryPlanDocument))] },
+            Responses.Malformed, Responses.BodyStalled, Responses.ChangeRefused, Responses.TooLarge,
+            Responses.BodyNotTaken, Responses.NothingDone, new([ProblemTypes.RecoveryUnfinished]),
+        ],
+    };
+
     public static readonly HttpRoute Operations = new(
         "GET", "/v1/controller/operations", Resource.Operations, "listOperations")
     {
@@ -225,7 +261,8 @@ internal static class ClusterRoutes
 
     public static readonly ImmutableArray<HttpRoute> All =
     [
-        Status, Configuration, Cut, Export, Restore, Join, Leave, Move, Drain, Operations, Operation, Query,
+        Status, Configuration, Cut, Export, Restore, Join, Leave, Move, Drain, RecoveryPlan, Recover, Operations,
+        Operation, Query,
     ];
 
     /// <param name="cut">Null for the shard as it is now.</param>

@@ -284,6 +284,18 @@ internal static class Parameters
         Place.Query, QueryNames.Cut, ValueForms.Text,
         "The shard's `cut` from `POST /v1/cuts`. The export then shows the shard as it was at that instant.");
 
+    public static readonly Parameter AsIs = new(
+        Place.Query, QueryNames.AsIs, ValueForms.Text with { Words = ["true", "false"] },
+        "With `true`, the export shows what this node's own store has. That needs no majority, and can lack "
+        + "acknowledged writes.");
+
+    public static readonly Parameter RecoveryTimeout = new(
+        Place.Query, QueryNames.Timeout, ValueForms.Duration,
+        "How long to wait for the other nodes, from 1ms to 60s. The default is 30s.")
+    {
+        Example = "20s",
+    };
+
     public static readonly Parameter ExportRelayed = new(
         Place.Header, StoreHeaders.ExportRelayed, ValueForms.Text,
         "Used between nodes. With this header, a node returns 307 instead of relaying the export.")

@@ -6,6 +6,7 @@ internal static class QueryNames
     public const string After = "after";
     public const string After64 = "after64";
     public const string Content = "content";
+    public const string AsIs = "as-is";
     public const string Cut = "cut";
     public const string ExpiresAfter = "expires-after";
     public const string From = "from";

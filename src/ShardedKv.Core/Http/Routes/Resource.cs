@@ -22,6 +22,7 @@ internal enum Resource
     Export,
     Restore,
     Change,
+    Recovery,
     Operations,
     Query,
     Console,

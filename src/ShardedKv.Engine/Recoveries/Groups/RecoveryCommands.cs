@@ -1,0 +1,68 @@
+using System.Collections.Immutable;
+using Google.Protobuf;
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Engine.Recoveries;
+
+/// <summary>The first step of a recovery in a data group's log. See <see cref="RecoveryMark"/>.</summary>
+internal sealed record HaltGroup(long Recovery, bool IsRolledBack)
+{
+    /// <summary>In GroupCommandMessage.</summary>
+    public const int Field = 11;
+
+    public byte[] Encode() => new GroupCommandMessage
+    {
+        Format = 1,
+        FeatureLevel = Messages.WriteLevel(FeatureLevels.Recoveries),
+        Halt = new HaltGroupMessage { Recovery = Recovery, RolledBack = IsRolledBack },
+    }.ToByteArray();
+
+    public static HaltGroup Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var message = Messages.Parse(HaltGroupMessage.Parser, bytes);
+        return new HaltGroup(message.Recovery, message.RolledBack);
+    }
+}
+
+/// <summary>The last step of a recovery: the group jumps to a configuration, with no hand-offs.</summary>
+/// <param name="ShardsAtRisk">Their revisions go on from <paramref name="RevisionFloor"/>.</param>
+internal sealed record ResumeGroup(
+    long Recovery, ApplyConfiguration Next, ImmutableArray<ShardId> ShardsAtRisk, Revision RevisionFloor)
+{
+    /// <summary>In GroupCommandMessage.</summary>
+    public const int Field = 12;
+
+    public byte[] Encode() => new GroupCommandMessage
+    {
+        Format = 1,
+        FeatureLevel = Messages.WriteLevel(FeatureLevels.Recoveries),
+        Resume = new ResumeGroupMessage
+        {
+            Recovery = Recovery,
+            Configuration = new ApplyConfigurationMessage
+            {
+                Configuration = Messages.Write(Next.Configuration),
+                Limits = Messages.Write(Next.Limits),
+            },
+            ShardsAtRisk = { ShardsAtRisk.Select(shard => shard.Value) },
+            RevisionFloor = RevisionFloor.Value,
+        },
+    }.ToByteArray();
+
+    public static ResumeGroup Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var message = Messages.Parse(ResumeGroupMessage.Parser, bytes);
+        var next = message.Configuration ?? throw new CoreFormatException("a command to resume has no configuration");
+        return new ResumeGroup(
+            message.Recovery,
+            new ApplyConfiguration(Messages.Read(next.Configuration), Messages.Read(next.Limits)),
+            [.. message.ShardsAtRisk.Select(shard => new ShardId(shard))],
+            new Revision(message.RevisionFloor));
+    }
+}
+
+/// <summary>The answer to both commands. Their outcome shows in the group's <see cref="RecoveryMark"/>.</summary>
+internal sealed record RecoveryStepApplied : GroupReply;

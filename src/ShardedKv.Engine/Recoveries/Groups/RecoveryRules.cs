@@ -1,0 +1,59 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Recoveries;
+
+/// <summary>Applies a recovery's commands to a data group. One that comes late or again does nothing.</summary>
+internal static class RecoveryRules
+{
+    public static RecoveryStepApplied Apply(HaltGroup halt, GroupState state, LogIndex index, ApplyScope scope)
+    {
+        // A loss of entries must be noted even if the log had a newer recovery that nobody knew of.
+        var mark = state.Recovery;
+        if (halt.Recovery > mark.HaltedBy || halt.IsRolledBack)
+        {
+            var halted = mark with
+            {
+                HaltedBy = Math.Max(halt.Recovery, mark.HaltedBy + 1),
+                IsRolledBack = mark.IsRolledBack || halt.IsRolledBack,
+            };
+            state.Take(state.Applied, halted, index, scope.Batch);
+        }
+
+        return new RecoveryStepApplied();
+    }
+
+    public static RecoveryStepApplied Apply(ResumeGroup resume, GroupState state, LogIndex index, ApplyScope scope)
+    {
+        if (!state.Recovery.IsHalted || state.Recovery.HaltedBy != resume.Recovery)
+        {
+            return new RecoveryStepApplied();
+        }
+
+        var configuration = resume.Next.Configuration;
+        var kept = configuration.Shards.Where(assigned => assigned.Group == state.Group).Select(assigned =>
+            state.ShardGenerations.Of(assigned.Shard).LastOrDefault(copy => copy.State != ShardState.Staging)
+            ?? state.ShardGenerations.Add(
+                assigned.Shard, new ShardRecord(ShardState.Serving, configuration.Number, assigned.Range, default)))
+            .ToList();
+        foreach (var other in state.ShardGenerations.All.Except(kept).ToList())
+        {
+            state.ShardGenerations.Remove(other, scope.Batch);
+        }
+
+        foreach (var duty in state.Duties.All())
+        {
+            state.Duties.Remove(duty.Shard, duty.Number, scope.Batch);
+        }
+
+        foreach (var generation in kept)
+        {
+            // Watchers see the gap in the revisions, and learn from it that they have missed changes.
+            generation.Reopen(resume.ShardsAtRisk.Contains(generation.Shard) ? resume.RevisionFloor : default);
+            state.ShardGenerations.Touch(generation);
+        }
+
+        state.Take(resume.Next, new RecoveryMark(resume.Recovery, resume.Recovery, false), index, scope.Batch);
+        return new RecoveryStepApplied();
+    }
+}

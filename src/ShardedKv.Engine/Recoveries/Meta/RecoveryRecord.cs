@@ -1,0 +1,65 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Recoveries;
+
+/// <summary>What the meta group keeps of the cluster's newest recovery from a lost majority.</summary>
+/// <param name="Number">As in <see cref="RecoveryMark"/>.</param>
+/// <param name="Version">Of the state that the recovery has built. The new meta group counts on from it.</param>
+/// <param name="Configuration">The one with which the groups resume.</param>
+/// <param name="ShardsAtRisk">They may have lost writes, so their revisions go on from
+/// <paramref name="RevisionFloor"/>.</param>
+/// <param name="Barred">The data directories that this and earlier recoveries have given up.</param>
+/// <param name="Sizes">How many replicas the rebuilt groups had. They get as many again when there are nodes for them.
+/// </param>
+internal sealed record RecoveryRecord(
+    long Number,
+    long Version,
+    ConfigNumber Configuration,
+    Revision RevisionFloor,
+    ImmutableArray<ShardId> ShardsAtRisk,
+    ImmutableArray<DrainedNode> Barred,
+    ImmutableSortedDictionary<GroupId, int> Sizes)
+{
+    /// <summary>A recovery raises the state's version by this much. The old meta group never gets half as far.
+    /// </summary>
+    public const long VersionGap = 1_000_000_000;
+
+    /// <summary>A lost node stays registered with this incarnation, which no data directory has. So it is shown as
+    /// missing, its replicas are not listened to, and a node with an empty directory can take its name.</summary>
+    public static readonly IncarnationId NoDirectory = new(Guid.AllBitsSet);
+
+    /// <summary>Whether one state comes from a later recovery than another.</summary>
+    public static bool IsLater(MetaState state, MetaState? than) =>
+        state.Version > (than?.Version ?? 0) + (VersionGap / 2);
+
+    public bool Bars(NodeName node, IncarnationId incarnation) => Barred.Contains(new DrainedNode(node, incarnation));
+
+    public RecoveryMessage ToMessage() => new()
+    {
+        Number = Number,
+        Version = Version,
+        Configuration = Configuration.Value,
+        RevisionFloor = RevisionFloor.Value,
+        ShardsAtRisk = { ShardsAtRisk.Select(shard => shard.Value) },
+        Barred = { Barred.Select(MetaStateCodec.Write) },
+        Sizes = { Sizes.Select(size => new GroupSizeMessage { Group = size.Key.Value, Replicas = size.Value }) },
+    };
+
+    public static RecoveryRecord Of(RecoveryMessage message) => new(
+        message.Number,
+        message.Version,
+        new ConfigNumber(message.Configuration),
+        new Revision(message.RevisionFloor),
+        [.. message.ShardsAtRisk.Select(shard => new ShardId(shard))],
+        [.. message.Barred.Select(MetaStateCodec.Read)],
+        message.Sizes.ToImmutableSortedDictionary(size => new GroupId(size.Group), size => size.Replicas));
+}
+
+/// <summary>The first command of the meta group that a recovery has founded. Any other meta group ignores it.</summary>
+internal sealed record RestoreMeta(RequestId Request, MetaState State) : MetaCommand(Request);

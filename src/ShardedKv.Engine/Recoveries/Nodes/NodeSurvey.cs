@@ -1,0 +1,58 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Nodes;
+using ShardedKv.Core.Store;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Recoveries;
+
+/// <summary>What a node tells a recovery about itself.</summary>
+/// <param name="Cluster">Null unless its data directory belongs to a cluster and still takes part in it.</param>
+/// <param name="Meta">The state of the meta group that it follows.</param>
+/// <param name="Heard">The nodes that have not been silent for long enough to count as lost.</param>
+internal sealed record NodeSurvey(
+    NodeRecord Node, ClusterId? Cluster, MetaState? Meta, ImmutableArray<NodeName> Heard,
+    ImmutableArray<ReplicaSurvey> Replicas);
+
+/// <summary>A replica that a node hosts.</summary>
+/// <param name="Founders">The members with which its group began.</param>
+/// <param name="IsWithdrawn">Its store is damaged, so it cannot help until it has fetched another.</param>
+/// <param name="State">Null if it is not running.</param>
+internal sealed record ReplicaSurvey(
+    NodeName Node, GroupId Group, ReplicaId Replica, Membership Founders, bool IsWithdrawn, ReplicaFindings? State)
+{
+    public static ReplicaSurvey Of<TActor>(NodeName node, LocalReplica<TActor> replica)
+        where TActor : class =>
+        new(node, replica.Group, replica.Replica, replica.Hosted.Initial, replica.Withdrawn is not null, null);
+}
+
+/// <summary>A running replica's log and store.</summary>
+/// <param name="Leads">It leads its group, has applied what earlier leaders committed, and changes no members.</param>
+/// <param name="Copies">What its store has of shards.</param>
+internal sealed record ReplicaFindings(
+    Term Term, LogPosition LastLog, Membership Members, bool Leads, RecoveryMark Mark, ConfigNumber Configuration,
+    ImmutableArray<ShardCopyFindings> Copies)
+{
+    /// <param name="store">Null for the meta group.</param>
+    public static ReplicaFindings Of(
+        GroupId group, ReplicaStatus status, bool hasCaughtUp, IStoreSnapshot? store) => new(
+        status.Term,
+        status.LastLog,
+        status.Membership,
+        hasCaughtUp && Core.Members.GroupMembers.Settled(status) is not null,
+        store is null ? default : GroupRecord.LoadRecovery(store),
+        store is null ? default : GroupRecord.Load(group, store).Configuration.Number,
+        store is null ? [] : [.. ShardGenerations.Records(store).Select(ShardCopyFindings.Of)]);
+}
+
+/// <summary>One generation of a shard. The fields are those of <see cref="ShardRecord"/>.</summary>
+internal sealed record ShardCopyFindings(
+    ShardId Shard, ConfigNumber Generation, ShardState State, long Revision, ConfigNumber? LostAt, GroupId? To)
+{
+    public static ShardCopyFindings Of((ShardId Shard, ShardRecord Record) stored) => new(
+        stored.Shard, stored.Record.Generation, stored.Record.State, stored.Record.Revision.Value,
+        stored.Record.LostAt, stored.Record.To);
+}

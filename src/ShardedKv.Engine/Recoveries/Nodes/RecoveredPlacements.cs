@@ -1,0 +1,72 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Recoveries;
+
+/// <summary>Places the replicas of a recovered cluster. Every data group that it is given has a leader.</summary>
+internal sealed class RecoveredPlacements(Survivors survivors)
+{
+    /// <summary>The lost meta group may have issued replica numbers and versions that no survivor has seen.</summary>
+    private const long NumberGap = 1_000;
+
+    private readonly Dictionary<NodeName, IncarnationId> incarnations =
+        survivors.Nodes.ToDictionary(node => node.Node.Name, node => node.Node.Incarnation);
+
+    /// <summary>The number of the next new replica.</summary>
+    public long NextReplica { get; private set; } = NumberGap + survivors.Findings
+        .SelectMany(state => state.Members.Members)
+        .Concat(survivors.Nodes.SelectMany(node => node.Replicas).Select(replica => replica.Replica))
+        .Select(replica => replica.Value)
+        .Append(survivors.Meta.NextReplica)
+        .Max();
+
+    /// <summary>The old meta group may have no replica left, so there always is a new one. It begins with one replica,
+    /// on the node that takes the recovered state first.</summary>
+    public Placement OfMetaGroup() =>
+        new(MetaState.MetaGroup, VersionOf(MetaState.MetaGroup), [NewOn(survivors.Names[0])]);
+
+    /// <remarks>The other replicas of a group that was rolled back are deleted, and made again. One of them may have
+    /// applied an entry that the most advanced log lacks.</remarks>
+    public Placement Of(SurvivingGroup group) =>
+        new(group.Id, VersionOf(group.Id), group.IsIntact ? ReplicasOf(group) : [PlaceOf(group.Leader!)])
+        {
+            Founders = group.Leader!.Founders.Voters,
+        };
+
+    /// <summary>The old placement, corrected by what the group has done since. Lost replicas stay in it, and the
+    /// controller replaces them as usual.</summary>
+    private ImmutableArray<ReplicaPlacement> ReplicasOf(SurvivingGroup group)
+    {
+        var placed = survivors.Meta.Placements.GetValueOrDefault(group.Id)?.Replicas ?? [];
+        var replicas = group.Leader!.State!.Members.Members
+            .Except(placed.Select(replica => replica.Replica))
+            .Select(member => HostOf(member) is { } hosted ? PlaceOf(hosted) : Unknown(member))
+            .ToList();
+        var hasNewer = replicas.Select(replica => replica.Node).ToHashSet();
+        replicas.InsertRange(0, placed.Select(Corrected).OfType<ReplicaPlacement>());
+        return [.. replicas];
+
+        ReplicaSurvey? HostOf(ReplicaId replica) => group.Hosted.FirstOrDefault(hosted => hosted.Replica == replica);
+
+        // A survivor that lacks its replica may have removed it, and never takes that number again.
+        ReplicaPlacement? Corrected(ReplicaPlacement replica) =>
+            replica.IsLeaving || HostOf(replica.Replica) is not null
+            || incarnations.GetValueOrDefault(replica.Node) != replica.Incarnation ? replica
+            : hasNewer.Contains(replica.Node) ? replica with { IsLeaving = true }
+            : NewOn(replica.Node);
+    }
+
+    /// <summary>A member that no survivor hosts, and that no surviving state places.</summary>
+    private ReplicaPlacement Unknown(ReplicaId member) =>
+        new(member, survivors.Lost.FirstOrDefault()?.Name ?? new NodeName("unknown"), RecoveryRecord.NoDirectory);
+
+    private long VersionOf(GroupId group) =>
+        (survivors.Meta.Placements.GetValueOrDefault(group)?.Version ?? 0) + NumberGap;
+
+    private ReplicaPlacement PlaceOf(ReplicaSurvey hosted) =>
+        new(hosted.Replica, hosted.Node, incarnations[hosted.Node]);
+
+    private ReplicaPlacement NewOn(NodeName node) => new(new ReplicaId(NextReplica++), node, incarnations[node]);
+}

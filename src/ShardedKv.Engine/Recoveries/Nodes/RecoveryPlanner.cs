@@ -1,0 +1,109 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
+
+namespace ShardedKv.Engine.Recoveries;
+
+/// <summary>A verdict on one round of surveys.</summary>
+/// <param name="Answer">The plan, or why there is none.</param>
+/// <param name="IsFinal">False if waiting may change it, as for a node that has only just gone silent.</param>
+/// <param name="Survivors">What the plan was made of; null without a plan.</param>
+internal sealed record Inspection(RecoveryAnswer Answer, bool IsFinal, Survivors? Survivors = null);
+
+/// <summary>Says whether a cluster needs a recovery, and what that would cost.</summary>
+internal static class RecoveryPlanner
+{
+    /// <summary>A node counts as lost only when no survivor has heard it for this long.</summary>
+    public static readonly TimeSpan SilenceMin = TimeSpan.FromSeconds(5);
+
+    /// <param name="self">The node that asks, and whose cluster is meant.</param>
+    /// <param name="surveys">Of all nodes that have answered, including that one.</param>
+    public static Inspection Inspect(NodeName self, IReadOnlyCollection<NodeSurvey> surveys)
+    {
+        if (surveys.FirstOrDefault(survey => survey.Node.Name == self) is not { } own)
+        {
+            return Refuse($"{self} has stopped, or has not started yet", isFinal: false);
+        }
+
+        if (own.Cluster is not { } cluster || Survivors.Of(cluster, surveys) is not { } survivors
+            || !survivors.Names.Contains(self))
+        {
+            return Refuse($"{self} holds no data of a running cluster; ask a surviving node", isFinal: true);
+        }
+
+        var groups = survivors.DataGroups.Values.Prepend(survivors.MetaGroup).ToList();
+        if (groups.All(group => group.HasMajority && !group.Source!.State!.Mark.IsHalted))
+        {
+            return Refuse("every group has a majority of its replicas, so no recovery is needed", isFinal: true);
+        }
+
+        if (Uncertainty(survivors, groups, surveys) is { } reason)
+        {
+            return Refuse(reason, isFinal: false);
+        }
+
+        return survivors.DataGroups.Values.All(group => group.Source is null)
+            ? Refuse("no surviving node has a replica of a data group; restore a backup into a new cluster", true)
+            : new Inspection(new RecoveryAnswer.Planned(PlanOf(survivors)), IsFinal: true, survivors);
+    }
+
+    /// <returns>How a plan costs more than the one that was confirmed; null if it does not.</returns>
+    public static string? Excess(RecoveryPlan plan, RecoveryPlan confirmed)
+    {
+        var (atRisk, empty) =
+            (plan.ShardsAtRisk.Except(confirmed.ShardsAtRisk), plan.EmptyShards.Except(confirmed.EmptyShards));
+        return plan.Cluster != confirmed.Cluster ? "the plan is for another cluster"
+            : !plan.Survivors.SequenceEqual(confirmed.Survivors)
+                ? $"the survivors are now {string.Join(", ", plan.Survivors)}"
+            : empty.Any() ? $"no complete copy of {string.Join(", ", empty)} survives, which the plan did not say"
+            : atRisk.Any() ? $"{string.Join(", ", atRisk)} may lose writes, which the plan did not say"
+            : null;
+    }
+
+    private static Inspection Refuse(string reason, bool isFinal) => new(new RecoveryAnswer.Refused(reason), isFinal);
+
+    private static string? Uncertainty(
+        Survivors survivors, List<SurvivingGroup> groups, IReadOnlyCollection<NodeSurvey> surveys)
+    {
+        var unanswered = survivors.Nodes.SelectMany(node => node.Heard)
+            .Except(surveys.Select(survey => survey.Node.Name)).ToList();
+        if (unanswered.Count > 0)
+        {
+            return $"{string.Join(", ", unanswered)} did not answer, but may be running: a node counts as lost only "
+                + $"when no other has heard it for {SilenceMin.TotalSeconds} s. A running node needs this version";
+        }
+
+        var down = groups.Where(group => !group.HasMajority).SelectMany(group => group.Hosted)
+            .FirstOrDefault(replica => replica is { State: null, IsWithdrawn: false });
+        if (down is not null)
+        {
+            return $"the replica of {down.Group} on {down.Node} is not running, and may have writes that no other has. "
+                + "The node's log says why. Repair it, or stop that node to give it up";
+        }
+
+        return survivors.DataGroups.Values.FirstOrDefault(group => group is { HasMajority: true, Leader: null })
+            is { } electing
+            ? $"{electing.Id} has a majority, but no leader yet"
+            : null;
+    }
+
+    /// <remarks>A replica without a majority has not applied the end of its log, or after a restart much more. So the
+    /// configuration counts too. The recovery checks the plan again once all is applied.</remarks>
+    private static RecoveryPlan PlanOf(Survivors survivors)
+    {
+        var owners = survivors.Meta.LastConfiguration().Shards.ToDictionary(
+            assigned => assigned.Shard, assigned => survivors.DataGroups.GetValueOrDefault(assigned.Group));
+        var fates = ShardFates.Of(survivors);
+        var rebuilt = survivors.DataGroups.Values.Where(group => !group.IsIntact)
+            .Select(group => new RebuiltGroup(group.Id, group.Source?.Node));
+        return new RecoveryPlan(
+            survivors.Meta.Cluster,
+            survivors.Names,
+            [.. survivors.Lost.Select(node => node.Name)],
+            [new RebuiltGroup(MetaState.MetaGroup, survivors.Names[0]), .. rebuilt],
+            [.. fates.Where(fate => fate.IsAtRisk || IsUnapplied(fate)).Select(fate => fate.Shard)],
+            [.. fates.Where(fate => fate.Group is null && !IsUnapplied(fate)).Select(fate => fate.Shard)]);
+
+        bool IsUnapplied(ShardFate fate) => owners[fate.Shard] is { HasMajority: false, Source: not null };
+    }
+}

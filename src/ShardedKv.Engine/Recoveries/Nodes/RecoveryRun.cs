@@ -1,0 +1,151 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
+
+namespace ShardedKv.Engine.Recoveries;
+
+/// <summary>What one node is to do for a recovery. Any of it may be lost or repeated.</summary>
+/// <param name="State">To keep and follow, if it is from a <see cref="RecoveryRecord.IsLater">later</see> recovery than
+/// the node's own.</param>
+internal sealed record RecoveryOrders(NodeName Node, ImmutableArray<HaltOrder> Halts, MetaState? State);
+
+/// <summary>Directs one recovery, in rounds: survey the survivors, send orders, and repeat.</summary>
+/// <remarks>
+/// <para>
+/// First every data group is halted, and a group without a majority is taken over by its most advanced replica. From
+/// the halted groups a new state of the meta group is built. The first survivor takes only one such state, so two
+/// recoveries at once cannot split the cluster. That state then spreads, and the groups' leaders resume by it.
+/// </para>
+/// <para>Nothing but this object is lost if it is interrupted. Another run, with a higher number, begins again.</para>
+/// </remarks>
+internal sealed class RecoveryRun
+{
+    private const int SaltBits = 16;
+
+    private readonly RecoveryPlan confirmed;
+    private readonly long number;
+    private RecoveryPlan done;
+
+    /// <param name="plan">Made just now, of <paramref name="survivors"/>.</param>
+    /// <param name="confirmed">What the operator has agreed to.</param>
+    /// <param name="salt">Random, so that two runs at once have different numbers.</param>
+    public RecoveryRun(Survivors survivors, RecoveryPlan plan, RecoveryPlan confirmed, ushort salt)
+    {
+        (done, this.confirmed) = (plan, confirmed);
+        number = (((survivors.NewestRecovery >> SaltBits) + 1) << SaltBits) + salt;
+    }
+
+    /// <summary>Null until the run has ended.</summary>
+    public RecoveryAnswer? Outcome { get; private set; }
+
+    /// <summary>What the last round has found missing.</summary>
+    public string WaitingFor { get; private set; } = "the survivors to answer";
+
+    /// <param name="surveys">Of one round. It must have begun after the last one had ended.</param>
+    public ImmutableArray<RecoveryOrders> Next(IEnumerable<NodeSurvey> surveys)
+    {
+        var survivors = Survivors.Of(done.Cluster, surveys.Where(survey => done.Survivors.Contains(survey.Node.Name)));
+        if (survivors is null || survivors.Nodes.Length < done.Survivors.Length)
+        {
+            return Wait($"{string.Join(", ", done.Survivors.Except(survivors?.Names ?? []))} to answer", []);
+        }
+
+        if (survivors.NewestRecovery > number)
+        {
+            return End(new RecoveryAnswer.Unfinished("another recovery has begun since this one"));
+        }
+
+        return survivors.Meta.Recovery?.Number == number ? Spread(survivors) : Halt(survivors);
+    }
+
+    /// <summary>A replica that is still starting may be the most advanced, or may complete a majority.</summary>
+    private static bool NeedsTakeOver(SurvivingGroup group) =>
+        !group.HasMajority && group.Hosted.All(replica => replica.State is not null || replica.IsWithdrawn);
+
+    private ImmutableArray<RecoveryOrders> Halt(Survivors survivors)
+    {
+        var open = survivors.DataGroups.Values.Where(group => !IsSettled(group)).ToList();
+        if (open.Count == 0)
+        {
+            return Publish(survivors);
+        }
+
+        if (open.Find(group => NeedsTakeOver(group) && done.RebuiltGroups.All(one => one.Group != group.Id))
+            is { } lost)
+        {
+            return End(new RecoveryAnswer.Unfinished($"{lost.Id} has no majority, which the plan did not say"));
+        }
+
+        var orders = open.SelectMany(OrdersFor)
+            .GroupBy(order => order.Node,
+                (node, all) => new RecoveryOrders(node, [.. all.Select(one => one.Halt)], null));
+        return Wait($"{string.Join(", ", open.Select(group => group.Id))} to halt", [.. orders]);
+    }
+
+    /// <summary>It is halted, or nothing is left of it.</summary>
+    private bool IsSettled(SurvivingGroup group) =>
+        group.Leader?.State!.Mark.HaltedBy == number || group.Hosted.All(replica => replica.IsWithdrawn);
+
+    private IEnumerable<(NodeName Node, HaltOrder Halt)> OrdersFor(SurvivingGroup group)
+    {
+        if (group.Leader is { } leader)
+        {
+            yield return (leader.Node, new HaltOrder(group.Id, leader.Replica, number, null));
+        }
+        else if (NeedsTakeOver(group) && group.MostAdvanced is { } best)
+        {
+            yield return (best.Node, new HaltOrder(group.Id, best.Replica, number, best.State!.Term));
+        }
+    }
+
+    private ImmutableArray<RecoveryOrders> Publish(Survivors survivors)
+    {
+        var fates = ShardFates.Of(survivors);
+        done = done with
+        {
+            ShardsAtRisk = [.. fates.Where(fate => fate.IsAtRisk).Select(fate => fate.Shard)],
+            EmptyShards = [.. fates.Where(fate => fate.Group is null).Select(fate => fate.Shard)],
+        };
+        if (RecoveryPlanner.Excess(done, confirmed) is { } excess)
+        {
+            return End(new RecoveryAnswer.Unfinished(excess));
+        }
+
+        var first = survivors.Names[0];
+        return survivors.DataGroups.Values.Any(group => group.Leader is not null)
+            ? Wait($"{first} to save the new state", [new(first, [], RecoveredMeta.Of(survivors, fates, number))])
+            : End(new RecoveryAnswer.Unfinished("no replica of a data group is left"));
+    }
+
+    private ImmutableArray<RecoveryOrders> Spread(Survivors survivors)
+    {
+        var meta = survivors.Meta;
+        var behind = survivors.Nodes.Where(node => RecoveryRecord.IsLater(meta, node.Meta))
+            .Select(node => node.Node.Name).ToList();
+        var halted = survivors.DataGroups.Values
+            .Where(group => meta.Recovery!.Sizes.ContainsKey(group.Id) && group.Leader?.State!.Mark.ResumedBy != number)
+            .Select(group => group.Id).ToList();
+        return behind.Count > 0
+            ? Wait($"{string.Join(", ", behind)} to save the new state",
+                [.. behind.Select(node => new RecoveryOrders(node, [], meta))])
+            : halted.Count > 0 ? Wait($"{string.Join(", ", halted)} to resume", [])
+            : meta.Version == meta.Recovery!.Version ? Wait("the new meta group to start", [])
+            : End(new RecoveryAnswer.Recovered(done with
+            {
+                ShardsAtRisk = meta.Recovery.ShardsAtRisk,
+            }));
+    }
+
+    private ImmutableArray<RecoveryOrders> Wait(string what, ImmutableArray<RecoveryOrders> orders)
+    {
+        WaitingFor = what;
+        return orders;
+    }
+
+    private ImmutableArray<RecoveryOrders> End(RecoveryAnswer outcome)
+    {
+        Outcome = outcome;
+        return [];
+    }
+}

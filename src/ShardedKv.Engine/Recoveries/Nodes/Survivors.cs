@@ -1,0 +1,61 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Bootstrap;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Nodes;
+using ShardedKv.Raft;
+using ShardedKv.Storage;
+
+namespace ShardedKv.Engine.Recoveries;
+
+/// <summary>What is left of a cluster, by one round of surveys.</summary>
+internal sealed class Survivors
+{
+    private Survivors(MetaState meta, ImmutableArray<NodeSurvey> nodes)
+    {
+        (Meta, Nodes) = (meta, nodes);
+
+        // A replica that the newest state has removed is about to be deleted.
+        var replicas = nodes.SelectMany(node => node.Replicas)
+            .Where(replica =>
+                !ReplicaRemovals.IsOver(meta, new HostedReplica(replica.Group, replica.Replica, replica.Founders)))
+            .ToLookup(replica => replica.Group);
+        MetaGroup = new SurvivingGroup(MetaState.MetaGroup, replicas[MetaState.MetaGroup]);
+        DataGroups = meta.Placements.Keys.Union(replicas.Select(group => group.Key))
+            .Where(group => group != MetaState.MetaGroup)
+            .ToImmutableSortedDictionary(group => group, group => new SurvivingGroup(group, replicas[group]));
+    }
+
+    /// <summary>The newest state of the meta group that any of them follows. The lost nodes may have had newer ones.
+    /// </summary>
+    public MetaState Meta { get; }
+
+    /// <summary>In the order of their names.</summary>
+    public ImmutableArray<NodeSurvey> Nodes { get; }
+
+    public SurvivingGroup MetaGroup { get; }
+
+    public ImmutableSortedDictionary<GroupId, SurvivingGroup> DataGroups { get; }
+
+    public ImmutableArray<NodeName> Names => [.. Nodes.Select(node => node.Node.Name)];
+
+    public IEnumerable<NodeRecord> Lost => Meta.Nodes.Values.ExceptBy(Names, node => node.Name);
+
+    /// <summary>Of all running replicas, also those that are about to be deleted.</summary>
+    public IEnumerable<ReplicaFindings> Findings =>
+        Nodes.SelectMany(node => node.Replicas).Select(replica => replica.State).OfType<ReplicaFindings>();
+
+    /// <summary>The highest number of a recovery that has left a trace.</summary>
+    public long NewestRecovery =>
+        Findings.Select(state => state.Mark.HaltedBy).Append(Meta.Recovery?.Number ?? 0).Max();
+
+    /// <returns>Null if no node of the cluster knows a configuration.</returns>
+    public static Survivors? Of(ClusterId cluster, IEnumerable<NodeSurvey> surveys)
+    {
+        var members = surveys.Where(survey => survey.Cluster == cluster).OrderBy(survey => survey.Node.Name).ToList();
+        var newest = members.Select(survey => survey.Meta).MaxBy(meta => meta?.Version);
+        return newest is { Configurations.IsEmpty: false }
+            ? new Survivors(newest, [.. members.Where(survey => Registration.Refusal(newest, survey.Node) is null)])
+            : null;
+    }
+}
