@@ -11,6 +11,7 @@ using ShardedKv.Simulation.Faults;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Operations;
+using ShardedKv.Simulation.Recoveries;
 using ShardedKv.Simulation.Reports;
 using ShardedKv.Simulation.Scenarios;
 using ShardedKv.Simulation.Time;
@@ -130,7 +131,7 @@ internal sealed class World
     public TimeSpan LullUntil { get; private set; }
 
     /// <summary>Clients begin new requests.</summary>
-    public bool TakesLoad { get; private set; } = true;
+    public bool TakesLoad { get; set; } = true;
 
     public long Wipes { get; set; }
 
@@ -221,6 +222,12 @@ internal sealed class World
     {
         Start();
         FaultsEndAt = Time.Now + Scenario.Duration;
+        if (Scenario.LosesMajority)
+        {
+            new Disaster(this).Run();
+            return;
+        }
+
         if (Mixed is null)
         {
             BeginClients();

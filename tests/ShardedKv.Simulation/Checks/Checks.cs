@@ -61,6 +61,9 @@ internal sealed class Checks
     /// </summary>
     public bool FollowsRequests { get; init; } = true;
 
+    /// <summary>False once a majority is lost: the checks assume that nothing committed ever is.</summary>
+    public bool AreOn => Meta.IsOn;
+
     public HandOffCheck HandOffs { get; }
 
     /// <summary>Only used where the meta group is real.</summary>
@@ -87,23 +90,50 @@ internal sealed class Checks
     public CommittedLog Log(GroupId group) =>
         _committed.TryGetValue(group, out var log) ? log : _committed[group] = new();
 
-    public void Started(ReplicaDisk disk) => StateMachineSafetyCheck.Jumped(disk, Log(disk.Group));
+    public void SwitchOff()
+    {
+        Meta.IsOn = false;
+        _committed.Clear();
+    }
+
+    public void Started(ReplicaDisk disk)
+    {
+        if (AreOn)
+        {
+            StateMachineSafetyCheck.Jumped(disk, Log(disk.Group));
+        }
+    }
 
     /// <summary>A snapshot is in the store's place.</summary>
     public void Jumped(ReplicaDisk disk)
     {
+        if (!AreOn)
+        {
+            return;
+        }
+
         Installs++;
         StateMachineSafetyCheck.Jumped(disk, Log(disk.Group));
     }
 
     public void Crashed(ReplicaDisk disk)
     {
+        if (!AreOn)
+        {
+            return;
+        }
+
         _logTimes.FellBack(disk);
         StateMachineSafetyCheck.Jumped(disk, Log(disk.Group));
     }
 
     public void Written(ReplicaDisk disk, ReplicaEvent replicaEvent)
     {
+        if (!AreOn)
+        {
+            return;
+        }
+
         PersistenceCheck.Written(disk, replicaEvent);
         LogStartCheck.Written(disk, replicaEvent, Log(disk.Group));
         _logs.Written(disk, replicaEvent);
@@ -112,6 +142,11 @@ internal sealed class Checks
 
     public void Sent(ReplicaDisk disk, Message message)
     {
+        if (!AreOn)
+        {
+            return;
+        }
+
         PersistenceCheck.Sent(disk, message);
         _elections.Sent(disk, message);
         _preVotes.Sent(disk, message);
@@ -121,16 +156,39 @@ internal sealed class Checks
 
     /// <summary>A message has arrived, and nothing is done with it yet.</summary>
     /// <param name="last">Of the receiver's log.</param>
-    public void Received(ReplicaDisk disk, Message message, LogPosition last) => _preVotes.Received(disk, message, last);
+    public void Received(ReplicaDisk disk, Message message, LogPosition last)
+    {
+        if (AreOn)
+        {
+            _preVotes.Received(disk, message, last);
+        }
+    }
 
     /// <summary>A leader that hands over tells the other to campaign.</summary>
     /// <param name="waits">It still waits for that.</param>
-    public void Ordered(ReplicaDisk leader, TimeoutNow order, Func<bool> waits) => _transfers.Ordered(leader, order, waits);
+    public void Ordered(ReplicaDisk leader, TimeoutNow order, Func<bool> waits)
+    {
+        if (AreOn)
+        {
+            _transfers.Ordered(leader, order, waits);
+        }
+    }
 
-    public void Campaigns(ReplicaDisk disk, Term term) => _preVotes.Campaigns(disk, term);
+    public void Campaigns(ReplicaDisk disk, Term term)
+    {
+        if (AreOn)
+        {
+            _preVotes.Campaigns(disk, term);
+        }
+    }
 
     public void Led(ReplicaDisk disk, Term term)
     {
+        if (!AreOn)
+        {
+            return;
+        }
+
         Elections++;
         PersistenceCheck.Led(disk, term);
         _elections.Led(disk, term);
@@ -139,7 +197,13 @@ internal sealed class Checks
     }
 
     /// <summary>A replica that thinks that it leads has done something, or another was elected.</summary>
-    public void Leads(ReplicaDisk disk, Term term, Func<bool> holdsLease) => _leases.Leads(disk.Group, term, disk.Replica, holdsLease);
+    public void Leads(ReplicaDisk disk, Term term, Func<bool> holdsLease)
+    {
+        if (AreOn)
+        {
+            _leases.Leads(disk.Group, term, disk.Replica, holdsLease);
+        }
+    }
 
     /// <summary>As <see cref="LogTimeCheck.Leapt"/>.</summary>
     public void ClockLeapt(long milliseconds)
@@ -156,6 +220,11 @@ internal sealed class Checks
     /// <param name="machine">After the entry.</param>
     public void Applied(ReplicaDisk disk, Entry entry, ImmutableArray<ApplyResult> results, IGroupMachine machine)
     {
+        if (!AreOn)
+        {
+            return;
+        }
+
         PersistenceCheck.Applied(disk, entry.Position);
         _logTimes.Applied(disk, machine.LogTime, _time.Now);
         var log = Log(disk.Group);
@@ -204,7 +273,13 @@ internal sealed class Checks
     /// <summary>A client was answered, by way of a region or not.</summary>
     public void Returned(int client, KvRequest request, KvReply reply) => _sessions.Returned(client, request, reply);
 
-    public void Acknowledged(GroupId group, LogIndex index) => _durability.Acknowledged(group, index);
+    public void Acknowledged(GroupId group, LogIndex index)
+    {
+        if (AreOn)
+        {
+            _durability.Acknowledged(group, index);
+        }
+    }
 
     /// <summary>All members of all groups are up and at the same position, and no request is under way.</summary>
     public void Ended(IReadOnlyList<Call> calls, bool packetsRepeat, IEnumerable<ReplicaDisk> members)

@@ -16,6 +16,10 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
     /// <summary>The newest state that any replica has applied; null before the first.</summary>
     public MetaState? State { get; private set; }
 
+    /// <summary>When it is off, the newest state that is followed counts as committed, and no version may stand for
+    /// two states.</summary>
+    public bool IsOn { get; set; } = true;
+
     public OperationCheck Operations { get; } = new();
 
     /// <summary>The nodes that do not support the newest feature level now.</summary>
@@ -53,6 +57,12 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
 
     public void Followed(NodeName node, MetaState state)
     {
+        if (!IsOn)
+        {
+            _history.TryAdd(state.Version, state);
+            State = state.Version > State!.Version ? state : State;
+        }
+
         var committed = SameAsCommitted(node, state);
         Must(
             state.Drained.SequenceEqual(committed.Drained)
@@ -63,14 +73,20 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
     }
 
     /// <summary>Clients are not told of operations.</summary>
-    public void FollowedByClient(NodeName client, MetaState state) => SameAsCommitted(client, state);
+    public void FollowedByClient(NodeName client, MetaState state)
+    {
+        if (IsOn || _history.ContainsKey(state.Version))
+        {
+            SameAsCommitted(client, state);
+        }
+    }
 
     /// <param name="versionWhenAsked">Of the newest committed state when the read began.</param>
     public void Confirmed(NodeName node, MetaState state, long versionWhenAsked)
     {
         Followed(node, state);
         Must(
-            state.Version >= versionWhenAsked,
+            state.Version >= versionWhenAsked || !IsOn,
             $"{node} confirms state {state.Version}, and {versionWhenAsked} was committed before it was asked");
     }
 

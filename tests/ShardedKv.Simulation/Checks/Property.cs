@@ -48,6 +48,9 @@ internal static class Property
     /// <summary>A round of the mixed workload was stuck, or its judge gave up.</summary>
     public const string Unjudged = "unjudged";
 
+    /// <summary>A recovery lost more than its plan said, reused a revision, or left the cluster divided.</summary>
+    public const string Recovery = "recovery";
+
     /// <summary>A core threw: an invariant of its own is broken, or it cannot read what it wrote.</summary>
     public const string Invariant = "invariant";
 }

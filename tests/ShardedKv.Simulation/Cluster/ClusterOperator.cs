@@ -40,6 +40,9 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
     /// <returns>Null if every operation has a final answer.</returns>
     public string? Missing() => _open is [var (id, body), ..] ? $"{body} ({id}) has no final answer" : null;
 
+    /// <summary>Stops repeating the open operations. A lost meta group may have forgotten what they rest on.</summary>
+    public void GiveUp() => _open.Clear();
+
     private void Repeat(TimeSpan pauseMax, Action step) => world.Time.After(random.UpTo(pauseMax), () =>
     {
         if (world.TakesLoad)
@@ -75,6 +78,11 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
 
     private void ChangeNodes()
     {
+        if (!world.Checks.AreOn)
+        {
+            return;
+        }
+
         var node = random.Pick(world.Nodes);
         if (node.IsGone || Registration.IsDrained(world.Meta, node.Record))
         {
@@ -95,7 +103,8 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
     /// <summary>Drains the node if the cluster can spare it. Its machine may be lost first.</summary>
     private void Remove(SimulatedNode node)
     {
-        if (!world.TakesLoad || !world.Meta.Nodes.ContainsKey(node.Name) || !world.Operator.CanSpare(node)
+        if (!world.TakesLoad || !world.Checks.AreOn || !world.Meta.Nodes.ContainsKey(node.Name)
+            || !world.Operator.CanSpare(node)
             || _open.Any(operation => operation.Body is Drain))
         {
             return;
@@ -162,7 +171,11 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
             }
 
             world.Trace.Line("operator", $"is told of {id} by {node.Name}: {answer}");
-            world.Checks.Meta.Operations.Answered(id, body, answer, world.Meta);
+            if (world.Checks.AreOn)
+            {
+                world.Checks.Meta.Operations.Answered(id, body, answer, world.Meta);
+            }
+
             if (answer is OperationAnswer.Done or OperationAnswer.Refused)
             {
                 _open.RemoveAll(operation => operation.Id == id);

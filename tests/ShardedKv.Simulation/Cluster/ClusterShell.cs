@@ -5,6 +5,7 @@ using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
 using ShardedKv.Engine.Nodes;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;
@@ -127,11 +128,33 @@ internal sealed class ClusterShell
             if (Links.Hear(hello, isOpen: _entry.Entry.IsOver is null) && !hello.IsClient)
             {
                 _entry.See(hello.Identity);
+                Input(() => _cluster.Greeted(hello.From, hello.Identity.Node.Incarnation));
             }
         }
         else if (Links.Has(packet.From))
         {
             Read(packet);
+        }
+    }
+
+    /// <summary>What this node tells a recovery, without the findings of its replicas.</summary>
+    public NodeSurvey Survey() => new(
+        _node.Record,
+        _entry.Entry.IsOver is null ? _node.Directory.Bootstrap?.Cluster : null,
+        Meta,
+        [.. Links.There],
+        [.. Replicas.All.Select(replica => ReplicaSurvey.Of(_node.Name, replica))]);
+
+    public void CarryOut(RecoveryOrders orders)
+    {
+        foreach (var halt in orders.Halts)
+        {
+            Tell(halt.Group, shell => shell.Halt(halt));
+        }
+
+        if (orders.State is { } state && RecoveryRecord.IsLater(state, Meta))
+        {
+            CarryOut(new ClusterEffect.Adopt(state, MetaStateCodec.Encode(state)));
         }
     }
 

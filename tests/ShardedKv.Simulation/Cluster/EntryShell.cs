@@ -94,6 +94,10 @@ internal sealed class EntryShell(
                 case ClusterIsThere or NodeIsDrained:
                     // The product only logs these.
                     break;
+                case NodeIsCopied when !world.Checks.AreOn:
+                    // A recovery has barred it. The product's process stays, with no replica and no link.
+                    node.Crash();
+                    break;
                 default:
                     throw new PropertyViolation(
                         Property.MetaState, $"{node.Name} is set up correctly, and yet reports {effect}");

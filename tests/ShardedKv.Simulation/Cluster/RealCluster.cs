@@ -82,6 +82,11 @@ internal sealed class RealCluster
             ? known.Incarnation == node.Directory.Incarnation && node.Directory.Bootstrap is not null
             : node.IsGone || Registration.IsDrained(state, node.Record));
 
+    /// <summary>Whom empty nodes join once a majority is lost; empty before.</summary>
+    public ImmutableArray<NodeName> Survivors { get; set; } = [];
+
+    public ClusterOperator Operator => _operator;
+
     private MetaState? State => _world.Checks.Meta.State;
 
     private bool IsFounded => Clients.All(client => client.Meta is { Configurations.IsEmpty: false });
@@ -167,6 +172,11 @@ internal sealed class RealCluster
     /// <summary>An operator gives an empty node other bootstrap nodes once the founders begin to leave.</summary>
     private ImmutableArray<NodeName> BootstrapNodesFor(SimulatedNode node)
     {
+        if (!Survivors.IsEmpty)
+        {
+            return Survivors.Any(_founders.Contains) ? _founders : Survivors.Remove(node.Name);
+        }
+
         ImmutableArray<NodeName> members =
             [.. (State?.Nodes.Keys ?? _founders).Where(name => name != node.Name && !_world.NodeOf(name).IsGone)];
         return members.Count(_founders.Contains) >= 2 ? _founders : members;

@@ -35,6 +35,8 @@ internal sealed record CampaignTotals
 
     public long Drained { get; init; }
 
+    public long Recovered { get; init; }
+
     public long Operations { get; init; }
 
     public CampaignTotals With(SeedResult result) => new()
@@ -51,6 +53,7 @@ internal sealed record CampaignTotals
         HandOffs = HandOffs + result.HandOffs,
         Replaced = Replaced + result.Replaced,
         Drained = Drained + result.Drained,
+        Recovered = Recovered + (result.IsRecovered ? 1 : 0),
         Operations = Operations + result.Operations,
         Changes = Changes + result.Changes,
         DirectReads = DirectReads + result.DirectReads,
@@ -62,5 +65,5 @@ internal sealed record CampaignTotals
         $"{Seeds} seeds, {Failed} failed, in {wall.TotalSeconds:F1}s: {Seeds / wall.TotalMinutes:F0} seeds a minute, "
         + $"{Simulated.TotalHours / wall.TotalHours:F0} simulated hours an hour; "
         + $"{Steps} steps, {Packets} packets, {Elections} elections, {Committed} entries, {Answered} requests answered, {DirectReads} direct reads, {Installs} snapshots, {Changes} changes of members, {Wipes} lost disks, {HandOffs} shards handed over, {Replaced} replicas replaced, {Drained} nodes drained"
-        + $", {Operations} cluster operations, {Cuts} cuts";
+        + $", {Operations} cluster operations, {Cuts} cuts, {Recovered} recovered";
 }

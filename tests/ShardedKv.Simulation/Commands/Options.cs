@@ -27,6 +27,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
           --members     the same, whose nodes are lost, drained and come back empty meanwhile
           --mixed       worlds whose clients send requests of every kind to the same few keys
           --cluster     the same clients, on nodes that run the real meta group and controller
+          --recovery    such clusters, which lose a majority for good and are recovered
           --trace       write what happens to the console (with one seed)
           --keep-going  go on after a seed that failed
           --output DIR  where a failing seed's trace and page go (default: the folder of temporary files)
@@ -44,7 +45,8 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
             var name = arguments[place];
             switch (name)
             {
-                case "--trace" or "--keep-going" or "--moves" or "--members" or "--mixed" or "--cluster" or "--help":
+                case "--trace" or "--keep-going" or "--moves" or "--members" or "--mixed" or "--cluster"
+                    or "--recovery" or "--help":
                     given[name] = "";
                     break;
                 case "--seed" or "--seeds" or "--minutes" or "--jobs" or "--output" when place + 1 < arguments.Length:

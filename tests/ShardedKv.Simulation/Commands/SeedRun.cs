@@ -11,6 +11,7 @@ internal static class SeedRun
     public static SeedResult Run(ulong seed, TextWriter? trace = null, WorldKind worlds = WorldKind.Any) => Run(
         worlds switch
         {
+            WorldKind.Recovery => RecoveryWorlds.Of(seed),
             WorldKind.Cluster => ClusterWorlds.Of(seed),
             WorldKind.Mixed => MixedWorlds.Of(seed),
             WorldKind.Members => MemberWorlds.Of(seed),
@@ -54,6 +55,7 @@ internal static class SeedRun
             Wipes = world?.Wipes ?? 0,
             HandOffs = world?.Checks.HandOffs.Installs ?? 0,
             Replaced = world?.Director?.Removed ?? world?.Checks.Meta.Replaced ?? 0,
+            IsRecovered = meta?.Recovery is not null,
             Drained = meta?.Drained.Length ?? 0,
             Operations = meta?.Operations.Count(operation => operation.Outcome is OperationDone) ?? 0,
         };
@@ -80,6 +82,8 @@ internal sealed record SeedResult(
     public long Replaced { get; init; }
 
     public long Drained { get; init; }
+
+    public bool IsRecovered { get; init; }
 
     /// <summary>Cluster operations that were carried out.</summary>
     public long Operations { get; init; }

@@ -110,7 +110,7 @@ internal sealed class HostedShells(World world, SimulatedNode node, SeededRandom
                 if (node.Directory.Find(record.Hosted.Group) is null)
                 {
                     var made = new ReplicaDisk(record.Hosted.Group, record.Hosted.Replica, record.Hosted.Initial);
-                    if (node.Cluster is not null)
+                    if (node.Cluster is not null && world.Checks.AreOn)
                     {
                         MembersCheck.Created(made, world.Disks.Of(made.Group));
                     }
@@ -135,7 +135,11 @@ internal sealed class HostedShells(World world, SimulatedNode node, SeededRandom
             case HostingEffect.RemoveJournal { Hosted: var hosted }:
                 var disk = node.Directory.Find(hosted.Group)!;
                 world.Trace.Line($"{node.Name}", $"removes {disk}");
-                MembersCheck.Removes(world, disk);
+                if (world.Checks.AreOn)
+                {
+                    MembersCheck.Removes(world, disk);
+                }
+
                 node.Directory.Empty(disk);
                 Later(() => Input(running => running.JournalRemoved(hosted.Group, hosted.Replica, isGone: !random.Chance(world.Disk.ReadErrorPercent))));
                 break;

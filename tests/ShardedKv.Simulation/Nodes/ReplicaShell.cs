@@ -8,6 +8,7 @@ using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Disks;
@@ -117,6 +118,15 @@ internal sealed class ReplicaShell
     public void Propose(ReadOnlyMemory<byte> command) => Input(() => _context.Replica.Propose(command));
 
     public void Confirm(MetaRead read) => Input(() => _context.Replica.Read(read));
+
+    public void Halt(HaltOrder order) => Input(() => _context.Replica.Halt(order));
+
+    /// <summary>What a recovery learns of this replica.</summary>
+    public ReplicaFindings Findings()
+    {
+        using var store = Disk.Store.Snapshot();
+        return ReplicaFindings.Of(Disk.Group, Status, HasCaughtUp, HoldsShards ? store : null);
+    }
 
     /// <summary>The controller wants another replica to lead.</summary>
     public void HandOver(ReplicaId to) => Input(() => _operator.HandOver(to));

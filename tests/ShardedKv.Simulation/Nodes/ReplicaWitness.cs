@@ -46,7 +46,7 @@ internal sealed class ReplicaWitness
 
     public void Refuses(KvReply reply, IEnumerable<Caller> callers)
     {
-        if (reply is ReadOnly)
+        if (reply is ReadOnly && _context.Checks.AreOn)
         {
             _refusals.Refused(_context.Replica.Status.Membership);
             foreach (var request in callers.Select(caller => caller.Packet).OfType<RequestPacket>())
@@ -58,7 +58,8 @@ internal sealed class ReplicaWitness
 
     public void Ticked()
     {
-        if (Leads && _context.Replica.Status.Role == ReplicaRole.Leader && !_context.Replica.IsAsleep)
+        if (Leads && _context.Checks.AreOn && _context.Replica.Status.Role == ReplicaRole.Leader
+            && !_context.Replica.IsAsleep)
         {
             _quorum.LeadsOn(_context.Disk.Group, _context.Disk.Journal.Written.Membership);
         }
@@ -71,7 +72,7 @@ internal sealed class ReplicaWitness
     /// <summary>All effects of an input are carried out.</summary>
     public void CarriedOut()
     {
-        if (!_context.IsOver)
+        if (!_context.IsOver && _context.Checks.AreOn)
         {
             _catchUp.Look(_context.Replica.HasCaughtUp);
         }

@@ -24,7 +24,7 @@ internal sealed class Operator
 
     /// <summary>Whether the node can lose its disk without taking anything acknowledged with it.</summary>
     public bool BearsLossOf(SimulatedNode node) =>
-        _world.Cluster?.BearsLoss != false && Keepers.All(keeper => keeper.BearsLossOf(node));
+        _world.Checks.AreOn && _world.Cluster?.BearsLoss != false && Keepers.All(keeper => keeper.BearsLossOf(node));
 
     /// <summary>
     /// Whether enough other nodes live and stay. One more than a group's replicas is needed, because a node cannot get
@@ -51,7 +51,7 @@ internal sealed class Operator
 
     private bool Tend()
     {
-        foreach (var keeper in Keepers)
+        foreach (var keeper in _world.Checks.AreOn ? Keepers : [])
         {
             keeper.Tend();
         }
@@ -61,7 +61,7 @@ internal sealed class Operator
 
     private void Wish()
     {
-        if (_world.TakesLoad)
+        if (_world.TakesLoad && _world.Checks.AreOn)
         {
             _random.Pick(Keepers).Wish(_random.Pick(_world.Scenario.Operations));
             _world.Time.After(_random.UpTo(_world.Scenario.OperationPause), Wish);

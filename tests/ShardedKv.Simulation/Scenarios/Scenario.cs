@@ -70,6 +70,9 @@ internal sealed record Scenario
     /// <summary>Null: a stand-in replaces the meta group.</summary>
     public ClusterProfile? Cluster { get; init; }
 
+    /// <summary>The world ends in a <see cref="Recoveries.Disaster"/>.</summary>
+    public bool LosesMajority { get; init; }
+
     /// <summary>Of the ticks of a replica that sleeps; the others are left out.</summary>
     public int SleepTickPercent { get; init; } = 100;
 
@@ -97,6 +100,7 @@ internal sealed record Scenario
 
     public WorldKind Worlds => this switch
     {
+        { LosesMajority: true } => WorldKind.Recovery,
         { Cluster: not null } => WorldKind.Cluster,
         { Mixed: not null } => WorldKind.Mixed,
         { Members: not null } => WorldKind.Members,

@@ -16,4 +16,7 @@ internal enum WorldKind
 
     /// <summary>The same clients, on nodes that found a cluster and run its meta group and controller.</summary>
     Cluster,
+
+    /// <summary>Such clusters, which lose a majority for good and are recovered.</summary>
+    Recovery,
 }
