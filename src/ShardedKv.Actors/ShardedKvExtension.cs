@@ -13,6 +13,7 @@ using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
+using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
@@ -84,7 +85,8 @@ public sealed class ShardedKvExtension : IExtension
                 Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, meter.Requests, gate)).OnRequestThreads(), RegionActor.ActorName);
             Region = region;
             Store = new RegionStore(region, system, settings.Region.Deadline);
-            Operator = new NodeOperator(this);
+            Operator = new NodeOperator(
+                this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))));
             _node = DecidedSettings.GatheringOf(system) is { } gathering
                 ? system.SystemActorOf(GatheringActor.Of(gathering, settings.Node, directory, clock, region, end, first => Start(settings.With(first))), GatheringActor.ActorName)
                 : Start(settings);
@@ -93,7 +95,8 @@ public sealed class ShardedKvExtension : IExtension
             ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
 
             IActorRef Start(ShardedKvSettings with) => system.SystemActorOf(
-                Props.Create(() => new NodeActor(new NodeSpec(with, directory, clock, region, fence, meter, end, opened, placement, condition, calls))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
+                Props.Create(() => new NodeActor(new NodeSpec(with, directory, clock, region, fence, meter, end, opened,
+                    placement, condition, calls))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
         }
         catch
         {
@@ -235,7 +238,11 @@ public sealed class ShardedKvExtension : IExtension
     /// <summary>A shard as it was at the instant of a cut, from the replica here that keeps it.</summary>
     /// <exception cref="AskTimeoutException">No answer within <paramref name="wait"/>.</exception>
     internal Task<ExportAnswer> ExportAsync(ShardId shard, CutPlace? cut, TimeSpan wait) =>
-        _gate.AskAsync<ExportAnswer>(CallKind.Export, _node, new ExportQuery(shard, cut), wait);
+        ExportAsync(new ExportQuery(shard, cut), wait);
+
+    /// <exception cref="AskTimeoutException">No answer within <paramref name="wait"/>.</exception>
+    internal Task<ExportAnswer> ExportAsync(ExportQuery query, TimeSpan wait) =>
+        _gate.AskAsync<ExportAnswer>(CallKind.Export, _node, query, wait);
 
     /// <summary>
     /// Submits an administrative operation and waits until it has taken effect. Prefer the same method of

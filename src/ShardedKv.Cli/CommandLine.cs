@@ -53,6 +53,7 @@ internal static class CommandLine
             BackupVerb.Create(),
             BackupsVerb.Create(),
             RestoreVerb.Create(),
+            RecoverVerb.Create(),
             BenchVerb.Create(),
             RepairVerb.Create(),
         };

@@ -27,6 +27,12 @@ internal sealed class HostedOperator(IServiceProvider services) : IClusterOperat
     public Task<ClusterRecord?> KnownRecordAsync() =>
         AskAsync(TimeSpan.Zero, (node, _) => node.KnownRecordAsync(), () => null);
 
+    public Task<RecoveryAnswer> PlanRecoveryAsync(TimeSpan wait) =>
+        AskAsync(wait, (node, left) => node.PlanRecoveryAsync(left), () => new RecoveryAnswer.Refused(NotStarted));
+
+    public Task<RecoveryAnswer> RecoverAsync(RecoveryPlan plan, TimeSpan wait) =>
+        AskAsync(wait, (node, left) => node.RecoverAsync(plan, left), () => new RecoveryAnswer.Refused(NotStarted));
+
     private async Task<T> AskAsync<T>(TimeSpan wait, Func<IClusterOperator, TimeSpan, Task<T>> ask, Func<T> silence)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);

@@ -29,7 +29,8 @@ internal sealed class S3Connection(S3Address location) : IDisposable
             var reason = failure switch
             {
                 OperationCanceledException => $"there was no answer within {CallTimeMax.TotalSeconds} s",
-                AmazonClientException when failure.Message.Contains("credentials", StringComparison.OrdinalIgnoreCase) =>
+                AmazonClientException when failure.Message.Contains(
+                    "credentials", StringComparison.OrdinalIgnoreCase) =>
                     "no credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a role",
                 _ => failure.Message.TrimEnd('.'),
             };

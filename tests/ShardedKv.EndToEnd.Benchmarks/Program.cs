@@ -50,6 +50,13 @@ switch (args)
             return 0;
         }
 
+    case ["backups", .. var rest] when Count(rest, 5_120, 1_000_000) is { } mebibytes:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await new BackupsMeasurement(folder, mebibytes, Console.Out).RunAsync();
+            return 0;
+        }
+
     case ["doors"]:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
@@ -188,7 +195,7 @@ switch (args)
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage,
             IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, JournalComparison.Usage,
-            CutsMeasurement.Usage));
+            CutsMeasurement.Usage, BackupsMeasurement.Usage));
         return 1;
 }
 

@@ -52,7 +52,8 @@ public sealed class ScheduledBackupTests : IDisposable
 
         await using var target = await RunningCluster.StartAsync(
             _folder.Sub("target"), FreePorts.Blocks(1), "--nodes", "1", "--shards", "3");
-        await SkvAsync(["restore", .. source, "--at", $"{early:o}", "--prefix", "a/", "--address", $"{target.Addresses[0]}"]);
+        await SkvAsync(
+            ["restore", .. source, "--at", $"{early:o}", "--prefix", "a/", "--address", $"{target.Addresses[0]}"]);
         using var restored = new KvClient(new KvClientOptions(target.Addresses));
         using var http = new HttpClient();
         Assert.Equal(
@@ -81,12 +82,14 @@ public sealed class ScheduledBackupTests : IDisposable
         var first = (await NextPointAsync(["--from", directory], nodes)).GetProperty("id").GetString()!;
         await Eventually.HoldsAsync(
             "the first point expires",
-            async () => !(await RunAsync("backups", "--from", directory)).Output.Contains(first, StringComparison.Ordinal),
+            async () => !(await RunAsync("backups", "--from", directory))
+                .Output.Contains(first, StringComparison.Ordinal),
             () => nodes[0].Output);
 
         await nodes.StopAsync();
         Assert.Contains(
-            "1 keys in 2 shards", await SkvAsync(["restore", "--check", "--from", directory]), StringComparison.Ordinal);
+            "1 keys in 2 shards", await SkvAsync(["restore", "--check", "--from", directory]),
+            StringComparison.Ordinal);
     }
 
     private static async Task<Revision> PutAsync(KvClient client, string key, string value) => Assert.IsType<Done>(

@@ -61,7 +61,8 @@ internal sealed class ScheduledBackups(
         {
             if (await node.MetaAsync().ConfigureAwait(false) is { Configurations.IsEmpty: false } meta)
             {
-                await BackUpAsync(repository, meta.Cluster.Value, meta.FeatureLevel, cancellation).ConfigureAwait(false);
+                await BackUpAsync(repository, meta.Cluster.Value, meta.FeatureLevel, cancellation)
+                    .ConfigureAwait(false);
             }
         }
         catch (Exception failure)

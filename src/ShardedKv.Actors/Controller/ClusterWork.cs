@@ -144,6 +144,12 @@ internal sealed class ClusterWork
         return true;
     }
 
+    public void Greeted(PeerIdentity peer, LocalReplica<IActorRef>? local)
+    {
+        _node.Greeted(peer.Node, peer.Incarnation);
+        CarryOut(local);
+    }
+
     public void Heard(NodeReport report) => _node.Heard(ReportedFacts.Of(report));
 
     /// <summary>Does what is next.</summary>

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Meta;
@@ -8,7 +9,7 @@ using ShardedKv.Core.Operations;
 namespace ShardedKv.Actors.Controller;
 
 /// <summary>The operators' door of a node: whoever asks gets an answer also when the node's actor gives none.</summary>
-internal sealed class NodeOperator(ShardedKvExtension node) : IClusterOperator
+internal sealed class NodeOperator(ShardedKvExtension node, ClusterRecovery recovery) : IClusterOperator
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromDays(1);
 
@@ -29,6 +30,20 @@ internal sealed class NodeOperator(ShardedKvExtension node) : IClusterOperator
     /// <inheritdoc />
     public async Task<ClusterRecord?> KnownRecordAsync() =>
         await AnsweredAsync(node.MetaAsync(), _ => null).ConfigureAwait(false) is { } known ? RecordOf(known) : null;
+
+    /// <inheritdoc />
+    public Task<RecoveryAnswer> PlanRecoveryAsync(TimeSpan wait) =>
+        AnsweredAsync(recovery.PlanAsync(Checked(wait)), silence => new RecoveryAnswer.Refused(silence));
+
+    /// <inheritdoc />
+    public Task<RecoveryAnswer> RecoverAsync(RecoveryPlan plan, TimeSpan wait)
+    {
+        ArgumentNullException.ThrowIfNull(plan);
+        return plan.Survivors.IsDefault || plan.ShardsAtRisk.IsDefault || plan.EmptyShards.IsDefault
+            ? throw new ArgumentException("The plan has an uninitialized list.", nameof(plan))
+            : AnsweredAsync(
+                recovery.RecoverAsync(plan, Checked(wait)), silence => new RecoveryAnswer.Unfinished(silence));
+    }
 
     private static TimeSpan Checked(TimeSpan wait)
     {

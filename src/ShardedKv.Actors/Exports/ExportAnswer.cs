@@ -29,6 +29,9 @@ public abstract record ExportAnswer
 
     public sealed record NoSuchShard : ExportAnswer;
 
+    /// <summary>No store of this node serves the shard that was asked for as it is.</summary>
+    internal sealed record NotHere : ExportAnswer;
+
     /// <summary>No replica keeps the shard for the cut that was named.</summary>
     internal sealed record CutGone : ExportAnswer;
 }

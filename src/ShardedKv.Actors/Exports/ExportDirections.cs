@@ -20,6 +20,10 @@ internal static class ExportDirections
         {
             asker.Tell(new ExportAnswer.NoSuchShard());
         }
+        else if (query.IsAsIs)
+        {
+            AnswerAsIs(new ConfirmExport(query.Shard, meta.Cluster, IsAsIs: true), replicas, asker);
+        }
         else if (query.Cut is { } cut)
         {
             var group = new GroupId(cut.Group);
@@ -48,4 +52,22 @@ internal static class ExportDirections
     /// <returns>Null when the node is not known, or serves no HTTP.</returns>
     public static string? HttpAddressOf(NodeName? node, MetaState? meta) =>
         node is { Value: not null } named && meta?.Nodes.GetValueOrDefault(named)?.HttpAddress is { Length: > 0 } address ? address : null;
+
+    /// <summary>The configuration is no guide, because the shard may have moved since this node last heard of one.
+    /// </summary>
+    private static void AnswerAsIs(ConfirmExport export, LocalReplicas<IActorRef> replicas, IActorRef asker)
+    {
+        var newest = replicas.All
+            .Where(replica => replica.IsWhole && replica.Report?.HandOffs?.Serving.Contains(export.Shard) == true)
+            .MaxBy(replica => replica.Report!.HandOffs!.Configuration.Number);
+        if (newest is not null)
+        {
+            newest.Actor!.Tell(export, asker);
+            return;
+        }
+
+        asker.Tell(replicas.All.Any(replica => replica is { IsWhole: true, Report: null })
+            ? new ExportAnswer.Later("This node's replicas are still starting.")
+            : new ExportAnswer.NotHere());
+    }
 }

@@ -7,13 +7,15 @@ namespace ShardedKv.Actors.Exports;
 
 /// <summary>To the node actor: answered with an <see cref="ExportAnswer"/>.</summary>
 /// <param name="Cut">Null asks for the shard as it is now.</param>
-internal sealed record ExportQuery(ShardId Shard, CutPlace? Cut = null);
+/// <param name="IsAsIs">Asks for what this node's own store has, which needs no majority.</param>
+internal sealed record ExportQuery(ShardId Shard, CutPlace? Cut = null, bool IsAsIs = false);
 
 /// <summary>To the replica that keeps a shard for a cut: answered with an <see cref="ExportAnswer"/>.</summary>
 internal sealed record CutExport(Guid Cut, ShardId Shard, ClusterId Cluster);
 
 /// <summary>To a replica: answered with an <see cref="ExportAnswer"/>, Ready once a linearizable read is confirmed here.</summary>
-internal sealed record ConfirmExport(ShardId Shard, ClusterId Cluster);
+/// <param name="IsAsIs">It is Ready at once.</param>
+internal sealed record ConfirmExport(ShardId Shard, ClusterId Cluster, bool IsAsIs = false);
 
 /// <summary>To the node actor: answered with a <see cref="MetaAnswer"/>.</summary>
 internal sealed record MetaQuery

@@ -4,12 +4,14 @@ using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Actors.Nodes;
 
@@ -38,6 +40,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
         DiskThreads.KeepFor(Context);
         _node = new NodeParts(Context, Timers, spec);
         Context.System.EventStream.Subscribe(Self, typeof(RegionRestarted));
+        LocalRecovery.AnswerCalls(spec.Calls, Self);
         _node.Begin(Self);
         Timers.StartPeriodicTimer(NodeDue.LookAround, NodeDue.LookAround, LookInterval);
         _node.Replicas.Disks.Look();
@@ -135,6 +138,12 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case ExportQuery export:
                 ExportDirections.Answer(export, _node.Meta, spec.Settings.Node, _node.Replicas.Replicas, Sender);
                 break;
+            case SurveyQuery:
+                Sender.Tell(LocalRecovery.Draft(_node));
+                break;
+            case RecoveryOrders orders when _node.IsOpen:
+                LocalRecovery.CarryOut(orders, _node);
+                break;
             case MetaQuery:
                 Sender.Tell(new MetaAnswer(_node.Meta));
                 break;
@@ -182,7 +191,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
 
     // After any other message that was cut short, the node's state is not known, and only a restart helps.
     private static bool ChangesNothing(object message) => message
-        is StatusQuery or StatusCollector.Due or HealthQuery or MetaQuery or ExportQuery
+        is StatusQuery or StatusCollector.Due or HealthQuery or MetaQuery or ExportQuery or SurveyQuery
         or PeerMessage { Kind: PeerMessageKind.StatusQuery or PeerMessageKind.StatusAnswer };
 
     private void EndWhenEmpty()

@@ -106,6 +106,7 @@ internal sealed class NodeParts : IDisposable
         LookAtNodes();
         _placements.Hear(seen.Leads);
         Entry.See(seen.Peer);
+        Cluster.Greeted(seen.Peer, MetaReplica);
         Availability.Look();
         Replicas.Disks.Hear(seen.Peer.Node, seen.Disk);
         Stop.Look();
@@ -196,6 +197,16 @@ internal sealed class NodeParts : IDisposable
         Availability.Look();
         Cluster.Follow(meta, MetaReplica);
         Direct();
+    }
+
+    /// <summary>Saves a state that another node has sent, and then follows it. A node that followed it and then forgot
+    /// it would serve by an older one after its next start.</summary>
+    public void Keep(MetaState meta, ReadOnlyMemory<byte> bytes)
+    {
+        if (Entry.Take(meta) && Cluster.Keep(bytes))
+        {
+            Follow(meta);
+        }
     }
 
     public void Take(ReplicaReport report)
@@ -329,15 +340,6 @@ internal sealed class NodeParts : IDisposable
         Connections.EndAll();
         Replicas.Stop();
         Availability.Look();
-    }
-
-    // Before it is followed: a node that followed it and then forgot it would serve by an older one after its next start.
-    private void Keep(MetaState meta, ReadOnlyMemory<byte> bytes)
-    {
-        if (Entry.Take(meta) && Cluster.Keep(bytes))
-        {
-            Follow(meta);
-        }
     }
 }
 

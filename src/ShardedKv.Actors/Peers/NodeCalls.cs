@@ -11,6 +11,8 @@ internal enum NodeCallKind : byte
 {
     BackUpShard = 1,
     KeepCut = 2,
+    Survey = 3,
+    RecoveryOrders = 4,
 }
 
 /// <summary>A call was not answered, or has failed at the other node.</summary>
@@ -31,7 +33,8 @@ internal sealed class NodeCalls(NodeName self)
     private const byte Failed = 1;
 
     private readonly ConcurrentDictionary<NodeCallKind, Func<ReadOnlyMemory<byte>, Task<byte[]>>> _handlers = new();
-    private readonly ConcurrentDictionary<(NodeName, long), TaskCompletionSource<ReadOnlyMemory<byte>>> _waiting = new();
+    private readonly ConcurrentDictionary<(NodeName, long), TaskCompletionSource<ReadOnlyMemory<byte>>> _waiting =
+        new();
     private volatile Func<NodeName, IActorRef?> _linkTo = _ => null;
     private long _lastNumber = Random.Shared.NextInt64(long.MaxValue / 2);
     private int _handled;

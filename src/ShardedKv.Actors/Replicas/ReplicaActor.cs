@@ -5,12 +5,14 @@ using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Nodes;
 using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 using ReplicaRecovery = ShardedKv.Core.Life.Recovery;
 
@@ -123,11 +125,25 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _replica.DisksAre(disks.Reports);
                 _opened.Store.SaveSpace(disks.SavesSpace);
                 break;
+            case ConfirmExport { IsAsIs: true } export:
+                Sender.Tell(new ExportRead(export, _spec, _opened.Store, Sender).Ready);
+                break;
             case ConfirmExport export:
                 _replica.Read(new ExportRead(export, _spec, _opened.Store, Sender));
                 break;
             case ConfirmMeta confirm:
                 _replica.Read(new MetaRead(confirm, _opened.Store, Context.Parent));
+                break;
+            case FindingsQuery:
+                using (var held = _opened.Store.Hold())
+                {
+                    var shards = held.Generation.Shards is null ? null : held.Snapshot;
+                    Sender.Tell(ReplicaFindings.Of(_spec.Group, _replica.Status, _replica.HasCaughtUp, shards));
+                }
+
+                break;
+            case HaltOrder halt:
+                _replica.Halt(halt);
                 break;
             case ProposeMeta propose:
                 _replica.Propose(propose.Command);

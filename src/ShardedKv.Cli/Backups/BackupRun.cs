@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using System.Security.Cryptography;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Core.Backups;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
@@ -24,6 +25,12 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
 
     /// <summary>Takes no cut, so each shard is copied at an instant of its own.</summary>
     public bool IsShardByShard { get; init; }
+
+    /// <summary>Copies what one node has, without a cut and without a majority.</summary>
+    public bool IsAsIs { get; init; }
+
+    /// <summary>Once it has run as is: the shards that the node does not have. Their files have no rows.</summary>
+    public ConcurrentBag<ShardId> Absent { get; } = [];
 
     /// <summary>Once it has run: keys whose large value lacks parts in the backup, since the cluster had deleted them; ascending.</summary>
     public IReadOnlyList<Key> Incomplete { get; private set; } = [];
@@ -55,7 +62,7 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
     {
         var taken = time.GetUtcNow();
         var configuration = await cluster.ConfigurationAsync(cancellation).ConfigureAwait(false);
-        var cut = IsShardByShard ? null : await cluster.TakeCutAsync(cancellation).ConfigureAwait(false);
+        var cut = IsShardByShard || IsAsIs ? null : await cluster.TakeCutAsync(cancellation).ConfigureAwait(false);
         var files = new ConcurrentDictionary<int, (BackupFile File, BackupHeader Header)>();
         var objects = new ObjectTally();
         using var copied = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
@@ -80,7 +87,12 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
         }
 
         var missing = objects.Missing().ToLookup(one => ShardOf(one.Row, configuration));
-        if (missing.Count > 0)
+        if (IsAsIs)
+        {
+            Incomplete = [.. missing.SelectMany(rows => rows).Select(one => one.Owner).OfType<Key>().Distinct()
+                .Order()];
+        }
+        else if (missing.Count > 0)
         {
             var parts = new MissingParts(cluster, directory);
             await ForEachAsync("adding new large values", [.. missing.Select(rows => rows.Key)], async (shard, token) =>
@@ -132,27 +144,42 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
 
     private Task<(BackupFile File, BackupHeader Header, ObjectTally Seen)> CopyAsync(
         BackupDirectory directory, ConfigurationDocument configuration, ShardDocument shard, string? cut,
-        CancellationToken cancellation) =>
-        cluster.ExportAsync(
-            shard.Shard,
-            cut,
-            async (reader, token) =>
+        CancellationToken cancellation)
+    {
+        return IsAsIs
+            ? cluster.ExportAsIsAsync(shard.Shard, WriteAsync, WriteEmptyAsync, cancellation)
+            : cluster.ExportAsync(shard.Shard, cut, WriteAsync, cancellation);
+
+        async Task<(BackupFile, BackupHeader, ObjectTally)> WriteAsync(ExportReader reader, CancellationToken token)
+        {
+            using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+            var seen = new ObjectTally();
+            await directory.WriteAsync(BackupFile.NameOf(shard.Shard), async file =>
             {
-                using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
-                var seen = new ObjectTally();
-                await directory.WriteAsync(BackupFile.NameOf(shard.Shard), async file =>
+                while (await reader.MoveNextAsync(token).ConfigureAwait(false))
                 {
-                    while (await reader.MoveNextAsync(token).ConfigureAwait(false))
-                    {
-                        sha.AppendData(reader.Piece.Span);
-                        seen.Saw(reader.Rows);
-                        file.Write(reader.Piece);
-                    }
-                }).ConfigureAwait(false);
-                Check(reader.Check.Header!, configuration, shard);
-                return (FileOf(reader.Check, reader.Length, sha), reader.Check.Header!, seen);
-            },
-            cancellation);
+                    sha.AppendData(reader.Piece.Span);
+                    seen.Saw(reader.Rows);
+                    file.Write(reader.Piece);
+                }
+            }).ConfigureAwait(false);
+            Check(reader.Check.Header!, configuration, shard);
+            return (FileOf(reader.Check, reader.Length, sha), reader.Check.Header!, seen);
+        }
+
+        async Task<(BackupFile, BackupHeader, ObjectTally)> WriteEmptyAsync()
+        {
+            var header = new BackupHeader(
+                new ClusterId(configuration.Cluster), KeyspaceId.Default, new ShardId(shard.Shard), shard.Range,
+                new ConfigNumber(configuration.Number), default, default, null)
+            {
+                Hashing = configuration.Limits.Hashing,
+            };
+            Absent.Add(header.Shard);
+            var file = await RewriteAsync(directory, header, ShardExport.Pieces(header, [])).ConfigureAwait(false);
+            return (file, header, new ObjectTally());
+        }
+    }
 
     /// <param name="pieces">Of a whole export, which replaces the shard's file.</param>
     private static async Task<BackupFile> RewriteAsync(BackupDirectory directory, BackupHeader header, IEnumerable<byte[]> pieces)

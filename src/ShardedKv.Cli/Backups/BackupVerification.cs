@@ -20,10 +20,12 @@ internal static class BackupVerification
         var manifest = await ManifestOfAsync(directory, cancellation).ConfigureAwait(false);
         CheckShards(directory, manifest);
         var survey = new BackupSurvey(manifest.Configuration, prefix);
-        await view.RunAsync("verifying the backup", manifest.Shards.Sum(shard => shard.Bytes), "bytes", meter => Parallel.ForEachAsync(
+        await view.RunAsync(
+            "verifying the backup", manifest.Shards.Sum(shard => shard.Bytes), "bytes", meter => Parallel.ForEachAsync(
             manifest.Shards,
             new ParallelOptions { MaxDegreeOfParallelism = FilesAtOnce, CancellationToken = cancellation },
-            async (file, token) => await VerifyAsync(directory, manifest, file, survey, meter, token).ConfigureAwait(false))).ConfigureAwait(false);
+            async (file, token) => await VerifyAsync(directory, manifest, file, survey, meter, token)
+                .ConfigureAwait(false))).ConfigureAwait(false);
         var revisions = manifest.Shards.ToImmutableDictionary(file => file.Shard, file => file.Revision);
         return new VerifiedBackup(
             $"backup {manifest.Backup}", manifest.Backup, manifest.Taken, manifest.Configuration, revisions, directory,
@@ -69,7 +71,8 @@ internal static class BackupVerification
     }
 
     private static async Task VerifyAsync(
-        BackupDirectory directory, BackupManifest manifest, BackupFile file, BackupSurvey survey, IMeter meter, CancellationToken cancellation)
+        BackupDirectory directory, BackupManifest manifest, BackupFile file, BackupSurvey survey, IMeter meter,
+        CancellationToken cancellation)
     {
         var path = directory.FileOf(file.File);
         try
@@ -93,7 +96,8 @@ internal static class BackupVerification
     }
 
     private static async Task VerifyAsync(
-        BackupManifest manifest, BackupFile file, string path, FileStream stream, BackupSurvey survey, IMeter meter, CancellationToken cancellation)
+        BackupManifest manifest, BackupFile file, string path, FileStream stream, BackupSurvey survey, IMeter meter,
+        CancellationToken cancellation)
     {
         using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
         var reader = new ExportReader(stream, path);

@@ -139,6 +139,30 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         }
     }
 
+    /// <summary>Like the other exports, but of what the first given node's own store has.</summary>
+    /// <param name="absent">Is called instead of <paramref name="read"/> if that node does not have the shard.</param>
+    public async Task<T> ExportAsIsAsync<T>(
+        int shard, Func<ExportReader, CancellationToken, Task<T>> read, Func<Task<T>> absent,
+        CancellationToken cancellation)
+    {
+        var (node, target) =
+            (_cluster.Nodes.Given[0], $"{ClusterRoutes.ExportTarget(shard, null)}?{QueryNames.AsIs}=true");
+        var (isThere, result) = await AskAsync(
+            $"shard {shard}",
+            null,
+            _ => _cluster.Http.ReadAsync<Verdict<(bool, T?)>>(
+                node,
+                target,
+                async (stream, token) => new Verdict<(bool, T?)>.Settled(
+                    (true, await read(new ExportReader(stream, node + target[1..]), token).ConfigureAwait(false))),
+                refusal => refusal is NodeAnswer.Answered answer && answer.Is(ProblemTypes.NoSuchShard)
+                    ? new Verdict<(bool, T?)>.Settled((false, default))
+                    : Refused<(bool, T?)>(refusal, target),
+                cancellation),
+            cancellation).ConfigureAwait(false);
+        return isThere ? result! : await absent().ConfigureAwait(false);
+    }
+
     /// <returns>How many rows of the restore are in its shard.</returns>
     /// <exception cref="TransferException">It is refused, or no node takes it for longer than the patience lasts.</exception>
     public Task<long> RestoreAsync(Restore part, CancellationToken cancellation)

@@ -20,12 +20,21 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
+    /// <summary>The shards of the target that are restored; null for all.</summary>
+    public IReadOnlySet<int>? Shards { get; init; }
+
     /// <exception cref="TransferException">The target does not take the backup.</exception>
     public async Task<RestoreResult> RunAsync(VerifiedBackup backup, bool overwrite, CancellationToken cancellation)
     {
         var target = await cluster.ConfigurationAsync(cancellation).ConfigureAwait(false);
         Check(backup, target);
-        var plans = RestorePlan.For(backup, target, Time.GetUtcNow());
+        if (Shards?.Except(target.Shards.Select(shard => shard.Shard)).ToList() is [var unknown, ..])
+        {
+            throw new TransferException(ExitCode.Refused, $"the cluster has no shard {unknown}. Nothing was changed.");
+        }
+
+        var plans = RestorePlan.For(backup, target, Time.GetUtcNow())
+            .RemoveAll(plan => Shards?.Contains(plan.Target.Shard) == false);
         var headers = await HeadersAsync(plans, cancellation).ConfigureAwait(false);
         var (id, recordsLast) = OrderOf(backup, overwrite, headers);
         var written = headers.Where(header => header.Revision.Value != 0 && header.Restored?.Id != id)
@@ -40,7 +49,8 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         }
 
         if (written.Count > 0
-            && await backup.Survey.Journals.FindDivergedAsync(cluster, cancellation).ConfigureAwait(false) is { } journal)
+            && await backup.Survey.Journals.FindDivergedAsync(cluster, cancellation)
+                .ConfigureAwait(false) is { } journal)
         {
             throw new TransferException(
                 ExitCode.Refused,
@@ -49,7 +59,8 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         }
 
         // A node may be about to delete the very parts that the restore brings back.
-        var mayBeCleaned = backup.Survey.HasLargeValues && written.Count > 0 && target.FeatureLevel >= FeatureLevels.Objects;
+        var mayBeCleaned = backup.Survey.HasLargeValues && written.Count > 0
+            && target.FeatureLevel >= FeatureLevels.Objects;
         await using var paused = mayBeCleaned
             ? await cluster.PauseCleaningAsync(cancellation).ConfigureAwait(false)
             : null;
@@ -67,11 +78,13 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
                 + $"and a restore needs level {FeatureLevels.Restores}. Upgrade all nodes first.");
         }
 
-        if (backup.Survey.KeyBytes > target.Limits.KeyBytesMax || backup.Survey.ValueBytes > target.Limits.ValueBytesMax)
+        if (backup.Survey.KeyBytes > target.Limits.KeyBytesMax
+            || backup.Survey.ValueBytes > target.Limits.ValueBytesMax)
         {
             throw new TransferException(
                 ExitCode.Refused,
-                $"the backup has keys of up to {backup.Survey.KeyBytes} and values of up to {backup.Survey.ValueBytes} bytes; "
+                $"the backup has keys of up to {backup.Survey.KeyBytes} "
+                + $"and values of up to {backup.Survey.ValueBytes} bytes; "
                 + $"the cluster allows only {target.Limits.KeyBytesMax} and {target.Limits.ValueBytesMax} bytes.");
         }
     }
@@ -118,7 +131,7 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         CancellationToken cancellation)
     {
         var sums = new ConcurrentDictionary<int, BackupSum>();
-        await view.RunAsync("restoring", backup.Survey.Rows, "rows", async meter =>
+        await view.RunAsync("restoring", Shards is null ? backup.Survey.Rows : 0, "rows", async meter =>
         {
             var shards = plans.ToDictionary(
                 plan => plan.Target.Shard,
@@ -136,7 +149,8 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
 
     /// <summary>Whole shards are read back. One that was written to before or meanwhile holds more than the backup, and is compared key by key.</summary>
     private async Task<RestoreResult> CompareAsync(
-        IBackupRows backup, ImmutableArray<RestorePlan> plans, IReadOnlyDictionary<int, BackupSum> sums, List<int> written, CancellationToken cancellation)
+        IBackupRows backup, ImmutableArray<RestorePlan> plans, IReadOnlyDictionary<int, BackupSum> sums,
+        List<int> written, CancellationToken cancellation)
     {
         var different = new ConcurrentBag<ShardDifference>();
         var besides = new ConcurrentBag<ShardKeys>();
@@ -177,7 +191,8 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         foreach (var sources in plan.Sources.Chunk(backup.OpenShardsMax))
         {
             all += await cluster.ExportAsync(
-                plan.Target.Shard, (reader, token) => ShardComparison.RunAsync(reader, backup, plan with { Sources = [.. sources] }, token), cancellation).ConfigureAwait(false);
+                plan.Target.Shard, (reader, token) => ShardComparison.RunAsync(
+                    reader, backup, plan with { Sources = [.. sources] }, token), cancellation).ConfigureAwait(false);
         }
 
         return all;

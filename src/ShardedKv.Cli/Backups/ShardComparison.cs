@@ -9,7 +9,8 @@ namespace ShardedKv.Cli.Backups;
 internal static class ShardComparison
 {
     /// <param name="plan">With <see cref="IBackupRows.OpenShardsMax"/> sources at most.</param>
-    public static async Task<ShardKeys> RunAsync(ExportReader shard, IBackupRows backup, RestorePlan plan, CancellationToken cancellation)
+    public static async Task<ShardKeys> RunAsync(
+        ExportReader shard, IBackupRows backup, RestorePlan plan, CancellationToken cancellation)
     {
         var keys = default(ShardKeys);
         var rows = RowsAsync(shard, cancellation).GetAsyncEnumerator(cancellation);

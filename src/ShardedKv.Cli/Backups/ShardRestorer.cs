@@ -9,7 +9,8 @@ namespace ShardedKv.Cli.Backups;
 
 /// <summary>Brings one shard of the target to what the backup has for it: one part after the other, each sent until the shard has it. Holds
 /// one part.</summary>
-internal sealed class ShardRestorer(ClusterClient cluster, IBackupRows backup, RestorePlan plan, RestoreId id, bool overwrite, IMeter meter)
+internal sealed class ShardRestorer(
+    ClusterClient cluster, IBackupRows backup, RestorePlan plan, RestoreId id, bool overwrite, IMeter meter)
 {
     /// <summary>Room for what a request has beside its rows.</summary>
     private const int RowBytesMax = Restore.BytesMax - 128;

@@ -26,6 +26,11 @@ internal static class BackupVerb
             Description = "Hold no writes back, and copy each shard at a different instant. "
                 + "The backup can then have a part of a transaction.",
         };
+        var asIs = new Option<bool>("--as-is")
+        {
+            Description = "Copy what the node at --address has, even without a majority. "
+                + "The backup can then lack acknowledged writes and whole shards.",
+        };
         var command = new Command(
             "backup",
             "Back up a running cluster to a new directory. The backup has every key with its revision, "
@@ -33,23 +38,35 @@ internal static class BackupVerb
         {
             output,
             shardByShard,
+            asIs,
         };
         connection.AddTo(command);
         command.Options.Add(timeout);
         command.SetAction((arguments, cancellation) => TransferVerb.RunAsync(
             () => RunAsync(
-                arguments.GetValue(output)!, arguments.GetValue(shardByShard), connection.Read(arguments),
+                arguments.GetValue(output)!, arguments.GetValue(shardByShard), arguments.GetValue(asIs),
+                connection.Read(arguments),
                 DurationOption.Read("--timeout", arguments.GetValue(timeout)!), cancellation)));
         return command;
     }
 
     private static async Task<ExitCode> RunAsync(
-        string path, bool isShardByShard, KvClientOptions options, TimeSpan patience, CancellationToken cancellation)
+        string path, bool isShardByShard, bool isAsIs, KvClientOptions options, TimeSpan patience,
+        CancellationToken cancellation)
     {
+        if (isAsIs && options.Nodes.Count > 1)
+        {
+            throw new UsageException("--as-is copies one node. Give only its address with --address.");
+        }
+
         var time = TimeProvider.System;
         var began = time.GetTimestamp();
         using var cluster = new ClusterClient(options, patience) { Warn = ErrorOutput.WarnAsync };
-        var run = new BackupRun(cluster, ProgressView.ForConsole(), time) { IsShardByShard = isShardByShard };
+        var run = new BackupRun(cluster, ProgressView.ForConsole(), time)
+        {
+            IsShardByShard = isShardByShard,
+            IsAsIs = isAsIs,
+        };
         var manifest = await run.RunAsync(path, cancellation).ConfigureAwait(false);
         await Output.LineAsync(string.Create(
             CultureInfo.InvariantCulture,
@@ -57,12 +74,19 @@ internal static class BackupVerb
             + $"in {time.GetElapsedTime(began).TotalSeconds:f1} s: backup {manifest.Backup} in {Path.GetFullPath(path)}")).ConfigureAwait(false);
         foreach (var key in run.Incomplete)
         {
-            await ErrorOutput.LineAsync(
-                $"The backup is missing parts of the large value of {key}, "
-                + "which was replaced or deleted hours ago while the backup was running. Run the backup again.")
+            await ErrorOutput.LineAsync($"The backup is missing parts of the large value of {key}" + (isAsIs
+                ? ", which this node does not have."
+                : ", which was replaced or deleted hours ago while the backup was running. Run the backup again."))
                 .ConfigureAwait(false);
         }
 
-        return run.Incomplete.Count == 0 ? ExitCode.Ok : ExitCode.Failed;
+        if (!run.Absent.IsEmpty)
+        {
+            await ErrorOutput.LineAsync(
+                $"The backup has no keys of {string.Join(", ", run.Absent.Order())}, which this node does not have.")
+                .ConfigureAwait(false);
+        }
+
+        return run.Incomplete.Count == 0 && run.Absent.IsEmpty ? ExitCode.Ok : ExitCode.Failed;
     }
 }

@@ -85,7 +85,8 @@ internal sealed class BackupsVerb
         var width = rows.Max(row => row.Id.Length);
         if (!isJson)
         {
-            await Output.LineAsync($"{"ID".PadRight(width)}  {"TIME",-23}  {"CLUSTER",-8}  {"KEYS",12}  {"NEW BYTES",14}")
+            await Output.LineAsync(
+                $"{"ID".PadRight(width)}  {"TIME",-23}  {"CLUSTER",-8}  {"KEYS",12}  {"NEW BYTES",14}")
                 .ConfigureAwait(false);
         }
 

@@ -36,6 +36,12 @@ internal sealed class RestoreVerb
         Description = "--prefix is given in base64url (RFC 4648 §5).",
     };
 
+    private readonly Option<string?> _shards = new("--shards")
+    {
+        Description = "Restore only these shards of the running cluster, such as s3,s7.",
+        HelpName = "list",
+    };
+
     private readonly Option<bool> _overwrite = new("--overwrite")
     {
         Description = "Allow restoring into a cluster that has been written to. "
@@ -57,7 +63,8 @@ internal sealed class RestoreVerb
             + "The cluster can have any number of shards. Run the same command again to resume an interrupted restore. "
             + "Exit code 10 means that the backup is damaged and nothing was written.");
         verb._source.AddTo(command);
-        foreach (var option in new Option[] { verb._at, verb._prefix, verb._key64, verb._check, verb._overwrite })
+        Option[] options = [verb._at, verb._prefix, verb._key64, verb._shards, verb._check, verb._overwrite];
+        foreach (var option in options)
         {
             command.Options.Add(option);
         }
@@ -74,6 +81,8 @@ internal sealed class RestoreVerb
         var options = _connection.Read(arguments);
         var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
         var (view, at, prefix) = (ProgressView.ForConsole(), arguments.GetValue(_at), PrefixOf(arguments));
+        var shards = arguments.GetValue(_shards)?.Split(',', StringSplitOptions.TrimEntries)
+            .Select(name => NumberedName.Read('s', name)).ToHashSet();
         var directory = _source.Directory(arguments, at is null ? null : _at.Name);
         using var repository = directory is null ? _source.Repository(arguments) : null;
         var backup = await (repository is null
@@ -101,8 +110,8 @@ internal sealed class RestoreVerb
         using var cluster = new ClusterClient(options, patience);
         try
         {
-            return await RestoreAsync(new RestoreRun(cluster, view), backup, arguments.GetValue(_overwrite), cancellation)
-                .ConfigureAwait(false);
+            var run = new RestoreRun(cluster, view) { Shards = shards };
+            return await RestoreAsync(run, backup, arguments.GetValue(_overwrite), cancellation).ConfigureAwait(false);
         }
         catch (BackupException lost)
         {

@@ -65,6 +65,7 @@ internal static class ForeignAnswers
             Resource.Configuration => Has(answer, "featureLevel", "limits", "shards"),
             Resource.Query => Has(answer, "number", "shards", "groups"),
             Resource.Change => Has(answer, "operation"),
+            Resource.Recovery => Has(answer, "survivors", "shardsAtRisk"),
             Resource.Cut => Has(answer, "shards"),
             Resource.Restore => Has(answer, "rows"),
             _ => answer.MediaType is null or "application/json",

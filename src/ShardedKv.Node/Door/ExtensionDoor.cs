@@ -36,6 +36,13 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     public Task<ClusterRecord?> KnownRecordAsync() => extension.Operator.KnownRecordAsync();
 
     /// <inheritdoc />
+    public Task<RecoveryAnswer> PlanRecoveryAsync(TimeSpan wait) => extension.Operator.PlanRecoveryAsync(wait);
+
+    /// <inheritdoc />
+    public Task<RecoveryAnswer> RecoverAsync(RecoveryPlan plan, TimeSpan wait) =>
+        extension.Operator.RecoverAsync(plan, wait);
+
+    /// <inheritdoc />
     public Task<MetaState?> MetaAsync() => extension.MetaAsync();
 
     /// <inheritdoc />
@@ -45,11 +52,18 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline) => ExportAsync(shard, null, deadline);
 
     /// <inheritdoc />
-    public async Task<ExportAnswer> ExportAsync(ShardId shard, CutPlace? cut, TimeSpan deadline)
+    public Task<ExportAnswer> ExportAsync(ShardId shard, CutPlace? cut, TimeSpan deadline) =>
+        ExportAsync(new ExportQuery(shard, cut), deadline);
+
+    /// <inheritdoc />
+    public Task<ExportAnswer> ExportAsIsAsync(ShardId shard, TimeSpan deadline) =>
+        ExportAsync(new ExportQuery(shard, IsAsIs: true), deadline);
+
+    private async Task<ExportAnswer> ExportAsync(ExportQuery query, TimeSpan deadline)
     {
         try
         {
-            return await extension.ExportAsync(shard, cut, deadline).ConfigureAwait(false);
+            return await extension.ExportAsync(query, deadline).ConfigureAwait(false);
         }
         catch (CallRefusedException refused)
         {

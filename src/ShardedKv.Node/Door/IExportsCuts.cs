@@ -8,4 +8,7 @@ namespace ShardedKv.Node.Door;
 internal interface IExportsCuts
 {
     Task<ExportAnswer> ExportAsync(ShardId shard, CutPlace? cut, TimeSpan deadline);
+
+    /// <summary>Exports what the node's own store has of a shard, without a majority.</summary>
+    Task<ExportAnswer> ExportAsIsAsync(ShardId shard, TimeSpan deadline);
 }

@@ -138,6 +138,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             Resource.Cut => new CutEndpoint(door, settings).HandleAsync(context),
             Resource.Export or Resource.Restore => _shards.HandleAsync(context, target),
             Resource.Change => _changes.HandleAsync(context, target.Controller!),
+            Resource.Recovery => new RecoveryEndpoint(door).HandleAsync(context, target),
             Resource.Operations => _operations.HandleAsync(context, target.Controller!),
             Resource.Query => _query.HandleAsync(context, target.Controller!),
             Resource.Console => ConsoleEndpoint.HandleAsync(context, target.File),

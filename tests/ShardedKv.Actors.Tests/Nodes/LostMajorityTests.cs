@@ -1,6 +1,7 @@
 using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Tests.Members;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Tests.Nodes;
@@ -45,5 +46,23 @@ public sealed class LostMajorityTests
 
         // By its own copy, which says what it has.
         Assert.IsType<Found>(await cluster.AskAsync(survivor, new Get(Key.FromText("key/0")) { Tier = ReadTier.Eventual }));
+
+        await RecoverAsync(cluster, survivor, lost);
+    }
+
+    /// <summary>The empty nodes are running all the while, and join once the survivor has recovered.</summary>
+    private static async Task RecoverAsync(TestCluster cluster, int survivor, int[] lost)
+    {
+        var (wait, at) = (TimeSpan.FromSeconds(60), cluster[survivor].Operator);
+        Assert.IsType<RecoveryAnswer.Refused>(await cluster[lost[0]].Operator.PlanRecoveryAsync(wait));
+        var plan = Assert.IsType<RecoveryAnswer.Planned>(await at.PlanRecoveryAsync(wait)).Plan;
+        Assert.Equal(lost.Select(node => $"n{node + 1}"), plan.LostNodes.Select(node => node.Value));
+        Assert.IsType<RecoveryAnswer.Refused>(await at.RecoverAsync(plan with { ShardsAtRisk = [] }, wait));
+
+        Assert.IsType<RecoveryAnswer.Recovered>(await at.RecoverAsync(plan, wait));
+
+        await cluster.MetaAsync(lost[0], state => state.Placements.Values.All(placed => placed.Replicas.Length == 3)
+            && state.Recovery is not null);
+        Assert.IsType<Found>(await cluster.AskAsync(survivor, new Get(Key.FromText("key/0"))));
     }
 }

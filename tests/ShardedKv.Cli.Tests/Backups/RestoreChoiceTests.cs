@@ -33,7 +33,8 @@ public sealed class RestoreChoiceTests : IDisposable
     [InlineData("01/02/2027", "is neither the id")]
     [InlineData("2027-13-31T12:00", "is neither the id")]
     public void Anything_else_is_refused(string at, string expected) => Assert.Contains(
-        expected, Assert.Throws<TransferException>(() => PointChoice.Of(Points, at, null)).Message, StringComparison.Ordinal);
+        expected, Assert.Throws<TransferException>(() => PointChoice.Of(Points, at, null)).Message,
+        StringComparison.Ordinal);
 
     [Fact]
     public void The_points_of_a_new_cluster_are_not_taken_for_those_of_the_lost_one()

@@ -76,6 +76,14 @@ internal sealed class MemoryDoor : IStoreDoor, IExportsCuts
         }
     }
 
+    public Task<RecoveryAnswer> PlanRecoveryAsync(TimeSpan wait) => Task.FromResult<RecoveryAnswer>(
+        new RecoveryAnswer.Planned(new(default, [new("n1")], [new("n2")], [new(new(1), null)], [new(0)], [new(0)])));
+
+    public Task<RecoveryAnswer> RecoverAsync(RecoveryPlan plan, TimeSpan wait) =>
+        Task.FromResult<RecoveryAnswer>(new RecoveryAnswer.Recovered(plan));
+
+    Task<ExportAnswer> IExportsCuts.ExportAsIsAsync(ShardId shard, TimeSpan deadline) => ExportAsync(shard, deadline);
+
     Task<ExportAnswer> IExportsCuts.ExportAsync(ShardId shard, CutPlace? cut, TimeSpan deadline) =>
         ExportAsync(shard, deadline);
 

@@ -143,7 +143,8 @@ public sealed class RestorePointTests : IDisposable
     public void A_key_file_is_read_however_it_was_saved()
     {
         var (secret, path) = (Bytes(32), Path.Combine(_shard.Root, "key"));
-        string[] texts = [Convert.ToBase64String(secret), Convert.ToHexString(secret), Convert.ToHexStringLower(secret)];
+        string[] texts =
+            [Convert.ToBase64String(secret), Convert.ToHexString(secret), Convert.ToHexStringLower(secret)];
         foreach (var encoding in new[] { Encoding.ASCII, Encoding.UTF8, Encoding.Unicode })
         {
             foreach (var text in texts)
@@ -155,7 +156,8 @@ public sealed class RestorePointTests : IDisposable
 
         File.WriteAllText(path, "my password");
         Assert.DoesNotContain(
-            "my password", Assert.Throws<BackupKeyException>(() => BackupKey.Load(path)).Message, StringComparison.Ordinal);
+            "my password", Assert.Throws<BackupKeyException>(() => BackupKey.Load(path)).Message,
+            StringComparison.Ordinal);
     }
 
     [Theory]
@@ -164,7 +166,8 @@ public sealed class RestorePointTests : IDisposable
     [InlineData("s3://bucket?endpoint=secret")]
     [InlineData("https://bucket/secret")]
     public void An_invalid_address_is_refused_without_being_repeated(string address) => Assert.DoesNotContain(
-        "secret", Assert.Throws<BackupTargetException>(() => BackupTargets.Open(address)).Message, StringComparison.Ordinal);
+        "secret", Assert.Throws<BackupTargetException>(() => BackupTargets.Open(address)).Message,
+        StringComparison.Ordinal);
 
     private string FaultOf(PointName point) => Assert.Throws<BackupKeyException>(() => _shard.StateAt(point)).Fault;
 

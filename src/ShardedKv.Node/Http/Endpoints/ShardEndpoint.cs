@@ -53,7 +53,7 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
     private int _exports;
 
     public Task HandleAsync(Exchange exchange, RequestTarget target) =>
-        target.Resource == Resource.Export ? ExportAsync(exchange, target.Shard, target.Cut)
+        target.Resource == Resource.Export ? ExportAsync(exchange, target.Shard, target.Cut, target.IsAsIs)
             : RestoreAsync(exchange, target.Shard);
 
     private static Problem NoSuchShard(ShardId shard) => new(
@@ -68,7 +68,7 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
     private static string UrlOf(string address) =>
         address.Contains("://", StringComparison.Ordinal) ? address.TrimEnd('/') : $"http://{address}";
 
-    private async Task ExportAsync(Exchange exchange, ShardId shard, CutPlace? cut)
+    private async Task ExportAsync(Exchange exchange, ShardId shard, CutPlace? cut, bool isAsIs)
     {
         // A backup keeps its cut alive by HEAD while all of its exports are running.
         var load = cut is not null && exchange.IsHead ? 0 : 1;
@@ -80,10 +80,13 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
                 return;
             }
 
-            var answer = cut is null ? await door.ExportAsync(shard, settings.Deadline).ConfigureAwait(false)
-                : door is IExportsCuts cuts
-                    ? await cuts.ExportAsync(shard, cut, settings.Deadline).ConfigureAwait(false)
-                : new ExportAnswer.CutGone();
+            var answer = await (door switch
+            {
+                IExportsCuts own when isAsIs => own.ExportAsIsAsync(shard, settings.Deadline),
+                IExportsCuts cuts when cut is not null => cuts.ExportAsync(shard, cut, settings.Deadline),
+                _ when cut is not null => Task.FromResult<ExportAnswer>(new ExportAnswer.CutGone()),
+                _ => door.ExportAsync(shard, settings.Deadline),
+            }).ConfigureAwait(false);
             if (answer is ExportAnswer.Ready && exchange.IsHead)
             {
                 _ = exchange.Begin(ExportMediaType);
@@ -103,6 +106,7 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
                     Elsewhere(shard, cut, exchange.Mount?.AddressOf(address) ?? address),
                 ExportAnswer.Elsewhere => NobodyKnown,
                 ExportAnswer.CutGone => CutGone,
+                ExportAnswer.NotHere => new Problem(ProblemTypes.NoSuchShard, $"This node has no shard {shard.Value}."),
                 ExportAnswer.Later later => ReplyProblems.NotServing(later.Reason),
                 _ => throw new InvalidOperationException("Unexpected kind of answer."),
             };

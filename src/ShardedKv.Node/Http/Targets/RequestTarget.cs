@@ -43,6 +43,9 @@ internal readonly record struct RequestTarget(
     /// <summary>Set for the export of a cut alone.</summary>
     public CutPlace? Cut { get; init; }
 
+    /// <summary>The export is to show what the node's own store has.</summary>
+    public bool IsAsIs { get; init; }
+
     /// <summary>Set for <see cref="Resource.Change"/>, <see cref="Resource.Operations"/> and <see cref="Resource.Query"/> alone.</summary>
     public ControllerTarget? Controller { get; init; }
 
@@ -129,11 +132,22 @@ internal readonly record struct RequestTarget(
 
                 target = target with { Cut = cut };
             }
+            else if (name is QueryNames.AsIs)
+            {
+                if (Encoding.UTF8.GetString(value ?? []) is not (("true" or "false") and var given))
+                {
+                    return new Problem(ProblemTypes.UnknownAsIs, "The parameter as-is must be true or false.");
+                }
+
+                target = target with { IsAsIs = given == "true" };
+            }
         }
 
         if (target.Resource == Resource.Export)
         {
-            return null;
+            return target is { IsAsIs: true, Cut: not null }
+                ? new Problem(ProblemTypes.Malformed, "Give only one of the parameters cut and as-is.")
+                : null;
         }
 
         var fault = KvQuery.Parse(text, out var query);

@@ -89,6 +89,9 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         var cut = JsonNode.Parse(await AskAsync(200, "POST", "/v1/cuts"))!["shards"]![0]!["cut"];
         await AskAsync(200, "GET", $"/v1/shards/0/export?cut={cut}");
         await AskAsync(400, "GET", $"/v1/shards/0/export?cut={cut}.1");
+        await AskAsync(200, "GET", "/v1/shards/0/export?as-is=true");
+        await AskAsync(400, "GET", $"/v1/shards/0/export?cut={cut}&as-is=true");
+        await AskAsync(400, "POST", "/v1/recover", """{"cluster":"none","survivors":[null]}""");
         await AskAsync(200, "POST", "/v1/shards/3/restore", Encoding.Latin1.GetString(RestoreCodec.Encode(new Restore(
             new RestoreId(Guid.NewGuid()), new ShardId(3), new RoutingRange(0, RoutingRange.EndMax), new Revision(9), 0, false, [new BackupRow(Key.FromText("k"), new Revision(7), "v"u8.ToArray())]))));
         await AskAsync(302, "GET", "/", headers: [("Accept", "text/html")]);

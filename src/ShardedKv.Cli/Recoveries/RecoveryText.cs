@@ -1,0 +1,63 @@
+using System.Collections.Immutable;
+using System.Text;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Operations;
+
+namespace ShardedKv.Cli.Recoveries;
+
+/// <summary>A recovery's plan and result, for the person who has to decide.</summary>
+internal static class RecoveryText
+{
+    public static string Plan(RecoveryPlan plan)
+    {
+        var text = new StringBuilder()
+            .AppendLine($"Cluster {plan.Cluster} has lost a majority.")
+            .AppendLine()
+            .AppendLine($"Survivors:  {List(plan.Survivors)}")
+            .AppendLine($"Lost nodes: {List(plan.LostNodes)}");
+        foreach (var groups in plan.RebuiltGroups.GroupBy(group => group.Node))
+        {
+            var names = List([.. groups.Select(group => group.Group)]);
+            text.AppendLine(
+                groups.Key is { } node ? $"Rebuilt on {node}: {names}" : $"Dissolved, with no replica left: {names}");
+        }
+
+        text.AppendLine()
+            .AppendLine($"Shards that may lose acknowledged writes: {Ranges(plan.ShardsAtRisk)}")
+            .AppendLine($"Of those, shards that lose all their keys: {Ranges(plan.EmptyShards)}");
+        if (!plan.LostNodes.IsEmpty)
+        {
+            text.AppendLine()
+                .AppendLine($"Wipe the data directories of {List(plan.LostNodes)}, or keep those nodes off for good.")
+                .AppendLine("If they come back together, they can serve their own version of the data.");
+        }
+
+        return text.ToString();
+    }
+
+    public static string Result(RecoveryPlan done)
+    {
+        var text = new StringBuilder()
+            .AppendLine($"Recovered. The cluster serves again on {List(done.Survivors)}.")
+            .AppendLine($"Shards that may have lost writes: {Ranges(done.ShardsAtRisk)}");
+        if (!done.EmptyShards.IsEmpty)
+        {
+            text.AppendLine(
+                "To fill the empty shards from a backup, run: "
+                + $"skv restore --from BACKUP --overwrite --shards {string.Join(',', done.EmptyShards)}");
+        }
+
+        return done.LostNodes.IsEmpty ? text.ToString() : text
+            .AppendLine($"Next, start {List(done.LostNodes)} with empty data directories, so that they join again.")
+            .ToString();
+    }
+
+    private static string List<T>(ImmutableArray<T> items) => items.IsEmpty ? "none" : string.Join(", ", items);
+
+    /// <summary>Like <c>s0 to s7, s9</c>.</summary>
+    private static string Ranges(ImmutableArray<ShardId> shards) => List(
+    [
+        .. shards.Index().GroupBy(shard => shard.Item.Value - shard.Index, shard => shard.Item)
+            .Select(run => run.Count() > 2 ? $"{run.First()} to {run.Last()}" : string.Join(", ", run)),
+    ]);
+}
