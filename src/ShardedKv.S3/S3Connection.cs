@@ -9,7 +9,7 @@ namespace ShardedKv.S3;
 internal sealed class S3Connection(S3Address location) : IDisposable
 {
     /// <summary>For one call with its retries. The largest one sends a part of an upload.</summary>
-    private static readonly TimeSpan CallTimeMax = TimeSpan.FromMinutes(2);
+    private static readonly TimeSpan CallTimeMax = TimeSpan.FromMinutes(1);
 
     private readonly Lock _gate = new();
     private AmazonS3Client? _client;

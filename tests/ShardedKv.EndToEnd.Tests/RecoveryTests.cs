@@ -48,13 +48,16 @@ public sealed class RecoveryTests(ITestOutputHelper output) : IDisposable
         Assert.Equal(
             0, (await SkvProcess.RunAsync("restore", "--check", "--from", _folder.Sub("before-recovery"))).Code);
 
-        await ReplaceAsync(lost);
+        var degraded = await SkvProcess.RunAsync("health", "-a", survivor.Address.Authority);
+        Assert.Contains("Start each with an empty data directory", degraded.Output, StringComparison.Ordinal);
+        await ReplaceAsync(lost, [.. nodes.All.Except(lost)]);
         var health = await runbook.NextAsync();
         await Eventually.HoldsAsync(
-            "every group has three replicas again",
-            async () => (await nodes.Status.GetAsync(survivor.Address)).Groups.All(group => group.Replicas.Length >= 3)
-                && (health = await runbook.RepeatAsync()).Code == 0,
+            "the cluster is healthy",
+            async () => (health = await runbook.RepeatAsync()).Code == 0,
             () => health.Text + survivor.Output);
+        var groups = (await nodes.Status.GetAsync(survivor.Address)).Groups;
+        Assert.All(groups, group => Assert.InRange(group.Replicas.Length, 3, 9));
         Assert.True(runbook.IsDone);
 
         // The new replicas are voters with all the data, so the cluster no longer needs the survivor.
@@ -73,14 +76,32 @@ public sealed class RecoveryTests(ITestOutputHelper output) : IDisposable
         return JsonSerializer.Deserialize<JsonElement>(plan).GetProperty("shardsAtRisk").Deserialize<int[]>()!;
     }
 
+    private static async Task<bool> AnswersAsync(TestNode node) =>
+        !(await SkvProcess.RunAsync("health", "-a", node.Address.Authority)).Output
+            .Contains("no node answers", StringComparison.Ordinal);
+
     /// <summary>One of the nodes first returns with its old data.</summary>
-    private static async Task ReplaceAsync(List<TestNode> lost)
+    private static async Task ReplaceAsync(List<TestNode> lost, List<TestNode> survivors)
     {
-        lost[0].Start();
-        await Eventually.HoldsAsync(
-            "the lost node learns that it is barred",
-            () => Task.FromResult(lost[0].Output.Contains("was recovered without", StringComparison.Ordinal)),
-            () => lost[0].Output);
+        foreach (var life in new[] { 1, 2 })
+        {
+            // In its second life it reaches no survivor.
+            if (life == 2)
+            {
+                await lost[0].KillAsync();
+                survivors.ForEach(node => Signals.Send(node.ProcessId, Signals.Stop));
+            }
+
+            var before = lost[0].Output.Length;
+            lost[0].Start();
+            await Eventually.HoldsAsync(
+                "the lost node says that it is barred",
+                () => Task.FromResult(lost[0].Output[before..].Contains("recovered without", StringComparison.Ordinal)),
+                () => lost[0].Output);
+            await Eventually.HoldsAsync("it answers", () => AnswersAsync(lost[0]), () => lost[0].Output);
+        }
+
+        survivors.ForEach(node => Signals.Send(node.ProcessId, Signals.Continue));
         var stale = await SkvProcess.RunAsync(
             "get", "key-1", "--read", "eventual", "--timeout", "2s", "-a", lost[0].Address.Authority);
         Assert.True(stale.Code == 4, stale.Output + stale.Error);

@@ -35,13 +35,19 @@ internal sealed class PointRun(
     public async Task<(PointName Name, PointManifest Manifest)> RunAsync(
         PointName? parent, CancellationToken cancellation)
     {
-        var before = await Blocking.RunAsync(() => IntactShardsOf(parent, cancellation)).ConfigureAwait(false);
+        var (before, recovery) = await Blocking.RunAsync(() => BaseOf(parent, cancellation)).ConfigureAwait(false);
         var cut = await TakeCutAsync(cancellation).ConfigureAwait(false);
 
         // The time is read after the cut, so that a point has no write that was sent after its time.
         var id = PointId.At(time.GetUtcNow(), (ushort)Random.Shared.Next(ushort.MaxValue));
         var meta = await node.MetaAsync().ConfigureAwait(false)
             ?? throw new BackupException("this node does not know the cluster's configuration");
+        if (recovery > (meta.Recovery?.Number ?? 0))
+        {
+            throw new BackupException(
+                "the target's newest point shows that the cluster was recovered without this node; stop this node");
+        }
+
         var name = new PointName(meta.Cluster.Value, id, before.Count > 0 ? parent!.Id : null);
         var jobs = cut.Shards.Select(kept => new Job(NodeOf(kept.Value, meta), new ShardCall(
             repository.Identity,
@@ -70,17 +76,22 @@ internal sealed class PointRun(
         ?? throw new BackupException($"a replica of group {place.Group} was removed during the backup");
 
     /// <summary>A shard that is left out gets a full copy. So a damaged point, or a new key, heals by itself.</summary>
-    private Dictionary<int, PointShard> IntactShardsOf(PointName? point, CancellationToken cancellation)
+    private (Dictionary<int, PointShard> Shards, long Recovery) BaseOf(PointName? point, CancellationToken cancellation)
     {
+        if (point is null)
+        {
+            return ([], 0);
+        }
+
         try
         {
-            return point is null ? [] : repository.ManifestOf(point, cancellation).Shards
-                .Where(shard => repository.FindMissing(point.Cluster, shard, cancellation) is null)
-                .ToDictionary(shard => shard.Shard);
+            var manifest = repository.ManifestOf(point, cancellation);
+            var intact = manifest.Shards.Where(one => repository.FindMissing(point.Cluster, one, cancellation) is null);
+            return (intact.ToDictionary(shard => shard.Shard), manifest.Recovery);
         }
         catch (BackupException unreadable) when (unreadable is BackupKeyException or BackupDamageException)
         {
-            return [];
+            return ([], 0);
         }
     }
 
@@ -186,7 +197,10 @@ internal sealed class PointRun(
             }
         }
 
-        return new PointManifest(PointManifest.FormatNow, configuration, shards);
+        return new PointManifest(PointManifest.FormatNow, configuration, shards)
+        {
+            Recovery = meta.Recovery?.Number ?? 0,
+        };
     }
 
     /// <summary>What it misses is deleted with the expired points.</summary>

@@ -1,5 +1,6 @@
 using Akka.Event;
 using ShardedKv.Core.Bootstrap;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;
@@ -78,6 +79,9 @@ internal sealed class PeerAtLink(TimeSpan proof, ILoggingAdapter log)
                 _known!.Incarnation == peer.Incarnation
                     ? "Node {0} has moved to {1}; its replicas take part again once the meta group has the new address. "
                         + "If the others have no majority without it, restart them with that address in sharded-kv.bootstrap.nodes"
+                    : _known.Incarnation == RecoveryRecord.NoDirectory
+                    ? "Node {0}, which a recovery has given up, has come back at {1}; "
+                        + "it is admitted only with an empty data directory"
                     : "Node {0} has come back at {1} with a new data directory; "
                         + "it is waiting for the meta group to admit it as a new node",
                 peer.Node,

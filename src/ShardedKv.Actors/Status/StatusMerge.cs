@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Nodes;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Status;
@@ -51,7 +52,23 @@ internal static class StatusMerge
             PlannedNumber = meta.Planned?.Number.Value,
             PendingOperations = meta.Operations.Count(operation => operation.IsPending),
             Load = LoadReport.RowOf([.. Loads(reports)]),
+            Recovery = RecoveryOf(meta, reports),
         };
+    }
+
+    private static RecoveryRow? RecoveryOf(MetaState meta, IReadOnlyDictionary<NodeName, NodeReport> reports)
+    {
+        var lost = meta.Nodes.Values.Where(node => node.Incarnation == RecoveryRecord.NoDirectory);
+        var tooSmall = meta.Placements.Values.Where(placement => !meta.Left.ContainsKey(placement.Group)
+            && placement.Staying.Count()
+                < Math.Min(meta.Nodes.Count, meta.Recovery?.Sizes.GetValueOrDefault(placement.Group) ?? 0));
+
+        // A replica that is catching up passes through old halts, so only leaders count.
+        var row = new RecoveryRow(
+            reports.Values.SelectMany(report => report.Replicas).Any(one => one is { IsHalted: true, Role: "leader" }),
+            [.. lost.Select(node => node.Name.Value)],
+            [.. tooSmall.Select(placement => placement.Group.Value)]);
+        return row is { IsUnfinished: false, LostNodes: [], ShortGroups: [] } ? null : row;
     }
 
     private static IEnumerable<LoadReport> Loads(IReadOnlyDictionary<NodeName, NodeReport> reports) => reports.Values.Select(report => report.Load).OfType<LoadReport>();
@@ -155,6 +172,7 @@ internal static class StatusMerge
     private static string StateOf(int shard, ReplicaReportRow? owner, string? leader) => owner is null ? "Unknown"
         : owner.Serving.Contains(shard) && leader is null ? "Leaderless"
         : owner.Serving.Contains(shard) ? "Serving"
+        : owner.IsHalted ? "Unknown"
         : owner.Copies.Any(copy => copy.Shard == shard) ? "Staging"
         : "Absent";
 

@@ -50,7 +50,7 @@ internal sealed class BackupDirectory(string path) : IBackupRows
             ? directory
             : throw new TransferException(
                 ExitCode.Damaged,
-                $"{directory.Path} has no {BackupManifest.FileName}: "
+                $"{directory.Path} has no {BackupManifest.FileName} and no restore points: "
                 + "it is not a backup, or the backup was interrupted.");
     }
 

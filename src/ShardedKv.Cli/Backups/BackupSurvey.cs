@@ -12,6 +12,7 @@ namespace ShardedKv.Cli.Backups;
 internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? prefix)
 {
     private readonly Lock _gate = new();
+    private readonly ObjectTally _objects = new();
     private (int Key, int Value) _longest;
     private (int Key, int Value) _longestOfLargeValues;
     private long _rows;
@@ -37,6 +38,13 @@ internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? pre
     /// <summary>The length of the longest value.</summary>
     public int ValueBytes => Math.Max(_longest.Value, CountsAllParts ? _longestOfLargeValues.Value : 0);
 
+    /// <summary>The keys to restore whose large values lack parts in the backup, ascending.</summary>
+    public IReadOnlyList<Key> Incomplete =>
+    [
+        .. _objects.Missing().Where(missing => ObjectKeys.IsPart(missing.Row)).Select(missing => missing.Owner)
+            .OfType<Key>().Where(key => prefix is not { } given || key.Span.StartsWith(given.Span)).Distinct().Order(),
+    ];
+
     private bool CountsAllParts => Prefix is null || HasLargeValues;
 
     /// <summary>From any thread, but from one at a time for each shard.</summary>
@@ -51,6 +59,7 @@ internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? pre
         lock (_gate)
         {
             _rows += rows.Length;
+            _objects.Saw(rows);
             foreach (var row in rows)
             {
                 if (ObjectKeys.IsPart(row.Key) || ObjectKeys.IsRecord(row.Key))

@@ -29,7 +29,10 @@ internal static class BackupVerification
         var revisions = manifest.Shards.ToImmutableDictionary(file => file.Shard, file => file.Revision);
         return new VerifiedBackup(
             $"backup {manifest.Backup}", manifest.Backup, manifest.Taken, manifest.Configuration, revisions, directory,
-            survey).Selected();
+            survey)
+        {
+            IsConsistent = manifest.Consistent,
+        }.Selected();
     }
 
     /// <exception cref="DamagedBackupException">The manifest is not as it was written.</exception>

@@ -40,7 +40,8 @@ internal static partial class PointChoice
 
     /// <exception cref="TransferException">No point is of that cluster.</exception>
     public static IReadOnlyList<PointName> OfCluster(IReadOnlyList<PointName> points, string? cluster) => points
-        .Where(point => point.Cluster.ToString().StartsWith(cluster ?? "", StringComparison.OrdinalIgnoreCase))
+        .Where(point => point.Cluster.ToString("n").StartsWith(
+            cluster?.Replace("-", "", StringComparison.Ordinal) ?? "", StringComparison.OrdinalIgnoreCase))
         .ToList() is [_, ..] some
             ? some
             : throw new TransferException(ExitCode.Refused, $"there is no restore point of the cluster {cluster}.");
@@ -48,7 +49,7 @@ internal static partial class PointChoice
     public static string Text(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
-    /// <summary>A time in whole seconds includes that second, so that a listed time finds its own point.</summary>
+    /// <summary>A time without a fraction includes its second, so that a listed time finds its own point.</summary>
     private static DateTimeOffset TimeOf(string text)
     {
         var match = IsoTime().Match(text.Trim());
@@ -62,12 +63,11 @@ internal static partial class PointChoice
                 + "or 2027-01-31T15:05:30+01:00.");
         }
 
-        var isWholeSecond = match.Groups["seconds"].Success && !match.Groups["fraction"].Success;
-        return isWholeSecond && time.Year < 9999 ? time.AddMilliseconds(999) : time;
+        return !match.Groups["fraction"].Success && time.Year < 9999 ? time.AddMilliseconds(999) : time;
     }
 
     [GeneratedRegex(
-        @"^(?<time>\d{4}-\d\d-\d\d[T ]\d\d:\d\d(?<seconds>:\d\d(?<fraction>\.\d+)?)?)"
+        @"^(?<time>\d{4}-\d\d-\d\d[T ]\d\d:\d\d(:\d\d(?<fraction>\.\d+)?)?)"
         + @" ?(Z|UTC|(?<offset>[+-]\d\d:?\d\d))?$",
         RegexOptions.IgnoreCase)]
     private static partial Regex IsoTime();

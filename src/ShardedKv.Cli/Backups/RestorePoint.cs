@@ -46,7 +46,10 @@ internal sealed class RestorePoint(BackupRepository repository, PointManifest ma
         var revisions = manifest.Shards.ToImmutableDictionary(shard => shard.Shard, shard => shard.Revision);
         return new VerifiedBackup(
             $"restore point {name.Id}", RequestId.FromText($"{name.Cluster:n} {name.Id}").Value, name.Id.Time,
-            configuration, revisions, point, survey).Selected();
+            configuration, revisions, point, survey)
+        {
+            Point = name.Id,
+        }.Selected();
     }
 
     public async IAsyncEnumerable<ImmutableArray<BackupRow>> ReadAsync(

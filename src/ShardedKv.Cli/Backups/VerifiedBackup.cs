@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Backups;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Backups;
@@ -18,6 +19,12 @@ internal sealed record VerifiedBackup(
     IBackupRows Source,
     BackupSurvey Survey)
 {
+    /// <summary>Null for a single backup.</summary>
+    public PointId? Point { get; init; }
+
+    /// <summary>False if its shards are not known to be of one instant.</summary>
+    public bool IsConsistent { get; init; } = true;
+
     /// <summary>Leaves out the keys that the survey has left out.</summary>
     public VerifiedBackup Selected() => Survey.Prefix is not { } prefix ? this : this with
     {

@@ -50,8 +50,9 @@ internal sealed class RecoveryClient(KvClientOptions options, TimeSpan patience)
             NodeAnswer.Answered refusal when !refusal.Is(ProblemTypes.RecoveryUnfinished) => FailureOf(refusal),
             _ => new TransferException(
                 ExitCode.OutcomeUnknown,
-                $"the recovery did not finish: {(answer as NodeAnswer.Answered)?.Problem.Detail ?? answer.Words}. "
-                + "Run skv recover again."),
+                "the recovery did not finish: "
+                + ((answer as NodeAnswer.Answered)?.Problem.Detail ?? answer.Words).TrimEnd('.')
+                + ". Run skv recover again."),
         };
     }
 

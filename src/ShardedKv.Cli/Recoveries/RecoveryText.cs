@@ -43,8 +43,9 @@ internal static class RecoveryText
         if (!done.EmptyShards.IsEmpty)
         {
             text.AppendLine(
-                "To fill the empty shards from a backup, run: "
-                + $"skv restore --from BACKUP --overwrite --shards {string.Join(',', done.EmptyShards)}");
+                "To fill the empty shards, use a backup from before the loss. Leave out --at for a single backup:")
+                .Append("  skv restore --from BACKUP --at TIME --overwrite --shards ")
+                .AppendLine(string.Join(',', done.EmptyShards));
         }
 
         return done.LostNodes.IsEmpty ? text.ToString() : text

@@ -76,7 +76,8 @@ internal static class BackupVerb
         {
             await ErrorOutput.LineAsync($"The backup is missing parts of the large value of {key}" + (isAsIs
                 ? ", which this node does not have."
-                : ", which was replaced or deleted hours ago while the backup was running. Run the backup again."))
+                : ". If it was replaced or deleted while the backup was running, run the backup again. "
+                    + "If a recovery has lost its parts, restore or delete the key."))
                 .ConfigureAwait(false);
         }
 

@@ -58,17 +58,25 @@ internal static class HealthVerb
     internal static (ExitCode Code, string Text) Verdict(ClusterStatus status, IReadOnlyList<string> faults, int nodes)
     {
         var leaderless = string.Join(", ", Serving.Leaderless(status));
-        var incomplete = string.Join(", ", Serving.Incomplete(status));
+        var incomplete = string.Join(", ", Serving.Incomplete(status).Concat(
+            status.Recovery?.ShortGroups.Select(group => $"g{group} has too few replicas") ?? []));
+        var wiped = status.Recovery is { LostNodes.IsEmpty: false } ? "other node" : "node";
         var full = Serving.FullDisks(status).ToArray();
         var (code, word) = !Serving.IsWhole(status) ? (ExitCode.Unavailable, "unavailable")
-            : full.Length > 0 || faults.Count > 0 || leaderless.Length > 0 || incomplete.Length > 0 ? (ExitCode.Failed, "degraded")
+            : full.Length > 0 || faults.Count > 0 || leaderless.Length > 0 || incomplete.Length > 0
+                || status.Recovery is not null ? (ExitCode.Failed, "degraded")
             : (ExitCode.Ok, "healthy");
         string[] lines =
         [
             $"{word}: {Serving.Count(status)} of {status.Shards.Length} shards are served, {nodes - faults.Count} of {nodes} nodes are ready",
             .. Outage.Lines(status),
             .. leaderless.Length > 0 ? [$"without a leader: {leaderless}"] : Array.Empty<string>(),
-            .. incomplete.Length > 0 ? [$"do not wipe any node until the cluster is healthy: {incomplete}"] : Array.Empty<string>(),
+            .. incomplete.Length > 0
+                ? [$"do not wipe any {wiped} until the cluster is healthy: {incomplete}"]
+                : Array.Empty<string>(),
+            .. Outage.LacksMajority(status) && status.Recovery is not { IsUnfinished: true }
+                ? ["If their data is lost for good, see `skv recover --help`."]
+                : Array.Empty<string>(),
             .. full,
             .. faults,
             .. status.Nodes.Where(node => node.Detour is not null).Select(node => $"{node.Name} {node.Detour}"),

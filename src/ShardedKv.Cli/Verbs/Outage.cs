@@ -8,6 +8,16 @@ internal static class Outage
     /// <returns>Such as "2 of 3 nodes are down. Start n2 or n3."; nothing if no node is down.</returns>
     public static IEnumerable<string> Lines(ClusterStatus status)
     {
+        if (status.Recovery is { IsUnfinished: true })
+        {
+            return ["A recovery is unfinished. If none is running, run `skv recover` again. Keep the lost nodes off."];
+        }
+
+        if (status.Recovery is { LostNodes: [_, ..] lost })
+        {
+            return [$"A recovery has given up {Listed([.. lost], "and")}. Start each with an empty data directory."];
+        }
+
         var nodes = status.Nodes.Where(node => !node.IsDrained).ToArray();
         var down = nodes.Where(node => !node.Reachable).Select(node => node.Name).ToArray();
         if (down.Length == 0)
@@ -20,6 +30,10 @@ internal static class Outage
         var start = enough.Any() ? Listed([.. enough], "or") : Listed(down, "and");
         return [$"{down.Length} of {nodes.Length} nodes {(down.Length == 1 ? "is" : "are")} down. Start {start}."];
     }
+
+    /// <summary>Whether the nodes that are down have most replicas of some group.</summary>
+    public static bool LacksMajority(ClusterStatus status) =>
+        !HasMajorities(status, [.. status.Nodes.Where(node => !node.Reachable).Select(node => node.Name)]);
 
     private static bool HasMajorities(ClusterStatus status, IEnumerable<string> down) => status.Groups.All(group =>
         2 * group.Replicas.Count(replica => !down.Contains(replica.Node)) > group.Replicas.Length);

@@ -84,6 +84,12 @@ internal sealed class RestoreVerb
         var shards = arguments.GetValue(_shards)?.Split(',', StringSplitOptions.TrimEntries)
             .Select(name => NumberedName.Read('s', name)).ToHashSet();
         var directory = _source.Directory(arguments, at is null ? null : _at.Name);
+        if (shards is not null && directory is null && at is null)
+        {
+            throw new UsageException(
+                "--shards needs --at with a time before the loss. The newest point may already lack their keys.");
+        }
+
         using var repository = directory is null ? _source.Repository(arguments) : null;
         var backup = await (repository is null
             ? BackupVerification.RunAsync(directory!, view, cancellation, prefix)
@@ -99,6 +105,7 @@ internal sealed class RestoreVerb
                 ExitCode.Refused, $"{backup.Name} has no key with the prefix {prefix}. Nothing was changed.");
         }
 
+        await WarnOfGapsAsync(backup).ConfigureAwait(false);
         if (arguments.GetValue(_check))
         {
             await Output.LineAsync(
@@ -116,7 +123,32 @@ internal sealed class RestoreVerb
         catch (BackupException lost)
         {
             throw new TransferException(
-                ExitCode.Unavailable, $"the restore is incomplete, because {lost.Message}. Run it again to resume it.");
+                ExitCode.Unavailable, $"the restore is incomplete, because {lost.Message}. {HowToResume(backup)}");
+        }
+        catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
+        {
+            throw new TransferException(ExitCode.Failed, $"Interrupted. {HowToResume(backup)}");
+        }
+    }
+
+    private static string HowToResume(VerifiedBackup backup) =>
+        backup.Point is { } point ? $"To resume, run it again with --at {point}." : "To resume, run it again.";
+
+    private static async Task WarnOfGapsAsync(VerifiedBackup backup)
+    {
+        const int keysShownMax = 10;
+        if (!backup.IsConsistent)
+        {
+            await ErrorOutput.WarnAsync(
+                "The backup's shards were copied at different instants, so it can have a part of a transaction. "
+                + "If it was made with --as-is, it can also lack writes and whole shards.").ConfigureAwait(false);
+        }
+
+        if (backup.Survey.Incomplete is [_, ..] keys)
+        {
+            await ErrorOutput.WarnAsync(
+                $"The backup lacks parts of {keys.Count} large values, which cannot be read after a restore: "
+                + string.Join(", ", keys.Take(keysShownMax))).ConfigureAwait(false);
         }
     }
 
@@ -134,6 +166,12 @@ internal sealed class RestoreVerb
         var watch = Stopwatch.StartNew();
         var result = await run.RunAsync(backup, overwrite, cancellation).ConfigureAwait(false);
         var seconds = watch.Elapsed.TotalSeconds;
+        if (run.Shards is not null && result.Rows == 0)
+        {
+            throw new TransferException(
+                ExitCode.Refused, $"{backup.Name} has no key of these shards. Choose a backup from before the loss.");
+        }
+
         await Output.LineAsync(string.Create(
             CultureInfo.InvariantCulture,
             $"{result.Rows} keys of {backup.Name} in {result.Shards} shards in {seconds:f1} s "

@@ -25,7 +25,16 @@ public sealed record RecoveryPlan(
     ImmutableArray<NodeName> LostNodes,
     ImmutableArray<RebuiltGroup> RebuiltGroups,
     ImmutableArray<ShardId> ShardsAtRisk,
-    ImmutableArray<ShardId> EmptyShards);
+    ImmutableArray<ShardId> EmptyShards)
+{
+    /// <summary>Shows the items of the lists.</summary>
+    public override string ToString() =>
+        $"RecoveryPlan {{ Cluster = {Cluster}, Survivors = {Text(Survivors)}, LostNodes = {Text(LostNodes)}, "
+        + $"RebuiltGroups = {Text(RebuiltGroups)}, ShardsAtRisk = {Text(ShardsAtRisk)}, "
+        + $"EmptyShards = {Text(EmptyShards)} }}";
+
+    private static string Text<T>(ImmutableArray<T> items) => $"[{string.Join(", ", items.IsDefault ? [] : items)}]";
+}
 
 /// <summary>A group that has lost its majority.</summary>
 /// <param name="Group">The group. Group 0 is the meta group, which every recovery founds anew.</param>

@@ -28,6 +28,9 @@ public sealed record ClusterStatus(
     /// <summary>The number of administrative operations that were submitted and have not finished.</summary>
     public int PendingOperations { get; init; }
 
+    /// <summary>What is left to do after a recovery from a lost majority, or null if nothing is.</summary>
+    public RecoveryRow? Recovery { get; init; }
+
     /// <summary>The request load on all nodes together, or null if there is none or it is unknown.</summary>
     public LoadRow? Load { get; init; }
 }

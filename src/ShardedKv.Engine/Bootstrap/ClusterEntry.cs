@@ -153,14 +153,15 @@ internal sealed class ClusterEntry
 
         if (meta.Recovery?.Bars(self.Name, self.Incarnation) == true)
         {
-            // It does not follow the state, which would delete its replicas. They may have writes that the others lost.
+            // It keeps the state, so that it is still barred after a restart. It does not follow it, which would delete
+            // replicas that may have the writes that the others lost.
             if (Copied is null)
             {
                 Copied = Registration.Refusal(meta, self)!;
                 effects.Enqueue(new NodeIsCopied(Copied));
             }
 
-            return false;
+            return true;
         }
 
         if (Registration.IsDrained(meta, self))

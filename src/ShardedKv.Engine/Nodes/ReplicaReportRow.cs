@@ -18,6 +18,9 @@ internal sealed record ReplicaReportRow(
     /// <summary>The group fetches no shard, has none of another group's yet, and owes no group a word.</summary>
     public bool IsClear { get; init; }
 
+    /// <summary>A recovery has halted the group.</summary>
+    public bool IsHalted { get; init; }
+
     /// <summary>As the leader last counted them; none before it has counted, and in reports of programs that do not.</summary>
     public ImmutableArray<SizeRow> Sizes { get; init; } = [];
 

@@ -58,6 +58,7 @@ internal static class ReplicaRows
             Members = replica.Leads ? MembersRow.Of(report.Status, report.PlacementVersion) : null,
             Sizes = [.. report.Sizes.Select(size => new SizeRow(size.Key.Value, size.Value.Bytes, size.Value.Rows))],
             IsClear = report.HandOffs is { IsClear: true },
+            IsHalted = report.HandOffs is { Recovery.IsHalted: true },
             Frozen = report.HandOffs is { } handOffs ? [.. handOffs.Frozen.Select(frozen => frozen.Shard.Value)] : [],
             Copies = report.HandOffs is { } coming
                 ? [.. coming.Staging.Select(staged => Copy(staged, report.Copies))]

@@ -15,6 +15,14 @@ const hasMajorities = (status, down) => status.groups.every(group =>
 
 /** @returns {string | null} Such as "2 of 3 nodes are down. Start n2 or n3."; null if no node is down. */
 export function outageOf(status) {
+  if (status.recovery?.isUnfinished) {
+    return 'A recovery is unfinished. If none is running, run `skv recover` again. Keep the lost nodes off.';
+  }
+
+  if (status.recovery?.lostNodes.length > 0) {
+    return `A recovery has given up ${listed(status.recovery.lostNodes, 'and')}. Start each with an empty data directory.`;
+  }
+
   const down = downIn(status);
   if (down.length === 0) {
     return null;

@@ -20,7 +20,7 @@ public sealed class RestoreChoiceTests : IDisposable
     [Theory]
     [InlineData(null, 2)]
     [InlineData("20270131T120100250Z-0007", 1)]
-    [InlineData("2027-01-31T12:01", 0)]
+    [InlineData("2027-01-31T12:01", 1)]
     [InlineData("2027-01-31 12:01:00 UTC", 1)]
     [InlineData("2027-01-31T12:01:00.249Z", 0)]
     [InlineData("2027-01-31T13:01:30+01:00", 1)]
@@ -43,6 +43,7 @@ public sealed class RestoreChoiceTests : IDisposable
 
         Assert.Equal(ExitCode.Usage, Assert.Throws<TransferException>(() => PointChoice.Of(both, null, null)).Code);
         Assert.Equal(Points[2], PointChoice.Of(both, null, "AAAA"));
+        Assert.Equal(Points[2], PointChoice.Of(both, null, $"{Lost:n}"));
         Assert.Equal(Points[2], PointChoice.Of(both, "2027-01-31T12:30", null));
     }
 

@@ -11,6 +11,9 @@ internal sealed record PointManifest(int Format, ConfigurationDocument Configura
 {
     public const int FormatNow = 1;
 
+    /// <summary>The number of the cluster's newest recovery from a lost majority; 0 if there was none.</summary>
+    public long Recovery { get; init; }
+
     [JsonIgnore]
     public long Rows => Shards.Sum(shard => shard.Rows);
 

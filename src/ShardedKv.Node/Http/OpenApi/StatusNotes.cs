@@ -21,6 +21,16 @@ internal static class StatusNotes
             [nameof(ClusterStatus.Nodes)] = new("The nodes, sorted by name."),
             [nameof(ClusterStatus.Groups)] = new("The groups, sorted by number. Group 0 is the meta group."),
             [nameof(ClusterStatus.Shards)] = new("The shards, sorted by number."),
+            [nameof(ClusterStatus.Recovery)] = new(
+                "What is left to do after a recovery from a lost majority. Null if nothing is."),
+        },
+        new(typeof(RecoveryRow), "RecoveryStatus", "What is left to do after a recovery from a lost majority.")
+        {
+            [nameof(RecoveryRow.IsUnfinished)] = new(
+                "True if a recovery has halted groups and not resumed them. If none is running, run it again."),
+            [nameof(RecoveryRow.LostNodes)] = new(
+                "The nodes that were given up, and have not joined again with an empty data directory."),
+            [nameof(RecoveryRow.ShortGroups)] = new("The groups that have fewer replicas than they had before."),
         },
         new(
             typeof(LoadRow), "Load",
