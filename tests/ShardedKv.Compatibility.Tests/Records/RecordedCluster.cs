@@ -11,8 +11,6 @@ internal sealed class RecordedCluster(string folder)
 {
     private readonly RecordedKey[] _keys = [.. Lines(folder, "keys.tsv").Select(RecordedKey.Parse)];
 
-    private readonly RecordedWrite[] _writes = [.. Lines(folder, "writes.tsv").Select(RecordedWrite.Parse)];
-
     /// <summary>Every key, asked of the nodes in turn: its value and revision, or that it is absent.</summary>
     public async Task<IReadOnlyList<string>> DifferentKeysAsync(HttpClient http, IReadOnlyList<Uri> nodes)
     {
@@ -43,9 +41,10 @@ internal sealed class RecordedCluster(string folder)
     /// <summary>Sends every write again under its Idempotency-Key: the first answer must come, and nothing may change.</summary>
     public async Task<IReadOnlyList<string>> DifferentRepeatsAsync(HttpClient http, IReadOnlyList<Uri> nodes)
     {
-        Assert.NotEmpty(_writes);
+        RecordedWrite[] writes = [.. Lines(folder, "writes.tsv").Select(RecordedWrite.Parse)];
+        Assert.NotEmpty(writes);
         var different = new List<string>();
-        foreach (var (at, write) in _writes.Index())
+        foreach (var (at, write) in writes.Index())
         {
             using var request = new HttpRequestMessage(new HttpMethod(write.Method), NodeAddress.Of(nodes[at % nodes.Count], write.Target))
             {

@@ -1,4 +1,3 @@
-using System.Formats.Tar;
 using System.IO.Compression;
 
 namespace ShardedKv.Compatibility.Tests.Records;
@@ -25,13 +24,8 @@ internal sealed class Release(string commit)
 
     /// <summary>A copy that a node may change.</summary>
     /// <param name="name">Of the archive, such as sqlite/data.</param>
-    public async Task UnpackAsync(string name, string folder)
-    {
-        Directory.CreateDirectory(folder);
-        await using var packed = File.OpenRead(Path.Combine(Root, commit, name + ".tar.gz"));
-        await using var archive = new GZipStream(packed, CompressionMode.Decompress);
-        await TarFile.ExtractToDirectoryAsync(archive, folder, overwriteFiles: false);
-    }
+    public Task UnpackAsync(string name, string folder) =>
+        Archives.UnpackAsync(Path.Combine(Root, commit, name + ".tar.gz"), folder);
 
     /// <summary>The text of a file that is packed by itself.</summary>
     public async Task<string> TextAsync(string name)
