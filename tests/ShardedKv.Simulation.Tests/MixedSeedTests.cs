@@ -29,7 +29,8 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     [InlineData(92013286, "the same happened to a transaction whose fencing token had been refused")]
     [InlineData(93009840, "an aborted attempt was refused for an operation of the branch that did not apply")]
     [InlineData(16, "a key that a transaction had prepared expired before it was applied")]
-    public void A_seed_that_found_something_is_clean(int seed, string found)
+    [InlineData(8594187100834550631, "the judge tried every order of range deletes that had deleted nothing")]
+    public void A_seed_that_found_something_is_clean(long seed, string found)
     {
         var result = SeedRun.Run((ulong)seed, worlds: WorldKind.Mixed);
 

@@ -90,8 +90,15 @@ internal sealed class OrderSearch
             first = position.FirstOpen;
             foreach (var number in Candidates(position).TakeWhile(number => number < _answered))
             {
-                if (_steps[number].PartOf is null
-                    && ReferenceEquals(Apply(_steps[number], position.Keys), position.Keys))
+                if (_steps[number].PartOf is { } range)
+                {
+                    // Once a range has deleted all that it reported, its other steps can only pass over their keys.
+                    if (position.Ranges[range.Number] is var (_, deleted) && deleted == range.Deleted)
+                    {
+                        position = DeleteInRange(position, number, range).FirstOrDefault(position);
+                    }
+                }
+                else if (ReferenceEquals(Apply(_steps[number], position.Keys), position.Keys))
                 {
                     position = position.After(number, position.Keys);
                 }
