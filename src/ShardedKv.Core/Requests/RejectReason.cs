@@ -91,4 +91,12 @@ public enum RejectReason
     /// large value.
     /// </summary>
     IsObject = 18,
+
+    /// <summary>
+    /// The cluster requires a login, and the HTTP request's credentials are missing, wrong, expired or revoked.
+    /// </summary>
+    Unauthenticated = 19,
+
+    /// <summary>The roles of the user who sent the HTTP request do not allow it.</summary>
+    Forbidden = 20,
 }

@@ -101,7 +101,18 @@ internal static class ProblemTypes
         RejectReason.FeatureLevel, 501, "feature-level", "Unsupported until all nodes are upgraded",
         "the request is unsupported until all nodes are upgraded.");
 
+    public static readonly ProblemType Unauthenticated = For(
+        RejectReason.Unauthenticated, 401, "unauthenticated", "Not logged in",
+        "the credentials are missing, wrong, expired or revoked.");
+
+    public static readonly ProblemType Forbidden = For(
+        RejectReason.Forbidden, 403, "forbidden", "Not allowed", "the user's roles do not allow the request.");
+
     // Problems that the HTTP server raises, and that have a meaning of their own for a client.
+    public static readonly ProblemType RateLimited = Declare(
+        429, "rate-limited", "Too many requests", problem => new Busy(problem.RetryAfter ?? ElectionTime),
+        "the user has reached a rate limit, or has sent too many wrong passwords. Nothing was done.");
+
     public static readonly ProblemType Elsewhere = Declare(
         307, "elsewhere", "Another node leads the shard's group", NothingDone,
         "another node leads the shard's group, and this node cannot fetch the export from it.");
@@ -206,6 +217,8 @@ internal static class ProblemTypes
     public static readonly ProblemType MethodNotAllowed = Invalid(405, "method-not-allowed", "Method not allowed");
     public static readonly ProblemType Refused =
         Invalid(409, "refused", "Refused", "`detail` has the controller's reason.");
+    public static readonly ProblemType AccessChangeRefused = Invalid(
+        409, "access-change-refused", "The change is refused", "`detail` says why. Nothing was changed.");
     public static readonly ProblemType UploadRefused = Invalid(
         409, "upload-refused", "The upload is refused",
         "the body does not match its digest, or the upload cannot be completed; `detail` says why.");

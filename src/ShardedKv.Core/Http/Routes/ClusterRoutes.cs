@@ -11,6 +11,7 @@ internal static class ClusterRoutes
     public static readonly HttpRoute Status = new("GET", "/v1/status", Resource.Status, "getStatus")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Monitor,
         Summary = "Show nodes, groups and shards",
         Description = "Returns this node's view of the cluster. Statistics are null for nodes that do not respond.",
         Parameters = [Parameters.StatusTimeout],
@@ -21,10 +22,24 @@ internal static class ClusterRoutes
         ],
     };
 
+    public static readonly HttpRoute Addresses = new("GET", "/v1/addresses", Resource.Addresses, "getAddresses")
+    {
+        Tag = RouteTags.Cluster,
+        Rule = RouteRule.LoggedIn,
+        Summary = "List the nodes' addresses",
+        Description = "Lets a client that may not read the status find the other nodes.",
+        Responses = () =>
+        [
+            new(200, "The addresses.") { Contents = [new(typeof(NodeAddressesDocument))] },
+            Responses.Malformed, Responses.NothingDone,
+        ],
+    };
+
     public static readonly HttpRoute Configuration = new(
         "GET", "/v1/configuration", Resource.Configuration, "getConfiguration")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.LoggedIn,
         Summary = "Show the configuration",
         Description = "Returns the feature level, the limits, and each shard's range and group.",
         Responses = () =>
@@ -40,6 +55,7 @@ internal static class ClusterRoutes
     public static readonly HttpRoute Cut = new("POST", "/v1/cuts", Resource.Cut, "takeCut")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Export,
         Summary = "Fix one instant of all shards for a backup",
         Description = "Holds all writes back briefly, and has replicas keep the state of that instant for exports. "
             + "They keep a group's shards until all have been exported, or until none has been asked for, by GET or "
@@ -54,6 +70,7 @@ internal static class ClusterRoutes
     public static readonly HttpRoute Export = new("GET", "/v1/shards/{shard}/export", Resource.Export, "exportShard")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Export,
         Summary = "Export a shard",
         Description = "Returns a whole shard, including every write acknowledged before the request. A node that does "
             + "not lead the shard's group relays the export from the leader.",
@@ -73,6 +90,7 @@ internal static class ClusterRoutes
         "POST", "/v1/shards/{shard}/restore", Resource.Restore, "restoreShard")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Restore,
         Summary = "Restore a part of a shard",
         Description = "Stores rows of a backup with their revisions.",
         Parameters = [Parameters.ShardInPath],
@@ -92,6 +110,7 @@ internal static class ClusterRoutes
     public static readonly HttpRoute Join = new("POST", "/v1/controller/join", Resource.Change, "join")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Operate,
         Summary = "Add groups",
         Description = "Adds replica groups, either on the given lists of nodes or on nodes that the cluster chooses. "
             + "The first node of each list is the preferred leader.",
@@ -115,6 +134,7 @@ internal static class ClusterRoutes
     public static readonly HttpRoute Leave = new("POST", "/v1/controller/leave", Resource.Change, "leave")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Operate,
         Summary = "Remove groups",
         Description = "Removes these groups and moves their shards to the remaining groups.",
         Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
@@ -130,6 +150,7 @@ internal static class ClusterRoutes
     public static readonly HttpRoute Move = new("POST", "/v1/controller/move", Resource.Change, "move")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Operate,
         Summary = "Move a shard",
         Description = "Moves a shard to a group, where it stays until the next join or leave.",
         Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
@@ -145,6 +166,7 @@ internal static class ClusterRoutes
     public static readonly HttpRoute Drain = new("POST", "/v1/controller/drain", Resource.Change, "drain")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Operate,
         Summary = "Drain nodes",
         Description = "Moves the replicas of these nodes to other nodes, so that these nodes can be stopped.",
         Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
@@ -160,6 +182,7 @@ internal static class ClusterRoutes
     public static readonly HttpRoute RecoveryPlan = new("GET", "/v1/recovery-plan", Resource.Recovery, "planRecovery")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Operate,
         Summary = "Plan a recovery from a lost majority",
         Description = "Inspects the nodes that this one reaches, and changes nothing. It is refused while every group "
             + "has a majority.",
@@ -174,6 +197,7 @@ internal static class ClusterRoutes
     public static readonly HttpRoute Recover = new("POST", "/v1/recover", Resource.Recovery, "recover")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Operate,
         Summary = "Recover from a lost majority",
         Description = "Gives up the plan's lost nodes for good, and lets the cluster go on with the survivors. This "
             + "can lose acknowledged writes, but none outside the plan's `shardsAtRisk`.",
@@ -197,6 +221,7 @@ internal static class ClusterRoutes
         "GET", "/v1/controller/operations", Resource.Operations, "listOperations")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Monitor,
         Summary = "List cluster changes",
         Description = "Returns all pending changes and the last 64 finished ones.",
         Parameters = [Parameters.ControllerRead, Parameters.Timeout],
@@ -211,6 +236,7 @@ internal static class ClusterRoutes
         "GET", "/v1/controller/operations/{id}", Resource.Operations, "getOperation")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Monitor,
         Summary = "Show a cluster change",
         Description = "Returns the state of one change.",
         Parameters = [Parameters.IdInPath, Parameters.ControllerRead, Parameters.Timeout],
@@ -236,6 +262,7 @@ internal static class ClusterRoutes
     public static readonly HttpRoute Query = new("GET", "/v1/controller/query", Resource.Query, "queryShardMap")
     {
         Tag = RouteTags.Cluster,
+        Rule = RouteRule.Monitor,
         Summary = "Show a shard map",
         Description =
             "Returns the assignment of shards to groups in one configuration, with each group's current nodes.",
@@ -262,7 +289,7 @@ internal static class ClusterRoutes
     public static readonly ImmutableArray<HttpRoute> All =
     [
         Status, Configuration, Cut, Export, Restore, Join, Leave, Move, Drain, RecoveryPlan, Recover, Operations,
-        Operation, Query,
+        Operation, Query, Addresses,
     ];
 
     /// <param name="cut">Null for the shard as it is now.</param>

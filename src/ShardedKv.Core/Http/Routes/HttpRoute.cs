@@ -10,6 +10,8 @@ internal sealed record HttpRoute(string Method, string Path, Resource Resource, 
 {
     public required RouteTag Tag { get; init; }
 
+    public required RouteRule Rule { get; init; }
+
     public required string Summary { get; init; }
 
     public required string Description { get; init; }

@@ -8,6 +8,7 @@ internal static class JsonRoutes
     public static readonly HttpRoute GetMany = new("POST", "/v1/get-many", Resource.GetMany, "getMany")
     {
         Tag = RouteTags.SeveralKeys,
+        Rule = RouteRule.Keys,
         Summary = "Read many keys",
         Description = "Reads up to 10,000 keys from any shards. Each key gets its own reply.",
         Parameters = [Parameters.Timeout, Parameters.Read, Parameters.MaxStaleness, Parameters.SessionToken],
@@ -27,6 +28,7 @@ internal static class JsonRoutes
     public static readonly HttpRoute PutMany = new("POST", "/v1/put-many", Resource.PutMany, "putMany")
     {
         Tag = RouteTags.SeveralKeys,
+        Rule = RouteRule.Keys,
         Summary = "Store many values",
         Description = "Stores up to 10,000 values in any shards. Each put succeeds or fails independently. The rows "
             + "of a listing are valid input.",
@@ -47,6 +49,7 @@ internal static class JsonRoutes
     public static readonly HttpRoute Batch = new("POST", "/v1/batch", Resource.Batch, "batch")
     {
         Tag = RouteTags.SeveralKeys,
+        Rule = RouteRule.Keys,
         Summary = "Run several operations on one shard in one step",
         Description =
             "Runs up to 1,000 operations on keys of one shard. An operation that is refused does not stop the others.",
@@ -74,6 +77,7 @@ internal static class JsonRoutes
     public static readonly HttpRoute Transaction = new("POST", "/v1/transaction", Resource.Transaction, "transaction")
     {
         Tag = RouteTags.SeveralKeys,
+        Rule = RouteRule.Keys,
         Summary = "Compare keys, then run one of two lists of operations",
         Description = "Atomically runs the `then` operations if all conditions under `if` hold, and otherwise the "
             + "`else` operations. The keys can be in any shards.",
@@ -111,6 +115,7 @@ internal static class JsonRoutes
     public static readonly HttpRoute DeleteRange = new("POST", "/v1/delete-range", Resource.DeleteRange, "deleteRange")
     {
         Tag = RouteTags.SeveralKeys,
+        Rule = RouteRule.Keys,
         Summary = "Delete a range of keys",
         Description = "Deletes all keys in a range, in steps and not atomically. After 504 some keys may be gone, and "
             + "a retry with the same `Idempotency-Key` continues. If a later step is refused, the problem's `count` "
@@ -134,6 +139,7 @@ internal static class JsonRoutes
     public static readonly HttpRoute Lock = new("POST", "/v1/lock", Resource.Lock, "lock")
     {
         Tag = RouteTags.Locks,
+        Rule = RouteRule.Keys,
         Summary = "Acquire, renew, release or inspect a lock",
         Description = "Returns 200 whether or not the caller holds the lock. `acquire` waits for the lock, and "
             + "waiting clients get it in order of arrival.",

@@ -22,6 +22,7 @@ internal static class KeyRoutes
     public static readonly HttpRoute List = new("GET", "/v1/kv", Resource.Scan, "listKeys")
     {
         Tag = RouteTags.Keys,
+        Rule = RouteRule.Keys,
         Summary = "List keys",
         Description = "Lists the keys of all shards in byte order, one page at a time. With `key64` it reads that key "
             + "instead, and takes the same parameters as `GET /v1/kv/{key}`.",
@@ -62,6 +63,7 @@ internal static class KeyRoutes
     public static readonly HttpRoute Get = new("GET", "/v1/kv/{key}", Resource.Kv, "getKey")
     {
         Tag = RouteTags.Keys,
+        Rule = RouteRule.Keys,
         Summary = "Read a value",
         Description = "Returns the value's bytes, or a range of a large value.",
         Parameters =
@@ -90,6 +92,7 @@ internal static class KeyRoutes
     public static readonly HttpRoute Put = new("PUT", "/v1/kv/{key}", Resource.Kv, "putKey")
     {
         Tag = RouteTags.Keys,
+        Rule = RouteRule.Keys,
         Summary = "Store a value",
         Description = "Sets the key's value to the request body, which can have any size.",
         Parameters =
@@ -111,6 +114,7 @@ internal static class KeyRoutes
     public static readonly HttpRoute Change = new("POST", "/v1/kv/{key}", Resource.Kv, "changeKey")
     {
         Tag = RouteTags.Keys,
+        Rule = RouteRule.Keys,
         Summary = "Change a value",
         Description = "Runs the operation that `op` names on the key.",
         Parameters =
@@ -131,6 +135,7 @@ internal static class KeyRoutes
     public static readonly HttpRoute Delete = new("DELETE", "/v1/kv/{key}", Resource.Kv, "deleteKey")
     {
         Tag = RouteTags.Keys,
+        Rule = RouteRule.Keys,
         Summary = "Delete a key",
         Description = "Removes the key and its value.",
         Parameters =
@@ -155,6 +160,7 @@ internal static class KeyRoutes
     public static readonly HttpRoute Watch = new("GET", "/v1/watch", Resource.Watch, "watchKeys")
     {
         Tag = RouteTags.Changes,
+        Rule = RouteRule.Keys,
         Summary = "Watch keys",
         Description = "Streams changes as server-sent events. With `Accept: application/json` it is a long poll that "
             + "returns the next changes. If the node loses contact with a watched shard for several seconds, a stream "

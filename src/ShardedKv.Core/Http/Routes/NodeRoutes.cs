@@ -8,6 +8,7 @@ internal static class NodeRoutes
     public static readonly HttpRoute Live = new("GET", "/healthz/live", Resource.Live, "getLiveness")
     {
         Tag = RouteTags.Node,
+        Rule = RouteRule.Health,
         Summary = "Liveness check",
         Description = "Fails only if the process needs a restart to recover.",
         IgnoresQuery = true,
@@ -21,6 +22,7 @@ internal static class NodeRoutes
     public static readonly HttpRoute Ready = new("GET", "/healthz/ready", Resource.Ready, "getReadiness")
     {
         Tag = RouteTags.Node,
+        Rule = RouteRule.Health,
         Summary = "Readiness check",
         Description = "Succeeds if the node is serving requests. In a rolling restart, wait for it before restarting "
             + "the next node.",
@@ -35,6 +37,7 @@ internal static class NodeRoutes
     public static readonly HttpRoute Metrics = new("GET", "/metrics", Resource.Metrics, "getMetrics")
     {
         Tag = RouteTags.Node,
+        Rule = RouteRule.Monitor,
         Summary = "Read the node's metrics",
         Description = "Returns this node's metrics in the Prometheus text format.",
         IgnoresQuery = true,
@@ -44,6 +47,7 @@ internal static class NodeRoutes
     public static readonly HttpRoute OpenApi = new("GET", "/openapi.json", Resource.OpenApi, "getOpenApi")
     {
         Tag = RouteTags.Node,
+        Rule = RouteRule.Public,
         Summary = "Read this document",
         Description = "Returns the OpenAPI description of this API.",
         Responses = () =>
@@ -56,6 +60,7 @@ internal static class NodeRoutes
     public static readonly HttpRoute Root = new("GET", "/", Resource.Console, "findConsole")
     {
         Tag = RouteTags.Console,
+        Rule = RouteRule.Public,
         Summary = "Redirect a browser to the console",
         Description = "Redirects browsers to the console. Other clients are not redirected.",
         IgnoresQuery = true,
@@ -65,6 +70,7 @@ internal static class NodeRoutes
     public static readonly HttpRoute Console = new("GET", "/console", Resource.Console, "openConsole")
     {
         Tag = RouteTags.Console,
+        Rule = RouteRule.Public,
         Summary = "Redirect to the console",
         Description = "Redirects to the console's page.",
         IgnoresQuery = true,
@@ -74,6 +80,7 @@ internal static class NodeRoutes
     public static readonly HttpRoute ConsoleFile = new("GET", "/console/{file}", Resource.Console, "getConsoleFile")
     {
         Tag = RouteTags.Console,
+        Rule = RouteRule.Public,
         Summary = "Read a file of the console",
         Description = "Returns the console's page, styles, scripts or images.",
         Parameters = [Parameters.FileInPath],

@@ -26,4 +26,6 @@ internal enum Resource
     Operations,
     Query,
     Console,
+    Addresses,
+    Auth,
 }

@@ -177,6 +177,8 @@ internal static class Responses
         Headers = [ResponseHeaders.RetryAfter],
     };
 
+    public static readonly Response AccessRefused = new([ProblemTypes.AccessChangeRefused]);
+
     public static readonly Response ToConsole = new(302, "The console is at `Location`.")
     {
         Headers = [ResponseHeaders.ConsoleLocation],

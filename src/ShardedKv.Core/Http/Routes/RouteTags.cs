@@ -10,5 +10,6 @@ internal static class RouteTags
     public static readonly RouteTag Locks = new("locks", "Locks with fencing tokens.");
     public static readonly RouteTag Node = new("node", "Health checks, metrics and this document.");
     public static readonly RouteTag Cluster = new("cluster", "Nodes, groups and shards.");
+    public static readonly RouteTag Auth = new("auth", "Logins, users, roles and API tokens.");
     public static readonly RouteTag Console = new("console", "The web console.");
 }

@@ -11,6 +11,7 @@ internal static class StoreHeaders
     public const string LockToken = "Lock-Token";
     public const string Object = "Object";
     public const string ReprDigest = "Repr-Digest";
+    public const string RequestedWith = "X-Requested-With";
     public const string SessionToken = "Session-Token";
     public const string WriteNumber = "Write-Number";
     public const string XAccelBuffering = "X-Accel-Buffering";
