@@ -42,7 +42,6 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// Says that the node can be reached from other machines without TLS or without a login, and what to do about it.
     /// Null if there is nothing to warn of.
     /// </summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? SecurityWarning { get; init; }
 
     /// <summary>True if the node has less free disk space than <c>sharded-kv.disk.free-bytes-min</c>.</summary>
