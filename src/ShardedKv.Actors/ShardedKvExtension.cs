@@ -15,6 +15,7 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Regions;
+using ShardedKv.Actors.Security;
 using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
@@ -90,6 +91,7 @@ public sealed class ShardedKvExtension : IExtension
             _node = DecidedSettings.GatheringOf(system) is { } gathering
                 ? system.SystemActorOf(GatheringActor.Of(gathering, settings.Node, directory, clock, region, end, first => Start(settings.With(first))), GatheringActor.ActorName)
                 : Start(settings);
+            Access = new ReplicatedAccess(this, _node, condition.Access, calls);
             Ended = EndAsync(_node, end, door);
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
             ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
@@ -164,6 +166,11 @@ public sealed class ShardedKvExtension : IExtension
     internal ShardedKvSettings Settings { get; }
 
     internal RequestInstruments Requests { get; }
+
+    internal ReplicatedAccess Access { get; }
+
+    /// <summary>Why the node takes no requests for now; null if it takes them.</summary>
+    internal string? Refusal => _gate.RefusalOf(CallKind.Request);
 
     /// <summary>
     /// Returns the default <c>sharded-kv</c> settings and the registration of the store's serializer, as a fallback for

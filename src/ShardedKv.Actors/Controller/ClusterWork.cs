@@ -110,6 +110,9 @@ internal sealed class ClusterWork
             case MetaConfirmed confirmed:
                 _node.Confirmed(confirmed.Asked.Asker, confirmed.Asked.Question, confirmed.State);
                 break;
+            case ReplaceAccess change:
+                _node.Propose(change);
+                break;
             case MoveLeader wish:
                 _node.MoveLeader(wish.Group, wish.From, wish.To);
                 break;
@@ -196,6 +199,9 @@ internal sealed class ClusterWork
                     break;
                 case ClusterEffect.Adopt adopt:
                     _adopt(adopt.State, adopt.Bytes);
+                    break;
+                case ClusterEffect.Save save:
+                    Keep(save.Bytes);
                     break;
                 case ClusterEffect.AskReports:
                     foreach (var node in _peers.There)

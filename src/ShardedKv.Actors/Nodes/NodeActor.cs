@@ -108,7 +108,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case NodeDue.Direct:
                 _node.Direct();
                 break;
-            case OperationQuery or ConfirmedMetaQuery or MetaConfirmed or MoveLeader:
+            case OperationQuery or ConfirmedMetaQuery or MetaConfirmed or MoveLeader or ReplaceAccess:
                 _node.DirectSoon(_node.Cluster.Handle(message, Sender, _node.MetaReplica));
                 break;
             case JournalRemoved removed:

@@ -1,3 +1,5 @@
+using ShardedKv.Actors.Security;
+
 namespace ShardedKv.Actors.Nodes;
 
 /// <summary>What the node actor has found out, for code that must not wait for that actor. Any thread.</summary>
@@ -7,6 +9,8 @@ internal sealed class NodeCondition
     private volatile string? _restartReason;
     private volatile bool _refusesWrites;
     private volatile bool _leadsMetaGroup;
+
+    public KnownAccess Access { get; } = new();
 
     /// <summary>Why only a restart of the process can help; null: nothing calls for one.</summary>
     public string? RestartReason

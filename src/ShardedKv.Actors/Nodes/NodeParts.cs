@@ -196,6 +196,7 @@ internal sealed class NodeParts : IDisposable
         _rehearsal.Look(meta);
         Availability.Look();
         Cluster.Follow(meta, MetaReplica);
+        _spec.Condition.Access.Follow(meta);
         Direct();
     }
 
@@ -285,6 +286,7 @@ internal sealed class NodeParts : IDisposable
         Fault = _spec.Fence.Now.Fault,
         Detour = Peers.Detour,
         CertificateWarning = _spec.Door?.Links.Certificates?.Warning,
+        SecurityWarning = _spec.Condition.Access.Warning,
         Load = _spec.Meter.Requests.Load(),
     };
 

@@ -13,6 +13,7 @@ internal enum NodeCallKind : byte
     KeepCut = 2,
     Survey = 3,
     RecoveryOrders = 4,
+    AwaitAccess = 5,
 }
 
 /// <summary>A call was not answered, or has failed at the other node.</summary>

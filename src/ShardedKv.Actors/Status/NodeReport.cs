@@ -35,6 +35,9 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>As in <see cref="NodeRow"/>.</summary>
     public string? CertificateWarning { get; init; }
 
+    /// <summary>As <see cref="NodeRow.SecurityWarning"/>.</summary>
+    public string? SecurityWarning { get; init; }
+
     /// <summary>Null in reports of programs that do not count.</summary>
     public LoadReport? Load { get; init; }
 

@@ -35,6 +35,7 @@ internal static class StatusMerge
                 Fault = report?.Fault,
                 Detour = report?.Detour,
                 CertificateWarning = report?.CertificateWarning,
+                SecurityWarning = report?.SecurityWarning,
                 Load = report?.Load is { } load ? LoadReport.RowOf([load]) : null,
             })
             .ToImmutableArray();

@@ -45,6 +45,12 @@ internal static class ObjectKeys
 
     public static bool IsAlive(Key key) => Is(AliveKind, 0, key);
 
+    public static bool IsMoved(Key key) => Is(MovedKind, 0, key);
+
+    /// <summary>Whether the range is that of one object's <see cref="Parts"/>.</summary>
+    public static bool AreParts(KeyRange range) =>
+        range.From is { } from && Is(PartKind, 0, from) && range == KeyRange.Prefix(from);
+
     /// <param name="row">A record or a part.</param>
     public static Guid IdOf(Key row) => new(row.Span.Slice(ReservedKeys.Prefix.Length + 1, 16), bigEndian: true);
 

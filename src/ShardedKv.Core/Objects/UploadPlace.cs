@@ -129,7 +129,10 @@ internal sealed class UploadPlace
     private static Revision RevisionOf(KvReply reply) =>
         reply is Done done ? done.Revision : throw ObjectException.Stuck("The upload cannot continue", reply);
 
-    private static bool IsLive(ReadOnlyMemory<byte> record) => ObjectRecord.Decode(record) is { IsGivenUp: false };
+    /// <summary>Whoever may read a record's key may read its parts, so no upload uses the record of another key.
+    /// </summary>
+    private bool IsLive(ReadOnlyMemory<byte> record) =>
+        ObjectRecord.Decode(record) is { IsGivenUp: false } live && live.Owner == _key;
 
     /// <summary>Writes the sign of life, and notices whether another attempt has written it since this one did.</summary>
     private async Task RenewAsync(CancellationToken cancellation)

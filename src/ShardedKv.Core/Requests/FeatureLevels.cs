@@ -140,7 +140,10 @@ public static class FeatureLevels
     /// recovery, and the meta group keeps a record of it.</summary>
     internal const int Recoveries = 41;
 
+    /// <summary>The meta group keeps users, roles and tokens, and a read can ask which user holds a lock.</summary>
+    internal const int Logins = 42;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = Recoveries;
+    public const int Known = Logins;
 #pragma warning restore RS0016
 }

@@ -61,6 +61,9 @@ public abstract record KvRequest
     /// </summary>
     internal virtual bool IsLongRead => false;
 
+    /// <summary>It is a listing whose reply has no values.</summary>
+    internal virtual bool ListsOnlyKeys => false;
+
     /// <summary>The position after which the request waits for changes; null if it waits for none.</summary>
     internal virtual SessionToken? ResumesFrom => null;
 
@@ -73,6 +76,9 @@ public abstract record KvRequest
     /// <summary>The same request with a prefix before all of its keys. It need not be valid.</summary>
     /// <exception cref="KeyBoundsException">A key would be too long.</exception>
     internal virtual KvRequest WithPrefix(KeyPrefix prefix) => this with { Key = prefix.Add(Key) };
+
+    /// <summary>The same request for another holder, if it is one that names a lock's holder.</summary>
+    internal virtual KvRequest WithHolder(LockHolder holder) => this;
 
     /// <summary>Decides the shard.</summary>
     internal virtual RoutingKey PlaceBy(KeyHashing hashing) => RoutingKey.Of(Key.Span, hashing);

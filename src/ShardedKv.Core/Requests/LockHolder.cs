@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 
@@ -9,6 +10,10 @@ namespace ShardedKv.Core.Requests;
 /// </summary>
 public readonly record struct LockHolder(Guid Value)
 {
+    /// <summary>The first half of the id. For a holder that has logged in, the HTTP server derives it from the user.
+    /// </summary>
+    internal long Owner => BinaryPrimitives.ReadInt64BigEndian(Value.ToByteArray(bigEndian: true));
+
     /// <summary>Creates a unique, random holder.</summary>
 #pragma warning disable RS0030 // A name that the caller could make as well; nothing is decided by it.
     public static LockHolder New() => new(Guid.NewGuid());

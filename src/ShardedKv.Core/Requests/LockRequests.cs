@@ -45,6 +45,8 @@ public sealed record AcquireLock(Key Key, LockHolder Holder, TimeSpan For) : KvR
     internal override RequestType Type => Waits ? RequestTypes.AcquireLock : RequestTypes.TryLock;
 
     internal override Operands Operands => new(ExpiresAfter: For, Holder: Holder);
+
+    internal override KvRequest WithHolder(LockHolder holder) => this with { Holder = holder };
 }
 
 /// <summary>
@@ -62,6 +64,8 @@ public sealed record RenewLock(Key Key, LockHolder Holder, TimeSpan For) : KvReq
     internal override RequestType Type => RequestTypes.RenewLock;
 
     internal override Operands Operands => new(ExpiresAfter: For, Holder: Holder);
+
+    internal override KvRequest WithHolder(LockHolder holder) => this with { Holder = holder };
 }
 
 /// <summary>
@@ -77,6 +81,8 @@ public sealed record ReleaseLock(Key Key, LockHolder Holder) : KvRequest(Key)
     internal override RequestType Type => RequestTypes.ReleaseLock;
 
     internal override Operands Operands => new(Holder: Holder);
+
+    internal override KvRequest WithHolder(LockHolder holder) => this with { Holder = holder };
 }
 
 /// <summary>
@@ -89,5 +95,11 @@ public sealed record GetLock(Key Key) : KvRequest(Key)
 
     internal override ReadTier? ReadAt => ReadTier.Linearizable;
 
+    /// <summary>If the <see cref="LockHolder.Owner"/> of the lock's holder is this one, the reply is
+    /// <see cref="LockHeld"/>.</summary>
+    internal long? Owner { get; init; }
+
     internal override RequestType Type => RequestTypes.GetLock;
+
+    internal override int NeededLevel => Owner is null ? 0 : Groups.FeatureLevels.Logins;
 }

@@ -86,6 +86,8 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
 
     internal override IEnumerable<Touch> OwnFootprint => [Touch.OfRange(Range, Access.Read)];
 
+    internal override bool ListsOnlyKeys => Content == ScanContent.Keys;
+
     internal override long CollectedBytesMax => Content switch
     {
         ScanContent.Values => HeldBytesMax,

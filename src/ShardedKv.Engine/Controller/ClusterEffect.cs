@@ -23,6 +23,9 @@ internal abstract record ClusterEffect
     /// <summary>Another node has told of it. It is to be kept, and then followed if it is newer.</summary>
     public sealed record Adopt(MetaState State, ReadOnlyMemory<byte> Bytes) : ClusterEffect;
 
+    /// <summary>The state that the node follows is to be written to its data directory.</summary>
+    public sealed record Save(ReadOnlyMemory<byte> Bytes) : ClusterEffect;
+
     /// <summary>All nodes that are there are to say how they and their groups are.</summary>
     public sealed record AskReports : ClusterEffect;
 

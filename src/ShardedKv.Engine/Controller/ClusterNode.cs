@@ -1,6 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
@@ -17,6 +18,7 @@ internal sealed class ClusterNode<TAsker>
     private readonly MetaFollower follower;
     private readonly MetaConfirmations confirmations;
     private readonly OperationAskers<TAsker> operations;
+    private readonly MetaTurns accessTurns = new();
     private ClusterView view = new(default, [], [], [], null, null);
 
     /// <param name="settings">As for a <see cref="ClusterController"/>.</param>
@@ -46,6 +48,13 @@ internal sealed class ClusterNode<TAsker>
     /// <summary>The node follows a newer state of g0.</summary>
     public void Follow(MetaState meta)
     {
+        // A replica of g0 that restarts without a leader may not apply the end of its log. Without a saved copy, its
+        // node would then accept credentials that were revoked.
+        if (meta.Access.Version != (Meta?.Access.Version ?? 0))
+        {
+            effects.Enqueue(new ClusterEffect.Save(MetaStateCodec.Encode(meta)));
+        }
+
         Meta = meta;
         if (view.Local is { Leads: not null })
         {
@@ -59,6 +68,16 @@ internal sealed class ClusterNode<TAsker>
     {
         operations.Ask(asker, id, operation, After(wait));
         LookAtAskers();
+    }
+
+    /// <summary>Sends a change of users and roles to g0's leader. It may get lost, so the caller repeats it until
+    /// <see cref="AccessRecord.OutcomeOf"/> knows the outcome.</summary>
+    public void Propose(ReplaceAccess change)
+    {
+        if (Meta?.FeatureLevel >= FeatureLevels.Logins)
+        {
+            proposals.Propose(change, view.Local, accessTurns.Next(Meta, view.There));
+        }
     }
 
     /// <summary>What is g0's state, with nothing missing that was acknowledged by now? Answered once, by <see cref="ClusterEffect.AnswerState{TAsker}"/>.</summary>

@@ -162,6 +162,7 @@ public static class RequestCodec
         DeleteRange range => RangeDeleteCodec.ValueOf(range),
         DeleteKeys step => RangeDeleteCodec.ValueOf(step),
         AwaitLock wait => LockCodec.HolderOf(wait.Holder),
+        GetLock { Owner: { } owner } => LockCodec.OwnerOf(owner),
         CutStep step => CutCodec.ValueOf(step),
         _ => operands.Value,
     };

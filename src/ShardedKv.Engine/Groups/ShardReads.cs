@@ -99,7 +99,7 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
     }
 
     /// <param name="waiter">The holder of an <see cref="AwaitLock"/>; null for a <see cref="GetLock"/>.</param>
-    public KvReply Lock(Key name, LockHolder? waiter)
+    public KvReply Lock(Key name, LockHolder? waiter, long? owner = null)
     {
         var place = view.Find(RoutingKey.Of(name.Span, view.Limits.Hashing));
         if (place < 0)
@@ -111,7 +111,7 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
         var known = snapshot.TryGet(StoreKeys.Value(owned.NamedLockPrefix, name.Span), out var row)
             ? LockRow.Decode(row)
             : null;
-        return LockRules.Read(name, waiter, known, LoggedTime(owned), now.After(owned.TimeOffset));
+        return LockRules.Read(name, waiter, owner, known, LoggedTime(owned), now.After(owned.TimeOffset));
     }
 
     public KvReply Probe(ProbeShard request) => view.ShardOf(request.Shard) is { } served

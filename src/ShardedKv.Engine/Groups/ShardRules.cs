@@ -27,7 +27,7 @@ internal static class ShardRules
         ScanShard scan => reads.Scan(scan),
         PollChanges poll => reads.Poll(poll),
         ProbeShard probe => reads.Probe(probe),
-        GetLock get => reads.Lock(get.Key, null),
+        GetLock get => reads.Lock(get.Key, null, get.Owner),
         AwaitLock wait => reads.Lock(wait.Key, wait.Holder),
         _ => Rejections.NoRead,
     };

@@ -18,6 +18,7 @@ public static class MetaCommandCodec
     {
         InitializeMeta initialize => initialize.FeatureLevel,
         RestoreMeta restore => restore.State.FeatureLevel,
+        ReplaceAccess => FeatureLevels.Logins,
         AcquireEpoch { Expected: not null } or FormGroup { Part: not null } or PutConfiguration { Operation: not null } =>
             FeatureLevels.HandOff,
         PlaceReplica or RemoveReplica or SubmitOperation { Body: Drain } => FeatureLevels.Members,
@@ -43,6 +44,13 @@ public static class MetaCommandCodec
                 break;
             case RestoreMeta restore:
                 message.RestoreState = ByteString.CopyFrom(MetaStateCodec.Encode(restore.State));
+                break;
+            case ReplaceAccess change:
+                message.ReplaceAccess = new ReplaceAccessMessage
+                {
+                    Expected = change.Expected,
+                    Content = ByteString.CopyFrom(change.Content.Span),
+                };
                 break;
             case RegisterNode register:
                 message.RegisterNode = Messages.Write(register.Node);
@@ -106,6 +114,8 @@ public static class MetaCommandCodec
             MetaCommandMessage.CommandOneofCase.Initialize => Read(request, message.Initialize),
             MetaCommandMessage.CommandOneofCase.RestoreState =>
                 new RestoreMeta(request, MetaStateCodec.Decode(message.RestoreState.Memory)),
+            MetaCommandMessage.CommandOneofCase.ReplaceAccess =>
+                new ReplaceAccess(request, message.ReplaceAccess.Expected, message.ReplaceAccess.Content.Memory),
             MetaCommandMessage.CommandOneofCase.RegisterNode =>
                 new RegisterNode(request, Messages.Read(message.RegisterNode)),
             MetaCommandMessage.CommandOneofCase.AcquireEpoch => Read(request, message.AcquireEpoch),

@@ -44,6 +44,7 @@ internal static class MetaRules
             PlaceReplica place => PlacementSteps.Place(state, place),
             RemoveReplica remove => PlacementSteps.Remove(state, remove),
             RaiseLevel raise => Raise(state, raise),
+            ReplaceAccess change => Replace(state, change),
             _ => throw new InvariantException("every type of meta command is handled"),
         };
         return (ReferenceEquals(next, state) ? state : Changed(next, index), reply);
@@ -131,6 +132,14 @@ internal static class MetaRules
         : command.FeatureLevel > FeatureLevels.Known ? (state, new MetaRefused($"this program knows feature levels up to {FeatureLevels.Known}"))
         : command.FeatureLevel <= state.FeatureLevel ? (state, new MetaAccepted())
         : (state with { FeatureLevel = command.FeatureLevel }, new MetaAccepted());
+
+    private static (MetaState, MetaReply) Replace(MetaState state, ReplaceAccess change)
+    {
+        var access = state.Access.After(change);
+        return ReferenceEquals(access, state.Access)
+            ? (state, ConflictAt(state))
+            : (state with { Access = access }, new MetaAccepted());
+    }
 
     private static (MetaState, MetaReply) Form(MetaState state, FormGroup command)
     {

@@ -63,6 +63,8 @@ public sealed record MetaState(
     /// <summary>Null if the cluster has never been recovered from a lost majority.</summary>
     internal RecoveryRecord? Recovery { get; init; }
 
+    internal AccessRecord Access { get; init; } = AccessRecord.None;
+
     /// <summary>Short: it stands in logs.</summary>
     public override string ToString() => $"state {Version} of cluster {Cluster}";
 

@@ -60,6 +60,7 @@ public static class MetaStateCodec
         message.Left.AddRange(state.Left.Select(left => new LeftGroupMessage { Group = left.Key.Value, Number = left.Value.Value }));
         message.Drained.AddRange(state.Drained.Select(Write));
         message.Recovery = state.Recovery?.ToMessage();
+        message.Access = state.Access.ToMessage();
         if (state.Planned is { } planned && state.PlannedFor is { } operation)
         {
             message.Planned = ConfigurationChanges.Write(planned, state.LastConfiguration());
@@ -99,6 +100,7 @@ public static class MetaStateCodec
                 : ConfigurationChanges.Read(message.Planned, configurations.IsEmpty ? Configuration.Empty : configurations[^1]),
             Drained = [.. message.Drained.Select(Read)],
             Recovery = message.Recovery is null ? null : RecoveryRecord.Of(message.Recovery),
+            Access = AccessRecord.Of(message.Access),
             PlannedFor = message.PlannedFor.IsEmpty ? null : new RequestId(Ids.Read(message.PlannedFor)),
         };
     }

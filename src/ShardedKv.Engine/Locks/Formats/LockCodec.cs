@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -16,6 +17,14 @@ internal static class LockCodec
 
     /// <summary>In the place of a request's value.</summary>
     public static byte[] HolderOf(LockHolder holder) => holder.Value.ToByteArray(bigEndian: true);
+
+    /// <summary>In the place of the value of a <see cref="GetLock"/>.</summary>
+    public static byte[] OwnerOf(long owner)
+    {
+        var bytes = new byte[sizeof(long)];
+        BinaryPrimitives.WriteInt64BigEndian(bytes, owner);
+        return bytes;
+    }
 
     /// <exception cref="CoreFormatException">Not the bytes of a holder.</exception>
     public static LockHolder ReadHolder(ReadOnlyMemory<byte> value) => value.Length == HolderBytes
@@ -44,9 +53,17 @@ internal static class LockCodec
             }
         }
 
-        return Key.TryOf(name, out var key)
-            ? (holder.IsEmpty ? new GetLock(key) : new AwaitLock(key, ReadHolder(holder)))
-            : throw new CoreFormatException($"a lock's name has an invalid length of {name.Length} bytes");
+        if (!Key.TryOf(name, out var key))
+        {
+            throw new CoreFormatException($"a lock's name has an invalid length of {name.Length} bytes");
+        }
+
+        return holder.Length switch
+        {
+            0 => new GetLock(key),
+            sizeof(long) => new GetLock(key) { Owner = BinaryPrimitives.ReadInt64BigEndian(holder.Span) },
+            _ => new AwaitLock(key, ReadHolder(holder)),
+        };
     }
 
     public static int SizeOf(LockToken? holding) => holding is { } token ? WireWriter.SizeOfMessage(InnerSize(token)) : 0;

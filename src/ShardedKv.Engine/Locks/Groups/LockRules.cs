@@ -112,10 +112,11 @@ internal static class LockRules
 
     /// <summary>Answers a <see cref="GetLock"/> or an <see cref="AwaitLock"/> from a snapshot.</summary>
     /// <param name="waiter">The holder that waits; null for a <see cref="GetLock"/>.</param>
+    /// <param name="owner">As <see cref="GetLock.Owner"/>.</param>
     /// <param name="known">Null: there is no such lock.</param>
     /// <param name="logged">The shard's time in the snapshot.</param>
     /// <param name="now">The shard's time by the replica's clock.</param>
-    public static KvReply Read(Key name, LockHolder? waiter, LockRow? known, LogTime logged, LogTime now)
+    public static KvReply Read(Key name, LockHolder? waiter, long? owner, LockRow? known, LogTime logged, LogTime now)
     {
         if (known?.Holder is not { } holder || (known.Due <= logged && waiter is null))
         {
@@ -125,7 +126,7 @@ internal static class LockRules
         var (token, left) = (new LockToken(name, known.Token), known.Due.Since(LogTime.Max(logged, now)));
         if (waiter is not { } turn)
         {
-            return new LockTaken(token, known.Line.Count + 1, left);
+            return holder.Owner == owner ? new LockHeld(token, left) : new LockTaken(token, known.Line.Count + 1, left);
         }
 
         return holder == turn ? new LockHeld(token, left)
