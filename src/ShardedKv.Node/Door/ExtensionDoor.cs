@@ -14,7 +14,7 @@ namespace ShardedKv.Node.Door;
 
 /// <summary>The door of this process's actor system.</summary>
 internal sealed class ExtensionDoor(ShardedKvExtension extension)
-    : IStoreDoor, IExportsCuts, IReportsLiveness, IDisposable
+    : IStoreDoor, IExportsCuts, IReportsLiveness, IKnowsAddresses, IDisposable
 {
     private readonly MeterCollector _metrics = new(extension.Meter);
 
@@ -93,6 +93,9 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
 
     /// <inheritdoc />
     public string? RestartReason => extension.RestartReason;
+
+    /// <inheritdoc />
+    public IEnumerable<string> HttpAddresses => extension.Access.HttpAddresses;
 
     public void Dispose() => _metrics.Dispose();
 }

@@ -23,6 +23,7 @@ internal static class Mounts
         var isTls = context.Request.IsHttps && context.Features.Get<ITlsConnectionFeature>() is not null;
         return new Mount(prefix, raw[prefix.Length..], isTls)
         {
+            Context = context,
             AllowsOrigin = context.Request.Headers.Origin.Count > 0
                 && await AllowsOriginAsync(context, endpoint).ConfigureAwait(false),
         };

@@ -28,10 +28,18 @@ public sealed class NodeHost
     private readonly ShardedKvExtension _extension;
     private readonly ExtensionDoor _door;
     private readonly StoreListener _listener;
+    private readonly NodeSecurity _security;
     private readonly OtlpExport? _telemetry;
 
-    private NodeHost(ActorSystem system, ShardedKvExtension extension, ExtensionDoor door, StoreListener listener, OtlpExport? telemetry)
+    private NodeHost(
+        ActorSystem system,
+        ShardedKvExtension extension,
+        ExtensionDoor door,
+        StoreListener listener,
+        NodeSecurity security,
+        OtlpExport? telemetry)
     {
+        _security = security;
         (_system, _extension, _door, _listener, _telemetry) = (system, extension, door, listener, telemetry);
         var shutdown = CoordinatedShutdown.Get(system);
 
@@ -63,6 +71,7 @@ public sealed class NodeHost
         await CheckPortsAsync(settings, cancellation).ConfigureAwait(false);
         var system = CreateSystem(RemotingTls.SetupFor(settings.Akka));
         ExtensionDoor? door = null;
+        NodeSecurity? security = null;
         var telemetry = OtlpExport.Start(settings.Name, system);
         try
         {
@@ -75,7 +84,8 @@ public sealed class NodeHost
             var loggers = new SystemLoggerFactory(system);
             door = new ExtensionDoor(extension);
             var budget = new NodeBudget(extension.Settings.Memory, extension.Meter, extension.Requests);
-            var http = settings.Http with { Budget = budget };
+            security = new NodeSecurity(settings, system, extension, door);
+            var http = settings.Http with { Budget = budget, Access = security.Access };
             var listener = await StoreListener.StartAsync(http, door, loggers, cancellation).ConfigureAwait(false);
             system.Log.Info(
                 "The memory budget is {0} MiB, and the node accepts up to {1} HTTP connections{2}",
@@ -84,10 +94,11 @@ public sealed class NodeHost
                 listener.ConnectionsMax < http.ConnectionsMax
                     ? "; a higher limit needs more memory or file descriptors"
                     : "");
-            return new NodeHost(system, extension, door, listener, telemetry);
+            return new NodeHost(system, extension, door, listener, security, telemetry);
         }
         catch
         {
+            await (security?.DisposeAsync() ?? default).ConfigureAwait(false);
             door?.Dispose();
             await system.Terminate().ConfigureAwait(false);
             telemetry?.Dispose();
@@ -112,6 +123,7 @@ public sealed class NodeHost
         }
 
         await _listener.DisposeAsync().ConfigureAwait(false);
+        await _security.DisposeAsync().ConfigureAwait(false);
         _door.Dispose();
         return Akka.Done.Instance;
     }

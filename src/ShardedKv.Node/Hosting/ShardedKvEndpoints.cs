@@ -33,8 +33,8 @@ public static class ShardedKvEndpoints
     /// </summary>
     /// <remarks>
     /// <para>
-    /// The endpoints have no authentication of their own. Unless you add some, anyone who can reach the application can
-    /// read and change every key.
+    /// The endpoints have no authentication of their own. Unless you add some, or use the overload with
+    /// <see cref="ShardedKvPolicies"/>, anyone who can reach the application can read and change every key.
     /// </para>
     /// <para>
     /// They use the node in the <see cref="ActorSystem"/> that Akka.Hosting registers as a service. An application that
@@ -45,13 +45,42 @@ public static class ShardedKvEndpoints
     public static IEndpointConventionBuilder MapShardedKv(this IEndpointRouteBuilder endpoints)
     {
         ArgumentNullException.ThrowIfNull(endpoints);
-        return Map(endpoints, new Lazy<StoreApplication>(() => Create(endpoints.ServiceProvider)));
+        return Map(endpoints, new Lazy<StoreApplication>(() => Create(endpoints.ServiceProvider, null)));
+    }
+
+    /// <summary>
+    /// Maps the same endpoints as <see cref="MapShardedKv(IEndpointRouteBuilder)"/>, and protects them with the
+    /// application's authentication and its policies for reading, writing, operating and health.
+    /// </summary>
+    /// <remarks>
+    /// Each user gets separate idempotency keys and lock holders. Administration and refused requests are logged in the
+    /// category <c>ShardedKv.Audit</c>. The application's own actors are not restricted.
+    /// </remarks>
+    /// <returns>A builder for all the endpoints, for conventions such as <c>RequireRateLimiting()</c>.</returns>
+    /// <exception cref="InvalidOperationException">The application does not have one of the policies.</exception>
+    public static IEndpointConventionBuilder MapShardedKv(
+        this IEndpointRouteBuilder endpoints, ShardedKvPolicies policies)
+    {
+        ArgumentNullException.ThrowIfNull(endpoints);
+        ArgumentNullException.ThrowIfNull(policies);
+        ApplicationSecurity.CheckPolicies(endpoints.ServiceProvider, policies);
+        return Map(endpoints, new Lazy<StoreApplication>(() => Create(endpoints.ServiceProvider, policies)), policies);
     }
 
     /// <param name="application">Made at the first request, when the actor system has started.</param>
-    internal static IEndpointConventionBuilder Map(IEndpointRouteBuilder endpoints, Lazy<StoreApplication> application)
+    internal static IEndpointConventionBuilder Map(
+        IEndpointRouteBuilder endpoints, Lazy<StoreApplication> application, ShardedKvPolicies? policies = null)
     {
-        var all = endpoints.MapGroup("");
+        var marker = new object();
+        var all = endpoints.MapGroup("").WithMetadata(marker);
+        ApplicationSecurity.WarnOnceStarted(endpoints.ServiceProvider, marker, policies is not null);
+        if (policies is not null)
+        {
+            // This policy admits everyone. It keeps the application's fallback policy from refusing health probes,
+            // whereas AllowAnonymous would also switch off what the application requires of the group.
+            all.RequireAuthorization(policy => policy.RequireAssertion(_ => true));
+        }
+
         foreach (var path in _paths)
         {
             var segments = path.AsSpan().Count('/');
@@ -62,32 +91,34 @@ public static class ShardedKvEndpoints
         return all;
     }
 
-    private static StoreApplication Create(IServiceProvider services)
+    private static StoreApplication Create(IServiceProvider services, ShardedKvPolicies? policies)
     {
         var system = services.GetRequiredService<ActorSystem>();
         if (system.HasExtension<ShardedKvClientNode>())
         {
             var client = ShardedKvClientNode.Get(system);
             var own = new NodeBudget(client.Settings.Memory, client.Meter, client.Requests);
-            return Create(services, new ClientDoor(client), client.Settings, own);
+            return Create(services, new ClientDoor(client), client.Settings, own, policies);
         }
 
         var node = ShardedKvExtension.Get(system);
         var budget = new NodeBudget(node.Settings.Memory, node.Meter, node.Requests);
-        return Create(services, new ExtensionDoor(node), node.Settings, budget);
+        return Create(services, new ExtensionDoor(node), node.Settings, budget, policies);
     }
 
     private static StoreApplication Create<TDoor>(
-        IServiceProvider services, TDoor door, ShardedKvSettings settings, NodeBudget budget)
+        IServiceProvider services, TDoor door, ShardedKvSettings store, NodeBudget budget, ShardedKvPolicies? policies)
         where TDoor : IStoreDoor, IDisposable
     {
-        var http = SettingsOf(settings, services.GetRequiredService<IConfiguration>());
-        var application = new StoreApplication(door, http with { Budget = budget });
+        var http = SettingsOf(store, services.GetRequiredService<IConfiguration>());
+        var access = policies is null ? null : ApplicationSecurity.AccessOf(services, door, policies);
+        var application = new StoreApplication(door, http with { Budget = budget, Access = access });
         var lifetime = services.GetRequiredService<IHostApplicationLifetime>();
         lifetime.ApplicationStopping.Register(application.Leave);
         lifetime.ApplicationStopped.Register(() =>
         {
             application.Dispose();
+            access?.Dispose();
             door.Dispose();
         });
         return application;

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.IO.Pipelines;
+using System.Net;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
@@ -7,6 +8,7 @@ using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http.Problems;
+using ShardedKv.Node.Security;
 
 namespace ShardedKv.Node.Http;
 
@@ -25,6 +27,29 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
 
     /// <summary>What the request holds of the node's memory.</summary>
     public RequestMemory Memory { get; } = new(limits, features);
+
+    /// <summary>The only way from an endpoint to keys and locks. It allows what the caller may do.</summary>
+    public IKvStore Store { get; set; } = null!;
+
+    public Caller Caller { get; set; } = Caller.Unrestricted;
+
+    /// <summary>The problem with which the request was answered; null if there was none.</summary>
+    public Problem? Problem { get; private set; }
+
+    /// <summary>For the audit log: the user whose password was tried; null if none was.</summary>
+    public string? ClaimedUser { get; set; }
+
+    /// <summary>For the audit log: what an administrator asks for, as JSON without secrets.</summary>
+    public byte[]? AuditedChange { get; set; }
+
+    /// <summary>Null if the connection has no TLS.</summary>
+    public ITlsConnectionFeature? Tls => features.Get<ITlsConnectionFeature>();
+
+    public IPAddress? ClientAddress => features.Get<IHttpConnectionFeature>()?.RemoteIpAddress switch
+    {
+        { IsIPv4MappedToIPv6: true } mapped => mapped.MapToIPv4(),
+        var address => address,
+    };
 
     /// <summary>GET also for HEAD, which is the same request: only the body of its answer stays away.</summary>
     public string Method => IsHead ? HttpMethods.Get : _request.Method;
@@ -92,6 +117,12 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
 
     private PipeWriter ResponseBody =>
         field ??= new PacedWriter(features.GetRequiredFeature<IHttpResponseBodyFeature>(), Memory);
+
+    /// <summary>Forgets what the connection's previous request has left.</summary>
+    public void Reset() =>
+        (Store, Caller, Problem, ClaimedUser, AuditedChange) = (null!, Caller.Unrestricted, null, null, null);
+
+    public void SetCookie(string cookie) => _response.Headers.SetCookie = cookie;
 
     /// <summary>The client's next request needs another connection. Later versions than HTTP/1.1 forbid this header.</summary>
     public void IsLast()
@@ -173,8 +204,14 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
 
     public ValueTask<FlushResult> ProblemAsync(Problem problem)
     {
-        _response.StatusCode = problem.Status;
+        (Problem, _response.StatusCode) = (problem, problem.Status);
         var headers = _response.Headers;
+        if (problem.Status == StatusCodes.Status401Unauthorized)
+        {
+            // Naming Basic as well would make browsers show their own dialog over the console.
+            headers.WWWAuthenticate = "Bearer realm=\"sharded-kv\"";
+        }
+
         if (problem.Allow is { } allow)
         {
             headers.Allow = allow;

@@ -16,6 +16,9 @@ public sealed record HttpSettings(
     /// <summary>Names by which browsers may ask this node, besides its addresses and its own names. Pages that a proxy serves under them may use it.</summary>
     public ImmutableArray<string> BrowserHosts { get; init; } = [];
 
+    /// <summary>Null if every caller may do everything.</summary>
+    internal Security.AccessControl? Access { get; init; }
+
     /// <summary>Names of this node itself, besides localhost and the machine's.</summary>
     internal ImmutableArray<string> OwnNames { get; init; } = [];
 

@@ -1,3 +1,5 @@
+using Microsoft.AspNetCore.Http;
+
 namespace ShardedKv.Node.Http;
 
 /// <summary>Where an application serves the interface, as one request has reached it.</summary>
@@ -6,6 +8,9 @@ namespace ShardedKv.Node.Http;
 /// <param name="IsTls">The connection to this process has TLS.</param>
 internal sealed record Mount(string Prefix, string Target, bool IsTls)
 {
+    /// <summary>The request as the application's policies see it.</summary>
+    public HttpContext? Context { get; init; }
+
     /// <summary>The application's CORS policy for the store allows the page that sends the request.</summary>
     public bool AllowsOrigin { get; init; }
 

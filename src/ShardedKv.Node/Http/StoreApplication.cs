@@ -9,6 +9,7 @@ using ShardedKv.Node.Door;
 using ShardedKv.Node.Http.Endpoints;
 using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
+using ShardedKv.Node.Security;
 
 namespace ShardedKv.Node.Http;
 
@@ -18,17 +19,19 @@ namespace ShardedKv.Node.Http;
 internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, bool ownsConnections = false)
     : IHttpApplication<Exchange>, IDisposable
 {
-    private readonly KvEndpoint _kv = new(door, settings);
-    private readonly ScanEndpoint _scan = new(door, settings);
-    private readonly WatchEndpoint _watch = new(door, settings);
+    private readonly KvEndpoint _kv = new(settings);
+    private readonly ScanEndpoint _scan = new(settings);
+    private readonly WatchEndpoint _watch = new(settings);
     private readonly StatusEndpoint _status = new(door);
     private readonly ConfigurationEndpoint _configuration = new(door);
     private readonly ShardEndpoint _shards = new(door, settings);
     private readonly ChangeEndpoint _changes = new(door);
     private readonly OperationsEndpoint _operations = new(new RecordReader(door, settings));
     private readonly QueryEndpoint _query = new(door, new RecordReader(door, settings));
+    private readonly AuthEndpoint _auth = new(settings.Access as ClusterAccessControl);
     private readonly BrowserGuard _guard = new(settings.BrowserHosts, settings.OwnNames);
     private volatile bool _isLeaving;
+    private Func<Exchange, RequestTarget, Task>? _handle;
 
     public ClientLimits Limits { get; } = new(settings.Budget, ownsConnections ? settings.ConnectionsMax : null);
 
@@ -124,7 +127,19 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             return context.ProblemAsync(RequestProblems.MisplacedLockToken).AsTask();
         }
 
-        return RequestTrace.IsWanted ? RequestTrace.FollowAsync(context, target, HandleAsync) : HandleAsync(context, target);
+        return RequestTrace.IsWanted ? RequestTrace.FollowAsync(context, target, AdmitAsync) : AdmitAsync(context, target);
+    }
+
+    private Task AdmitAsync(Exchange context, RequestTarget target)
+    {
+        context.Reset();
+        if (settings.Access is { } access)
+        {
+            return access.ServeAsync(context, target, _handle ??= HandleAsync);
+        }
+
+        context.Store = door;
+        return HandleAsync(context, target);
     }
 
     private Task HandleAsync(Exchange context, RequestTarget target)
@@ -141,6 +156,8 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             Resource.Recovery => new RecoveryEndpoint(door).HandleAsync(context, target),
             Resource.Operations => _operations.HandleAsync(context, target.Controller!),
             Resource.Query => _query.HandleAsync(context, target.Controller!),
+            Resource.Auth => _auth.HandleAsync(context, target.Route),
+            Resource.Addresses => _status.AddressesAsync(context),
             Resource.Console => ConsoleEndpoint.HandleAsync(context, target.File),
             Resource.Status or Resource.Live or Resource.Ready or Resource.Metrics or Resource.OpenApi =>
                 _status.HandleAsync(context, target),

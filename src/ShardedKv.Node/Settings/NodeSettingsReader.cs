@@ -38,6 +38,7 @@ public static class NodeSettingsReader
             config = config.WithText(Section + ".node.http-address", isAny ? $"{SettingsWarnings.Shown(config, "hostname")}:{http.EndPoint.Port}" : $"{http.EndPoint}");
         }
 
+        _ = Security.SecuritySettings.Read(config);
         config = KeepLinksOff(config, http.EndPoint.Port);
         foreach (var path in (string[])["akka.loglevel", "akka.stdout-loglevel"])
         {

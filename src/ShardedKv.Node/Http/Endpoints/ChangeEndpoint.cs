@@ -46,6 +46,8 @@ internal sealed class ChangeEndpoint(IClusterOperator cluster)
             return;
         }
 
+        exchange.AuditedChange = OperationBodyJson.Write(body);
+        id = id is { } named ? exchange.Caller.Scope?.Apply(named) ?? named : null;
         await AnswerAsync(exchange, id ?? new RequestId(Guid.NewGuid()), body, target.Timeout ?? WaitDefault).ConfigureAwait(false);
     }
 

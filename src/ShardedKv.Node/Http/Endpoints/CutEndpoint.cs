@@ -10,7 +10,7 @@ internal sealed class CutEndpoint(IStoreDoor door, HttpSettings settings)
     public async Task HandleAsync(Exchange exchange)
     {
         var reply = door is IExportsCuts
-            ? await door.AskAsync(new TakeCut(Guid.NewGuid()), settings.Deadline).ConfigureAwait(false)
+            ? await exchange.Store.AskAsync(new TakeCut(Guid.NewGuid()), settings.Deadline).ConfigureAwait(false)
             : new Rejected(RejectReason.FeatureLevel, "this store cannot take cuts");
         if (reply is not CutTaken taken)
         {

@@ -11,12 +11,11 @@ namespace ShardedKv.Node.Http.Endpoints;
 
 /// <summary><c>/v1/kv</c>: GET and HEAD, PUT and DELETE with or without a condition, and POST for the other
 /// <see cref="KeyOperations"/>. Values are raw bodies, and revisions are ETags.</summary>
-internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
+internal sealed class KvEndpoint(HttpSettings settings)
 {
     private const string Methods = "GET, HEAD, PUT, POST, DELETE";
     private const string ValueMediaType = "application/octet-stream";
 
-    private readonly ObjectTransfer _objects = new(store);
     private readonly Problem _valueTooLong = RequestProblems.BodyTooLong(settings.ValueBytesMax);
     private readonly Problem _keyTooLong = RequestProblems.KeyTooLong(settings.KeyBytesMax);
 
@@ -79,7 +78,7 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
         switch (condition?.Of(found.Revision) ?? ReadVerdict.Send)
         {
             case ReadVerdict.Send when ObjectHead.Of(found.Value) is { } head && !exchange.WantsObjectHead:
-                await _objects.SendAsync(exchange, head, found, target.Timeout).ConfigureAwait(false);
+                await ObjectTransfer.SendAsync(exchange, head, found, target.Timeout).ConfigureAwait(false);
                 break;
 
             // A cache that has the whole value under this ETag must not pass it on as the head.
@@ -114,9 +113,10 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
             return;
         }
 
+        var upload = id is { } named ? (exchange.Caller.Scope?.Apply(named) ?? named).ToString() : null;
         if (target.Op == Parameters.OffsetOp)
         {
-            await _objects.TellOffsetAsync(exchange, key, id!.Value.ToString(), target.Timeout).ConfigureAwait(false);
+            await ObjectTransfer.TellOffsetAsync(exchange, key, upload!, target.Timeout).ConfigureAwait(false);
             return;
         }
 
@@ -127,14 +127,14 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
         {
             var with = new ObjectPut
             {
-                Upload = id?.ToString(),
+                Upload = upload,
                 Offset = target.Offset ?? 0,
                 Condition = condition,
                 ExpiresAfter = target.ExpiresAfter?.After,
                 Timeout = target.Timeout,
                 SendWrite = last => AskAsync(exchange, last with { Id = id, Number = number }, seen, target),
             };
-            await _objects.TakeAsync(exchange, key, value, with).ConfigureAwait(false);
+            await ObjectTransfer.TakeAsync(exchange, key, value, with).ConfigureAwait(false);
             return;
         }
 
@@ -177,7 +177,7 @@ internal sealed class KvEndpoint(IKvStore store, HttpSettings settings)
             return refused;
         }
 
-        var reply = await new MeteredStore(store, exchange.Memory, settings.Deadline)
+        var reply = await new MeteredStore(exchange.Store, exchange.Memory, settings.Deadline)
             .AskAsync(holding is null ? request : request with { Holding = holding }, target.Timeout).ConfigureAwait(false);
         if (seen.After(reply) is { IsEmpty: false } sees)
         {

@@ -12,13 +12,13 @@ using ShardedKv.Node.Http.Targets;
 namespace ShardedKv.Node.Http.Endpoints;
 
 /// <summary>Bodies that are too large for a value, on their way to the store and back. Some parts of one are in memory at once.</summary>
-internal sealed class ObjectTransfer(IKvStore store)
+internal static class ObjectTransfer
 {
     private const int SendBytes = 64 * 1024;
 
     /// <summary>A <c>GET</c> of a key that has an object.</summary>
     /// <param name="timeout">For each part; null: the default for large values.</param>
-    public async Task SendAsync(Exchange exchange, ObjectHead head, Found found, TimeSpan? timeout)
+    public static async Task SendAsync(Exchange exchange, ObjectHead head, Found found, TimeSpan? timeout)
     {
         var isWhole = exchange.Range.Count != 1 || (exchange.IfRange.Count > 0 && exchange.IfRange != EntityTag.Of(found.Revision));
         var isBeyond = false;
@@ -42,7 +42,7 @@ internal sealed class ObjectTransfer(IKvStore store)
             return;
         }
 
-        await using var content = KvStoreObjects.OpenWith(new ObjectRequests(store, timeout), found.Value);
+        await using var content = KvStoreObjects.OpenWith(new ObjectRequests(exchange.Store, timeout), found.Value);
         content.Position = from;
         var buffer = new byte[SendBytes];
         PipeWriter? writer = null;
@@ -66,6 +66,10 @@ internal sealed class ObjectTransfer(IKvStore store)
         {
             await exchange.ProblemAsync(ReplyProblems.Of(new Unavailable(failure.Message))).ConfigureAwait(false);
         }
+        catch (ObjectException failure) when (writer is null && IsDenial(failure.Reply))
+        {
+            await exchange.ProblemAsync(ProblemOf(failure)).ConfigureAwait(false);
+        }
         catch (Exception failure) when (failure is ObjectException or OperationCanceledException)
         {
             // Its beginning is sent: nobody may take that for the whole.
@@ -75,7 +79,7 @@ internal sealed class ObjectTransfer(IKvStore store)
 
     /// <summary>A <c>PUT</c> whose body is too large for a value, or goes on with one that broke off.</summary>
     /// <param name="begun">What was read of the body.</param>
-    public async Task TakeAsync(Exchange exchange, Key key, ReadOnlyMemory<byte> begun, ObjectPut with)
+    public static async Task TakeAsync(Exchange exchange, Key key, ReadOnlyMemory<byte> begun, ObjectPut with)
     {
         if (LockTokenHeader.Read(exchange.LockToken, out var holding) is { } refused)
         {
@@ -90,7 +94,7 @@ internal sealed class ObjectTransfer(IKvStore store)
             await using var content = DigestHeader.Read(exchange.ContentDigest) is { } sha256
                 ? new CheckedStream(body, sha256)
                 : body;
-            var reply = await store.PutObjectAsync(key, content, with with { Sha256 = DigestHeader.Read(exchange.ReprDigest), Holding = holding }, exchange.Gone).ConfigureAwait(false);
+            var reply = await exchange.Store.PutObjectAsync(key, content, with with { Sha256 = DigestHeader.Read(exchange.ReprDigest), Holding = holding }, exchange.Gone).ConfigureAwait(false);
             if (reply is Done done)
             {
                 exchange.NoContent(done.Revision);
@@ -107,11 +111,11 @@ internal sealed class ObjectTransfer(IKvStore store)
     }
 
     /// <summary><c>POST ?op=offset</c>: where an upload that broke off goes on.</summary>
-    public async Task TellOffsetAsync(Exchange exchange, Key key, string upload, TimeSpan? timeout)
+    public static async Task TellOffsetAsync(Exchange exchange, Key key, string upload, TimeSpan? timeout)
     {
         try
         {
-            var requests = new ObjectRequests(store, timeout);
+            var requests = new ObjectRequests(exchange.Store, timeout);
             var offset = await KvStoreObjects.FindOffsetAsync(requests, key, upload, exchange.Gone).ConfigureAwait(false);
             await exchange.ContentAsync(Encoding.ASCII.GetBytes(offset.ToString(CultureInfo.InvariantCulture)), "text/plain").ConfigureAwait(false);
         }
@@ -121,8 +125,12 @@ internal sealed class ObjectTransfer(IKvStore store)
         }
     }
 
+    private static bool IsDenial(KvReply? reply) =>
+        reply is Rejected { Reason: RejectReason.Unauthenticated or RejectReason.Forbidden };
+
     private static Problem ProblemOf(ObjectException failure) => failure.Reply switch
     {
+        { } reply when IsDenial(reply) => ReplyProblems.Of(reply),
         Rejected { Reason: RejectReason.FeatureLevel } or ReadOnly => ReplyProblems.Of(failure.Reply),
         OutcomeUnknown or { MaySendAgain: true } => new Problem(
             ProblemTypes.UploadBroken, failure.Message)

@@ -8,7 +8,7 @@ using ShardedKv.Node.Http.Targets;
 namespace ShardedKv.Node.Http.Endpoints;
 
 /// <summary><c>GET /v1/kv</c> without a key: the keys of all shards in order, a part at a time.</summary>
-internal sealed class ScanEndpoint(IKvStore store, HttpSettings settings)
+internal sealed class ScanEndpoint(HttpSettings settings)
 {
     /// <summary>For the answer to most scans, twice <see cref="Scan.BytesMax"/> in JSON.</summary>
     private const int SpareBytesMax = 8 * 1024 * 1024;
@@ -38,7 +38,7 @@ internal sealed class ScanEndpoint(IKvStore store, HttpSettings settings)
             return;
         }
 
-        var reply = await new MeteredStore(store, exchange.Memory, settings.Deadline)
+        var reply = await new MeteredStore(exchange.Store, exchange.Memory, settings.Deadline)
             .AskAsync(query.Scan with { Tier = tier }, query.Timeout).ConfigureAwait(false);
         seen = seen.After(reply);
         if (!seen.IsEmpty)

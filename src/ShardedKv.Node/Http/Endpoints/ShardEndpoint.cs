@@ -212,7 +212,7 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
             return;
         }
 
-        var reply = await door.AskAsync(restore, settings.Deadline).ConfigureAwait(false);
+        var reply = await exchange.Store.AskAsync(restore, settings.Deadline).ConfigureAwait(false);
         if (reply is Restored restored)
         {
             var progress = new RestoredDocument { Rows = restored.Rows };

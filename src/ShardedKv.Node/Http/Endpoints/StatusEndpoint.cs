@@ -51,6 +51,14 @@ internal sealed class StatusEndpoint(IStoreDoor door)
         }
     }
 
+    public Task AddressesAsync(Exchange exchange)
+    {
+        var addresses = (door as IKnowsAddresses)?.HttpAddresses.Select(one => exchange.Mount?.AddressOf(one) ?? one);
+        var document = new NodeAddressesDocument { Addresses = [.. addresses ?? []] };
+        var json = ContractJson.Line(document, ContractJson.Types.NodeAddressesDocument);
+        return exchange.ContentAsync(json, "application/json").AsTask();
+    }
+
     private async Task<byte[]> MetricsAsync(CancellationToken gone)
     {
         await Collecting.WaitAsync(gone).ConfigureAwait(false);

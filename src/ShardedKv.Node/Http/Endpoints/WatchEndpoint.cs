@@ -9,7 +9,7 @@ namespace ShardedKv.Node.Http.Endpoints;
 
 /// <summary><c>GET /v1/watch</c>: changes of keys as they happen, as server-sent events until the client leaves, or as one answer in JSON with the next changes.</summary>
 /// <remarks>Nothing is kept of a client but its place. One that is slow is asked for less often, and disconnected when others need its memory.</remarks>
-internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDisposable
+internal sealed class WatchEndpoint(HttpSettings settings) : IDisposable
 {
     /// <summary>How long a stream that goes on waits for a refusal before it says that it has begun: the first change can be hours away.</summary>
     private static readonly TimeSpan RefusalTimeMax = TimeSpan.FromMilliseconds(250);
@@ -79,7 +79,7 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
         await stream.BeatAsync().ConfigureAwait(false);
     }
 
-    private MeteredStore Metered(Exchange exchange) => new(store, exchange.Memory, settings.Deadline);
+    private MeteredStore Metered(Exchange exchange) => new(exchange.Store, exchange.Memory, settings.Deadline);
 
     private static bool WantsJson(Exchange exchange)
     {
@@ -135,7 +135,8 @@ internal sealed class WatchEndpoint(IKvStore store, HttpSettings settings) : IDi
         var goesOn = watch.From is not null;
         if (!goesOn)
         {
-            var reply = await store.AskAsync(watch, query.Timeout ?? settings.Deadline, exchange.Gone).ConfigureAwait(false);
+            var reply = await exchange.Store.AskAsync(watch, query.Timeout ?? settings.Deadline, exchange.Gone)
+                .ConfigureAwait(false);
             if (reply is not Watched begun)
             {
                 await exchange.ProblemAsync(ReplyProblems.Of(reply)).ConfigureAwait(false);

@@ -12,7 +12,9 @@ internal sealed class OpenApiText
         "Any node can serve any key. Every GET path also supports HEAD. Errors are problem documents (RFC 9457) with "
         + "a stable `type` and a `detail` that says what to do. Any request can get these errors: 404 "
         + "`no-such-resource` for an unknown path, 405 `method-not-allowed` for an unsupported method, and 403 "
-        + "`other-site` or `unknown-host` for a cross-site request from a browser. An application that is only a "
+        + "`other-site` or `unknown-host` for a cross-site request from a browser. Once a login is required, requests "
+        + "can also get 401 `unauthenticated`, 403 `forbidden` and 429 `rate-limited`; `x-access` names the rule of "
+        + "each operation. An application that is only a "
         + "client of the store answers requests about the cluster with 421 `not-a-node`. In JSON, bytes that are valid "
         + "UTF-8 appear as text; other bytes appear in base64url, in a field whose name ends in `64`.";
 
@@ -42,6 +44,12 @@ internal sealed class OpenApiText
             ["parameters"] = Components<Parameter>("parameters", typeof(Parameters), ParameterOf),
             ["headers"] = Components<Parameter>("headers", typeof(ResponseHeaders), HeaderOf),
             ["responses"] = Components<Response>("responses", typeof(Responses), ResponseOf),
+            ["securitySchemes"] = new JsonObject
+            {
+                ["token"] = new JsonObject { ["type"] = "http", ["scheme"] = "bearer" },
+                ["password"] = new JsonObject { ["type"] = "http", ["scheme"] = "basic" },
+                ["certificate"] = new JsonObject { ["type"] = "mutualTLS" },
+            },
         };
         var document = new JsonObject
         {
@@ -55,6 +63,7 @@ internal sealed class OpenApiText
             },
             ["servers"] = new JsonArray(
                 new JsonObject { ["url"] = ".", ["description"] = "The node that served this document." }),
+            ["security"] = JsonNode.Parse("""[{},{"token":[]},{"password":[]},{"certificate":[]}]"""),
             ["tags"] = Routes.All.Select(route => route.Tag).Distinct()
                 .ToJsonArray(tag => new JsonObject { ["name"] = tag.Name, ["description"] = tag.Description }),
             ["paths"] = Routes.All.GroupBy(route => route.Path).ToJsonObject(
@@ -97,6 +106,7 @@ internal sealed class OpenApiText
         ["tags"] = new JsonArray(route.Tag.Name),
         ["summary"] = route.Summary,
         ["description"] = route.Description,
+        ["x-access"] = JsonNamingPolicy.KebabCaseLower.ConvertName(route.Rule.ToString()),
         ["parameters"] = route.Parameters.ToJsonArray(parameter => Refer(parameter, ParameterOf)),
         ["requestBody"] = route.Body is { } body ? BodyOf(body) : null,
         ["responses"] = route.Responses().ToJsonObject(one => $"{one.Status}", one => Refer(one, ResponseOf)),

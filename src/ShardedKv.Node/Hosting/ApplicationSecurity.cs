@@ -1,0 +1,72 @@
+using Akka.Actor;
+using Microsoft.AspNetCore.Authorization;
+using Microsoft.AspNetCore.Hosting.Server;
+using Microsoft.AspNetCore.Hosting.Server.Features;
+using Microsoft.AspNetCore.Http;
+using Microsoft.AspNetCore.Routing;
+using Microsoft.Extensions.DependencyInjection;
+using Microsoft.Extensions.Hosting;
+using Microsoft.Extensions.Logging;
+using Microsoft.Extensions.Options;
+using ShardedKv.Actors;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Security;
+
+namespace ShardedKv.Node.Hosting;
+
+/// <summary>Sets up the access control of endpoints in an application, and warns if they are open.</summary>
+internal static partial class ApplicationSecurity
+{
+    /// <summary>A misspelt name should stop the application's start, and not fail its first request.</summary>
+    /// <exception cref="InvalidOperationException">A policy does not exist.</exception>
+    public static void CheckPolicies(IServiceProvider services, ShardedKvPolicies policies)
+    {
+        foreach (var name in new[] { policies.Read, policies.Write, policies.Operate, policies.Health ?? policies.Read })
+        {
+            ArgumentException.ThrowIfNullOrEmpty(name, nameof(policies));
+            ApplicationAccessControl.PolicyAsync(services, name).GetAwaiter().GetResult();
+        }
+    }
+
+    public static AccessControl AccessOf(IServiceProvider services, IKvStore store, ShardedKvPolicies policies)
+    {
+        var log = services.GetRequiredService<ILoggerFactory>().CreateLogger("ShardedKv.Audit");
+        var audit = new AuditLog(line => LogAudit(log, line), TimeProvider.System);
+        return new ApplicationAccessControl(store, policies, audit);
+    }
+
+    /// <param name="marker">Is in the metadata of the store's endpoints.</param>
+    public static void WarnOnceStarted(IServiceProvider services, object marker, bool hasPolicies) =>
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStarted.Register(() =>
+        {
+            var addresses = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
+            var exposed = addresses.Select(BindingAddress.Parse)
+                .Where(address => !address.IsUnixPipe && !address.IsNamedPipe && !Exposure.IsLoopback(address.Host))
+                .ToArray();
+            var system = services.GetService<ActorSystem>();
+            var node = system?.HasExtension<ShardedKvExtension>() == true ? ShardedKvExtension.Get(system) : null;
+            var hasOpenLinks = node?.Settings.Links is { Tls: null } links && !Exposure.IsLoopback(links.Host);
+            var exposure = new Exposure(exposed.Length > 0, exposed.All(one => one.Scheme == "https"), hasOpenLinks);
+            if (exposure.Warning(hasPolicies || RequiresAuthorization(services, marker)) is { } warning)
+            {
+                var log = services.GetRequiredService<ILoggerFactory>().CreateLogger("ShardedKv.Security");
+                LogWarning(log, warning);
+                node?.Access.Known.WarnWith(() => warning);
+            }
+        });
+
+    private static bool RequiresAuthorization(IServiceProvider services, object marker)
+    {
+        var hasFallback = services.GetService<IOptions<AuthorizationOptions>>()?.Value.FallbackPolicy is not null;
+        return services.GetRequiredService<EndpointDataSource>().Endpoints
+            .Select(endpoint => endpoint.Metadata)
+            .Where(metadata => metadata.Contains(marker) && metadata.GetMetadata<IAllowAnonymous>() is null)
+            .Any(metadata => hasFallback || metadata.GetMetadata<IAuthorizeData>() is not null);
+    }
+
+    [LoggerMessage(LogLevel.Information, "audit {Line}")]
+    private static partial void LogAudit(ILogger log, string line);
+
+    [LoggerMessage(LogLevel.Warning, "{Warning}")]
+    private static partial void LogWarning(ILogger log, string warning);
+}

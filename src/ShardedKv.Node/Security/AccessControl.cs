@@ -1,0 +1,85 @@
+using ShardedKv.Core.Http;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Http;
+using ShardedKv.Node.Http.Targets;
+
+namespace ShardedKv.Node.Security;
+
+/// <summary>Admits or refuses HTTP requests by who sends them. A subclass says where identities come from.</summary>
+internal abstract class AccessControl(IKvStore store, AuditLog audit) : IDisposable
+{
+    private readonly RateLimits _rates = new();
+
+    public AuditLog Audit => audit;
+
+    public Owners Owners { get; } = new(store);
+
+    public OpenRequests Open { get; } = new();
+
+    /// <summary>What the caller may do by now.</summary>
+    public abstract Caller Refresh(Caller caller);
+
+    /// <param name="handle">Answers a request that is admitted. It reaches keys only through
+    /// <see cref="Exchange.Store"/>.</param>
+    public async Task ServeAsync(Exchange exchange, RequestTarget target, Func<Exchange, RequestTarget, Task> handle)
+    {
+        var isAnswered = false;
+        try
+        {
+            var caller = exchange.Caller = await IdentifyAsync(exchange, target).ConfigureAwait(false);
+            if (RefusalOf(caller, exchange, target) is { } refusal)
+            {
+                await RefuseAsync(exchange, target.Route, refusal).ConfigureAwait(false);
+            }
+            else
+            {
+                exchange.Store = new AuthorizedStore(store, this, caller);
+                using var export = target.Resource == Resource.Export ? BeginExport(exchange, target.Route) : null;
+                await handle(exchange, target).ConfigureAwait(false);
+            }
+
+            isAnswered = true;
+        }
+        catch (RefusalException refused)
+        {
+            await RefuseAsync(exchange, target.Route, refused.Problem).ConfigureAwait(false);
+            isAnswered = true;
+        }
+        finally
+        {
+            audit.Record(exchange, target, isAnswered);
+        }
+    }
+
+    public virtual void Dispose()
+    {
+        Open.Dispose();
+        _rates.Dispose();
+        audit.Dispose();
+    }
+
+    /// <exception cref="RefusalException">The caller cannot be identified now.</exception>
+    protected abstract ValueTask<Caller> IdentifyAsync(Exchange exchange, RequestTarget target);
+
+    protected virtual Task RefuseAsync(Exchange exchange, HttpRoute route, Problem problem) =>
+        exchange.ProblemAsync(problem).AsTask();
+
+    /// <summary>An export can last for long, and does not pass the <see cref="AuthorizedStore"/>.</summary>
+    protected virtual IDisposable BeginExport(Exchange exchange, HttpRoute route) =>
+        Open.Add(() => RouteRules.Refusal(Refresh(exchange.Caller), route) is null, exchange.Abort);
+
+    private Problem? RefusalOf(Caller caller, Exchange exchange, in RequestTarget target)
+    {
+        if (caller is { RateLimit: { } limit, Scope: { } user } && !_rates.TryTake(user, limit))
+        {
+            return new Problem(
+                ProblemTypes.RateLimited,
+                $"The user '{caller.Credential!.User}' may send {limit} requests per second to each node.")
+            { RetryAfter = TimeSpan.FromSeconds(1) };
+        }
+
+        var refusal = RouteRules.Refusal(caller, target.Route)
+            ?? RouteRules.KeyRefusal(caller, exchange.Method, target);
+        return refusal is null ? null : ReplyProblems.Of(refusal);
+    }
+}

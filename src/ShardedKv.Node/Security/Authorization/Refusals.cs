@@ -1,0 +1,54 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Node.Security;
+
+/// <summary>The words of refusals. They repeat only what the caller has sent, and nothing that is stored.</summary>
+internal static class Refusals
+{
+    public static readonly Rejected NotLoggedIn = new(
+        RejectReason.Unauthenticated,
+        "This request needs a login, and its credentials are missing, wrong, expired or revoked.");
+
+    public static Rejected Lacks(Caller caller, Permissions permission) =>
+        Forbidden(caller, $"does not have the permission '{AccessInput.WordsOf(permission)[0]}'");
+
+    /// <returns>Null if the caller's rights cover this part of a footprint.</returns>
+    public static Rejected? Of(Caller caller, Touch touch)
+    {
+        var missing = caller.Rights.Missing(touch);
+        if (missing == KeyRights.None)
+        {
+            return null;
+        }
+
+        var verbs = string.Join(" or ", AccessInput.WordsOf(missing));
+        return Forbidden(caller, touch switch
+        {
+            { Subject: Subject.Lock } => $"may not use the lock {Quoted(touch.Key)}",
+            { Range: { } range } => $"may not {verbs} all keys{Describe(range)}",
+            _ => $"may not {verbs} the key {Quoted(touch.Key)}",
+        });
+    }
+
+    public static Rejected OfLargeValue(Caller caller) =>
+        Forbidden(caller, "may not use this part of a large value, or the value no longer exists");
+
+    public static Rejected OfLockToken(Caller caller, LockToken token) =>
+        Forbidden(caller, $"may not use this token, because somebody else holds the lock {Quoted(token.Lock)}");
+
+    private static Rejected Forbidden(Caller caller, string why) => caller.Credential is { } credential
+        ? new(RejectReason.Forbidden, $"The user '{credential.User}' {why}.")
+        : NotLoggedIn;
+
+    private static string Describe(KeyRange range) => range switch
+    {
+        (null, null) => "",
+        ({ } from, _) when range == KeyRange.Prefix(from) => $" with the prefix {Quoted(from)}",
+        ({ } from, { } to) => $" from {Quoted(from)} to {Quoted(to)}",
+        ({ } from, null) => $" from {Quoted(from)} on",
+        (null, { } to) => $" before {Quoted(to)}",
+    };
+
+    private static string Quoted(Key key) => $"'{QuotedText.Excerpt(key.ToString())}'";
+}

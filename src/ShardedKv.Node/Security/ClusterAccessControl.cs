@@ -1,0 +1,89 @@
+using System.Diagnostics.Metrics;
+using ShardedKv.Actors;
+using ShardedKv.Actors.Metrics;
+using ShardedKv.Core.Http;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Http;
+using ShardedKv.Node.Http.Targets;
+
+namespace ShardedKv.Node.Security;
+
+/// <summary>The access control of a stand-alone node, whose users and roles are those of the meta group.</summary>
+internal sealed class ClusterAccessControl : AccessControl
+{
+    private readonly FirstIdentities _first;
+    private long _anonymous;
+
+    public ClusterAccessControl(
+        ShardedKvExtension node, IKvStore store, SecuritySettings settings, AuditLog audit, Action<string> warn)
+        : base(store, audit)
+    {
+        Settings = settings;
+        Identities = new ClusterIdentities(node.Access, settings.RequiresLogin, node.Settings.Region.Deadline);
+        Authenticator = new Authenticator(Identities, node.Settings.DataDirectory, warn);
+        _first = new FirstIdentities(node);
+        var tag = NodeMeter.TagOf(node.Meter);
+        node.Meter.CreateObservableCounter(
+            "shardedkv.http.anonymous", () => new Measurement<long>(Volatile.Read(ref _anonymous), tag),
+            "{request}", "HTTP requests without valid credentials, which are refused once a login is required");
+        node.Meter.CreateObservableCounter(
+            "shardedkv.http.denied", () => new Measurement<long>(audit.Refused, tag),
+            "{request}", "HTTP requests that were refused for their credentials, their roles or a rate limit");
+    }
+
+    public SecuritySettings Settings { get; }
+
+    public ClusterIdentities Identities { get; }
+
+    public Authenticator Authenticator { get; }
+
+    /// <summary>Limits the changes that any user can make, because each one is a write to the meta group.</summary>
+    public RateLimits OwnChanges { get; } = new();
+
+    public override Caller Refresh(Caller caller) =>
+        Identities.Current.Refresh(caller, TimeProvider.System.GetUtcNow());
+
+    public override void Dispose()
+    {
+        OwnChanges.Dispose();
+        base.Dispose();
+    }
+
+    protected override async ValueTask<Caller> IdentifyAsync(Exchange exchange, RequestTarget target)
+    {
+        var rule = target.Route.Rule;
+        if (rule is RouteRule.Public or RouteRule.Health && target.Resource != Resource.Auth)
+        {
+            return Identities.Current.Anonymous;
+        }
+
+        if (!_first.AreKnown)
+        {
+            await _first.WaitAsync(target, Settings.RequiresLogin).ConfigureAwait(false);
+        }
+
+        var caller = await Authenticator.IdentifyAsync(exchange).ConfigureAwait(false);
+        if (caller.Credential is null && rule != RouteRule.Public)
+        {
+            Interlocked.Increment(ref _anonymous);
+        }
+
+        return caller;
+    }
+
+    /// <summary>The node that has the shard checks the caller again, by the <c>Authorization</c> header that this node
+    /// passes on. A certificate or a cookie would not reach it.</summary>
+    protected override IDisposable BeginExport(Exchange exchange, HttpRoute route)
+    {
+        if (exchange.RequestHeaders.Authorization.Count == 0
+            && exchange.Caller is { Credential: { } credential, Directory: { } directory })
+        {
+            var expires = TimeProvider.System.GetUtcNow() + Settings.SessionLifetime;
+            var token = LoginCookie.Read(exchange)
+                ?? LoginTokens.Issue(directory.State, directory.FindUser(credential.User)!, expires);
+            exchange.RequestHeaders.Authorization = $"Bearer {token}";
+        }
+
+        return base.BeginExport(exchange, route);
+    }
+}

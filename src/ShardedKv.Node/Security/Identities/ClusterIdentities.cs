@@ -1,0 +1,107 @@
+using System.Security.Cryptography;
+using ShardedKv.Actors.Security;
+using ShardedKv.Core.Http;
+
+namespace ShardedKv.Node.Security;
+
+/// <summary>This node's copy of the users and roles, and the way to change them in the meta group.</summary>
+/// <param name="deadline">How long a change waits for the meta group.</param>
+internal sealed class ClusterIdentities(ReplicatedAccess access, bool alwaysRequiresLogin, TimeSpan deadline)
+{
+    private const int SigningKeyBytes = 32;
+
+    /// <summary>Changes that may wait for their turn at this node.</summary>
+    private const int WaitingMax = 256;
+
+    private static readonly Problem NoLeader = ReplyProblems.NotServing(
+        "The meta group did not take the change in time, so nothing was changed. Existing logins keep working.");
+
+    private static readonly Problem NotUpgraded = new(
+        ProblemTypes.FeatureLevel, "Users and roles can be changed once all nodes of the cluster are upgraded.");
+
+    private static readonly Problem Undecided = new(
+        ProblemTypes.OutcomeUnknown,
+        "The meta group did not confirm the change in time. It may still take effect; check before you repeat it.");
+
+    private readonly Lock _decoding = new();
+    private volatile AccessDirectory _current = new(0, AccessState.Empty, alwaysRequiresLogin);
+    private Task _lastChange = Task.CompletedTask;
+    private int _waiting;
+
+    /// <summary>It is empty while the node does not know its cluster.</summary>
+    public AccessDirectory Current
+    {
+        get
+        {
+            if (access.Current is { } stored && stored.Version != _current.Version)
+            {
+                Decode();
+            }
+
+            return _current;
+        }
+    }
+
+    /// <param name="change">Makes the next state from the newest. It is called again if another change comes first.
+    /// </param>
+    /// <returns>The nodes that did not confirm that they enforce the change.</returns>
+    /// <exception cref="RefusalException">The change is refused, or its outcome is unknown.</exception>
+    public async Task<string[]> ChangeAsync(Func<AccessState, AccessState> change)
+    {
+        long version;
+        var began = TimeProvider.System.GetTimestamp();
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        try
+        {
+            if (Interlocked.Increment(ref _waiting) > WaitingMax)
+            {
+                throw new RefusalException(NoLeader);
+            }
+
+            // The changes of one node take turns, because all but one of them would conflict.
+            await Interlocked.Exchange(ref _lastChange, done.Task).ConfigureAwait(false);
+            version = await StoreAsync(change, began).ConfigureAwait(false);
+        }
+        finally
+        {
+            Interlocked.Decrement(ref _waiting);
+            done.SetResult();
+        }
+
+        return await access.SpreadAsync(version).ConfigureAwait(false);
+    }
+
+    /// <returns>The version that has the change.</returns>
+    private async Task<long> StoreAsync(Func<AccessState, AccessState> change, long began)
+    {
+        while (deadline - TimeProvider.System.GetElapsedTime(began) is { Ticks: > 0 } left
+            && await access.ConfirmAsync(left).ConfigureAwait(false) is { } newest)
+        {
+            var state = newest.MayChange ? AccessState.Decode(newest.Content) : throw new RefusalException(NotUpgraded);
+            if (state.SigningKey.Length == 0)
+            {
+                state = state with { SigningKey = RandomNumberGenerator.GetBytes(SigningKeyBytes) };
+            }
+
+            var next = AccessRules.Apply(state, change, TimeProvider.System.GetUtcNow());
+            var outcome = await access.ReplaceAsync(newest.Version, next.Encode(), deadline).ConfigureAwait(false);
+            if (outcome != ReplaceOutcome.Conflict)
+            {
+                return outcome == ReplaceOutcome.Applied ? newest.Version + 1 : throw new RefusalException(Undecided);
+            }
+        }
+
+        throw new RefusalException(NoLeader);
+    }
+
+    private void Decode()
+    {
+        lock (_decoding)
+        {
+            if (access.Current is { } stored && stored.Version != _current.Version)
+            {
+                _current = new(stored.Version, AccessState.Decode(stored.Content), alwaysRequiresLogin);
+            }
+        }
+    }
+}

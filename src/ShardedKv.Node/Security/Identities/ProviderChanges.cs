@@ -1,0 +1,38 @@
+using ShardedKv.Core.Http;
+
+namespace ShardedKv.Node.Security;
+
+/// <summary>Decides changes to the OpenID Connect provider.</summary>
+internal static class ProviderChanges
+{
+    private const int TextCharactersMax = 512;
+
+    /// <param name="stamp">A new random text.</param>
+    /// <exception cref="RefusalException">The document is not valid, or names an unknown role.</exception>
+    public static AccessState Set(AccessState state, ProviderDocument document, string stamp)
+    {
+        if (!Uri.TryCreate(document.Issuer, UriKind.Absolute, out var issuer)
+            || issuer is not (({ Scheme: "https" } or { Scheme: "http", IsLoopback: true })
+                and { UserInfo: "", Query: "", Fragment: "" }))
+        {
+            throw RefusalException.Malformed(
+                "`issuer` must be an https URL without a query. Only a provider on loopback may use http.");
+        }
+
+        var groups = AccessInput.Items(document.Groups).Select(group =>
+            new GroupRole(Text(group.Group, "group"), RoleChanges.Existing(state, group.Role).Name));
+        var provider = new IdentityProvider(
+            stamp,
+            Text(document.Issuer, "issuer"),
+            Text(document.Audience, "audience"),
+            Text(document.UserClaim ?? "sub", "userClaim"),
+            Text(document.GroupsClaim ?? "groups", "groupsClaim"),
+            [.. groups.Distinct()]);
+
+        // If only the groups change, tokens that were checked stay valid, and their watches stay open.
+        var regrouped = state.Provider is { } old ? old with { Groups = provider.Groups } : provider;
+        return state with { Provider = regrouped with { Stamp = stamp } == provider ? regrouped : provider };
+    }
+
+    private static string Text(string text, string member) => AccessInput.Text(text, member, TextCharactersMax);
+}
