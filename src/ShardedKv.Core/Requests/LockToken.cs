@@ -16,6 +16,10 @@ public readonly record struct LockToken(Key Lock, long Number)
 {
     private const string Plain = "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-._~/:";
 
+    /// <summary>This node knows that the token is not the current holder's. Shards reject a new request with it, but
+    /// still give a retry its remembered reply. It is not encoded, so only the node's own router sees it.</summary>
+    internal bool IsRefuted { get; init; }
+
     /// <summary>
     /// Formats the token as the number, <c>@</c> and the lock's name, such as <c>12@backup</c>. Bytes of the name other
     /// than ASCII letters, digits and <c>-._~/:</c> are percent-encoded.

@@ -150,10 +150,11 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
     private static byte[] Encode(SessionStamp stamp, KvRequest write, int level, long after = 0)
     {
         var checksToken = write.Holding is not null && level >= FeatureLevels.CheckedTokens;
+        var check = write.Holding is { IsRefuted: true } ? TokenCheck.Refuted : TokenCheck.Unchecked;
         return CommandCodec.Encode(new Command(stamp, write)
         {
             Level = level > FeatureLevels.TransactionParts ? Math.Min(level, FeatureLevels.Known) : 0,
-            TokenCheck = checksToken ? TokenCheck.Unchecked : TokenCheck.Trusted,
+            TokenCheck = checksToken ? check : TokenCheck.Trusted,
             After = after,
         });
     }

@@ -8,9 +8,6 @@ namespace ShardedKv.Node.Security;
 /// that actor is the one thread that all requests of a node share.</remarks>
 internal sealed class AuthorizedStore(IKvStore store, AccessControl access, Caller caller) : IKvStore
 {
-    /// <summary>No lock ever has this fencing token.</summary>
-    private const long NeverIssued = long.MaxValue;
-
     public Task<KvReply> AskAsync(
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
@@ -82,18 +79,14 @@ internal sealed class AuthorizedStore(IKvStore store, AccessControl access, Call
                 return await store.AskAsync(request, deadline, cancellation).ConfigureAwait(false);
             case LockTaken taken when taken.By == token:
                 return Refusals.OfLockToken(caller, token);
-            case not (LockHeld or LockTaken or NotFound) and var failure:
+            case LockHeld or LockTaken or NotFound:
+                // The lock has passed on, and nobody knows whose token this was. The request must not be applied now,
+                // but it may be the retry of one that was.
+                var refuted = request with { Holding = token with { IsRefuted = true } };
+                return await store.AskAsync(refuted, deadline, cancellation).ConfigureAwait(false);
+            case var failure:
                 return failure;
         }
-
-        // The lock has passed on, and nobody knows whose token this was. The request must not be applied now, but it
-        // may be the retry of one that was. A copy that cannot be applied finds out: its id is then in use, and the
-        // real request only fetches the remembered reply.
-        var probe = request with { Holding = token with { Number = NeverIssued } };
-        var reply = await store.AskAsync(probe, deadline, cancellation).ConfigureAwait(false);
-        return ((reply as TransactionRefused)?.Why ?? reply) is Rejected { Reason: RejectReason.RequestIdReused }
-            ? await store.AskAsync(request, deadline, cancellation).ConfigureAwait(false)
-            : reply;
     }
 
     /// <summary>A watch, or a wait for a lock, ends when the caller loses the right to it.</summary>
