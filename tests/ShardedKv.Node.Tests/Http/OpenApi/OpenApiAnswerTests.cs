@@ -96,7 +96,10 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
             new RestoreId(Guid.NewGuid()), new ShardId(3), new RoutingRange(0, RoutingRange.EndMax), new Revision(9), 0, false, [new BackupRow(Key.FromText("k"), new Revision(7), "v"u8.ToArray())]))));
         await AskAsync(302, "GET", "/", headers: [("Accept", "text/html")]);
         await AskAsync(302, "GET", "/console");
-        foreach (var operation in OpenApiDocument.Operations.Where(operation => operation.Method == "GET" && !_succeeded.Contains(operation.Id)))
+
+        // Logins need a meta group, so SecuredNodes compares their answers with the document.
+        var operations = OpenApiDocument.Operations.ExceptBy(AuthRoutes.All.Select(route => route.Id), one => one.Id);
+        foreach (var operation in operations.Where(operation => operation.Method == "GET" && !_succeeded.Contains(operation.Id)))
         {
             await AskAsync(200, "GET", operation.Target());
         }
@@ -109,7 +112,7 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
             }
         }
 
-        Assert.Equal(OpenApiDocument.Operations.Select(operation => operation.Id).Order(), _succeeded.Order());
+        Assert.Equal(operations.Select(operation => operation.Id).Order(), _succeeded.Order());
     }
 
     [Fact]

@@ -1,0 +1,100 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Security;
+using ShardedKv.Testing.Processes;
+
+namespace ShardedKv.Node.Tests.Security;
+
+public sealed class AccessRulesTests
+{
+    private static readonly DateTimeOffset Now = DateTimeOffset.UnixEpoch;
+
+    private static readonly AccessState Secured = AccessState.Empty with
+    {
+        IsLoginRequired = true,
+        Users = [new User("root", "id", "stamp", ["admin"], "hash")],
+    };
+
+    [Fact]
+    public void A_granted_range_has_only_granted_keys()
+    {
+        byte[] letters = [0, 1, 254, 255];
+        byte[][] prefixes = [.. letters.SelectMany(first => letters.Select(last => new[] { first, last }).Append([first]))];
+        Key[] keys = [.. prefixes.SelectMany(start => new[] { Key.Of(start), Key.Of((byte[])[.. start, 7]) })];
+        Key?[] bounds = [null, .. keys];
+        foreach (var prefix in prefixes)
+        {
+            var rights = new Rights(Permissions.None, [new Grant(prefix, KeyRights.Read)]);
+            var granted = bounds.SelectMany(from => bounds.Select(to => new KeyRange(from, to))).Where(Allows);
+
+            Assert.True(Allows(KeyRange.Prefix(Key.Of(prefix))));
+            Assert.False(Allows(ReservedKeys.Range));
+            Assert.DoesNotContain(granted, range => keys.Any(key => range.Contains(key) && !key.Span.StartsWith(prefix)));
+
+            bool Allows(KeyRange range) => rights.Missing(Touch.OfRange(range, Access.Read)) == KeyRights.None;
+        }
+    }
+
+    [Fact]
+    public void The_last_administrator_cannot_be_locked_out()
+    {
+        Func<AccessState, AccessState>[] changes =
+        [
+            state => UserChanges.Delete(state, "root"),
+            state => UserChanges.Change(state, new() { Name = "root", RemoveRoles = ["admin"] }, null, ""),
+            state => UserChanges.Change(state, new() { Name = "root", RemovePassword = true }, null, ""),
+        ];
+
+        Assert.All(changes, change => Assert.Throws<RefusalException>(() => AccessRules.Apply(Secured, change, Now)));
+    }
+
+    [Fact]
+    public void A_state_at_its_limit_takes_nothing_more_but_can_lose_a_token()
+    {
+        var token = new ApiToken("id", "root", new byte[AccessRules.BytesMax], Now.AddDays(1));
+        var full = Secured with { Tokens = [token, token with { Id = "small", Hash = [] }] };
+
+        Assert.Throws<RefusalException>(
+            () => AccessRules.Apply(full, state => RoleChanges.Add(state, new() { Name = "more" }), Now));
+        Assert.Single(AccessRules.Apply(full, state => UserChanges.RevokeToken(state, "small"), Now).Tokens);
+    }
+
+    [Fact]
+    public void A_token_that_was_accepted_ends_at_its_expiry()
+    {
+        var (token, secret) = ApiTokens.Issue(new() { User = "root", ExpiresAfterMs = 1_000 }, Now);
+        var directory = new AccessDirectory(1, UserChanges.AddToken(Secured, token), alwaysRequiresLogin: false);
+        var caller = directory.Resolve(ApiTokens.Check(secret, directory), Now);
+
+        Assert.Null(ApiTokens.Check(secret + "x", directory));
+        Assert.Equal(Permissions.All, directory.Refresh(caller, Now.AddMilliseconds(999)).Rights.Permissions);
+        Assert.True(directory.Refresh(caller, Now.AddSeconds(1)).Rights.IsEmpty);
+    }
+
+    [Theory]
+    [InlineData(false, false, false, false, null)]
+    [InlineData(true, true, false, true, null)]
+    [InlineData(true, false, false, false, "without TLS and without a login")]
+    [InlineData(true, true, false, false, "API without a login")]
+    [InlineData(true, false, false, true, "unencrypted")]
+    [InlineData(true, true, true, true, "between nodes")]
+    public void A_node_warns_of_what_other_machines_can_reach(bool http, bool tls, bool links, bool login, string? words)
+    {
+        var warning = new Exposure(http, tls, links).Warning(login);
+
+        Assert.Contains(words ?? "(none)", warning ?? "(none)", StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task The_audit_file_keeps_four_older_files()
+    {
+        using var folder = new TestFolder();
+        await using (var file = new AuditFile(folder.Sub("audit"), Assert.Fail, bytesMax: 1))
+        {
+            Enumerable.Range(1, 7).ToList().ForEach(line => file.Write($"{line}"));
+        }
+
+        var files = Directory.GetFiles(folder.Path).Order(StringComparer.Ordinal);
+        Assert.Equal("7\n6\n5\n4\n3\n", string.Concat(files.Select(File.ReadAllText)));
+    }
+}
