@@ -22,6 +22,8 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
 
     public OperationCheck Operations { get; } = new();
 
+    public AccessCheck Access { get; } = new();
+
     /// <summary>The nodes that do not support the newest feature level now.</summary>
     public IReadOnlySet<NodeName> OldNodes { get; set; } = new HashSet<NodeName>();
 
@@ -51,6 +53,7 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
 
         MembersCheck.Placed(state);
         Operations.Committed(state);
+        Access.Committed(state.Access);
         _history.Add(state.Version, state);
         State = state;
     }
@@ -75,6 +78,7 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
     /// <summary>Clients are not told of operations.</summary>
     public void FollowedByClient(NodeName client, MetaState state)
     {
+        Must(state.Access.Content.IsEmpty, $"{client} is sent the cluster's password hashes");
         if (IsOn || _history.ContainsKey(state.Version))
         {
             SameAsCommitted(client, state);

@@ -34,6 +34,7 @@ internal sealed class ClusterShell
     private readonly ClusterNode<Action<object>> _cluster;
     private TimeSpan _lastMailAt;
     private bool _directsSoon;
+    private bool _isSaved = true;
 
     public ClusterShell(World world, SimulatedNode node, HostedShells shells, NodeSetup setup)
     {
@@ -90,6 +91,8 @@ internal sealed class ClusterShell
     public void ReadState(TimeSpan wait, Action<MetaConfirmation> answered) =>
         Post(() => Ask(() => _cluster.AskState(answer => answered((MetaConfirmation)answer), wait)));
 
+    public void Propose(ReplaceAccess change) => Post(() => Ask(() => _cluster.Propose(change)));
+
     public void Confirmed(MetaRead read, MetaState state) =>
         Ask(() => _cluster.Confirmed(read.Asker, read.Question, state));
 
@@ -118,6 +121,11 @@ internal sealed class ClusterShell
         }
 
         Input(() => _cluster.Follow(meta));
+        if (_node.IsUp && _isSaved && _world.Checks.AreOn)
+        {
+            _world.Checks.Meta.Access.Enforced(_node.Record, meta.Access);
+        }
+
         Direct();
     }
 
@@ -271,6 +279,9 @@ internal sealed class ClusterShell
                     Follow(adopt.State);
                 }
 
+                break;
+            case ClusterEffect.Save save:
+                _isSaved = _entry.Keep(save.Bytes);
                 break;
             case ClusterEffect.AskReports:
                 Links.There.ToList().ForEach(peer => Links.Send(peer, new NodePacket.AskReport(_node.Name)));

@@ -117,6 +117,7 @@ internal sealed class RealCluster
         _world.SetCalm(false);
         _world.Trace.Line("world", "the cluster is founded");
         _operator.Begin();
+        new Administrators(_world, _world.Source("administrators")).Begin();
     }
 
     public void Send(NodeName to, NodePacket packet)
