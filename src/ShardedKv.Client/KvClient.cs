@@ -22,7 +22,7 @@ namespace ShardedKv.Client;
 /// </code></example>
 /// <param name="options">The nodes' addresses and other options.</param>
 /// <exception cref="ArgumentException">
-/// A header or the handler in <paramref name="options"/> cannot be used.
+/// A header, a certificate or the handler in <paramref name="options"/> cannot be used.
 /// </exception>
 public sealed class KvClient(KvClientOptions options) : IKvStore, IHasDeadline, IDisposable
 {
@@ -139,6 +139,13 @@ public sealed class KvClient(KvClientOptions options) : IKvStore, IHasDeadline, 
     /// Closes the client's connections. A <see cref="KvClientOptions.Handler"/> that you supplied is not disposed.
     /// </summary>
     public void Dispose() => _cluster.Dispose();
+
+    /// <summary>Asks a node what the client's user may do.</summary>
+    /// <returns>Null if the client has no credentials.</returns>
+    internal async Task<NodeAnswer?> AskForCallerAsync(TimeSpan timeout, CancellationToken cancellation) =>
+        options.IdentifiesUser
+            ? await _cluster.SendAsync(NodeRequest.To(AuthRoutes.Caller), timeout, cancellation).ConfigureAwait(false)
+            : null;
 
     private Task<KvAnswer> WithinAsync(
         TimeSpan timeout, KvRequest request, AskOptions? with, CancellationToken cancellation)

@@ -33,14 +33,39 @@ public sealed record KvClientOptions(IReadOnlyList<Uri> Nodes)
     public IReadOnlyDictionary<string, string> Headers { get; init; } = ImmutableDictionary<string, string>.Empty;
 
     /// <summary>
-    /// Replaces the client's own HTTP handler, for example to use a private certificate authority, client certificates
-    /// or tokens that are renewed. The client turns off its automatic redirects, and does not dispose it. It cannot be
-    /// combined with <see cref="Proxy"/>.
+    /// Replaces the client's own HTTP handler. The client turns off its automatic redirects, and does not dispose it.
+    /// It cannot be combined with <see cref="Proxy"/>, <see cref="ClientCertificate"/> or
+    /// <see cref="TrustedAuthorities"/>.
     /// </summary>
     public HttpMessageHandler? Handler { get; init; }
 
-    /// <summary>How the client's own handler checks certificates. Null: as the system does.</summary>
-    internal X509ChainPolicy? Trust { get; init; }
+    /// <summary>
+    /// The user's password or token, or null to send none. They go to the same nodes as <see cref="Headers"/>, and
+    /// cannot be combined with an <c>Authorization</c> header.
+    /// </summary>
+    public KvCredentials? Credentials { get; init; }
+
+    /// <summary>
+    /// A certificate with its private key, which the client presents to the nodes. Without <see cref="Credentials"/>,
+    /// its common name identifies the user. All of <see cref="Nodes"/> must be https. The client does not dispose it.
+    /// </summary>
+    public X509Certificate2? ClientCertificate { get; init; }
+
+    /// <summary>The root certificates to trust for https. Null trusts those of the system.</summary>
+    public X509Certificate2Collection? TrustedAuthorities { get; init; }
+
+    /// <summary>The intermediate certificates to send with <see cref="ClientCertificate"/>, if any.</summary>
+    internal X509Certificate2Collection? ClientCertificateChain { get; init; }
+
+    /// <summary>Given the status 401 or 403 from a node, returns a sentence to add to the node's explanation.</summary>
+    internal Func<int, string>? AccessAdvice { get; init; }
+
+    /// <summary>The client wants to know which node leads each shard, and not only where the nodes are.</summary>
+    internal bool LearnsLeaders { get; init; }
+
+    internal bool HasAuthorizationHeader => Headers.Keys.Contains("Authorization", StringComparer.OrdinalIgnoreCase);
+
+    internal bool IdentifiesUser => Credentials is not null || ClientCertificate is not null || HasAuthorizationHeader;
 
     /// <summary>
     /// False: a single address that has never answered and cannot be connected to is reported at once.

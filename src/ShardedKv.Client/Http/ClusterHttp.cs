@@ -13,7 +13,7 @@ internal sealed class ClusterHttp : IDisposable
     {
         _waitsForConnection = options.WaitsForFirstConnection;
         Http = new NodeHttp(options);
-        Nodes = new KnownNodes(Http, options.Nodes);
+        Nodes = new KnownNodes(Http, options.Nodes, asksForStatus: options.LearnsLeaders || !options.IdentifiesUser);
     }
 
     public NodeHttp Http { get; }
@@ -58,7 +58,10 @@ internal sealed class ClusterHttp : IDisposable
 
             switch (verdict)
             {
-                case Verdict<T>.Again:
+                case Verdict<T>.Again again when again.Pause >= left:
+                    return verdict;
+                case Verdict<T>.Again again:
+                    await Task.Delay(again.Pause, time, cancellation).ConfigureAwait(false);
                     break;
                 case Verdict<T>.There there when there.Node != node:
                     node = there.Node;
@@ -101,8 +104,13 @@ internal sealed class ClusterHttp : IDisposable
                     _waitsForConnection = true;
                 }
 
-                return retries.After(attempt, answer) is { } final
-                    ? new Verdict<NodeAnswer>.Settled(final)
+                if (retries.After(attempt, answer) is { } final)
+                {
+                    return new Verdict<NodeAnswer>.Settled(final);
+                }
+
+                return Retries.RateLimitPause(answer) is { } pause
+                    ? new Verdict<NodeAnswer>.Again(answer.Words, pause)
                     : new Verdict<NodeAnswer>.Elsewhere("the request is being retried");
             },
             cancellation).ConfigureAwait(false);

@@ -4,12 +4,14 @@ using ShardedKv.Core.Http;
 namespace ShardedKv.Client.Http;
 
 /// <summary>The nodes that can be asked: those that were given, and those that one of them knows. Any thread may call.</summary>
-internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given)
+/// <param name="asksForStatus">
+/// True begins with the status, which nodes of every version serve, but which needs the permission to monitor. False
+/// begins with the list of addresses, which every user may read.
+/// </param>
+internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool asksForStatus = true)
 {
     /// <summary>Beyond the time that a node waits for the others' reports.</summary>
     private static readonly TimeSpan StatusTimeMax = TimeSpan.FromSeconds(4);
-
-    private static NodeRequest Status => NodeRequest.To(ClusterRoutes.Status);
 
     /// <summary>Many requests that fail at once must not each ask a struggling cluster for its status.</summary>
     private static readonly TimeSpan RefreshIntervalMin = TimeSpan.FromMilliseconds(500);
@@ -18,6 +20,7 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given)
     private volatile Uri[] _all = [.. given.Select(NodeAddress.RootOf).Distinct()];
     private volatile Uri _first = NodeAddress.RootOf(given[0]);
     private volatile ClusterMap _map = ClusterMap.Empty;
+    private volatile bool _asksForStatus = asksForStatus;
     private long _refreshedAt;
 
     public IReadOnlyList<Uri> Given => _given;
@@ -76,15 +79,56 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given)
         var node = _first;
         for (var asked = 0; asked < _all.Length && left - TimeProvider.System.GetElapsedTime(began) is var rest && rest > TimeSpan.Zero; asked++)
         {
-            if (await http.SendAsync(node, Status, rest < StatusTimeMax ? rest : StatusTimeMax, cancellation).ConfigureAwait(false)
-                    is NodeAnswer.Answered { IsSuccess: true } answer
-                && Take(answer.Body.Span))
+            var within = rest < StatusTimeMax ? rest : StatusTimeMax;
+            if (await LearnFromAsync(node, within, cancellation).ConfigureAwait(false))
             {
                 return;
             }
 
             node = After(node);
         }
+    }
+
+    /// <returns>False if the next node should be asked.</returns>
+    private async Task<bool> LearnFromAsync(Uri node, TimeSpan within, CancellationToken cancellation)
+    {
+        var began = TimeProvider.System.GetTimestamp();
+        var isStatus = _asksForStatus;
+        var answer = await AskAsync().ConfigureAwait(false);
+        var isUnknown = answer is NodeAnswer.Answered { Status: 404 } or { IsUnknownPath: true }
+            or { Foreign.Status: 404 };
+        if (isStatus ? answer is NodeAnswer.Answered { Status: 403 } : isUnknown)
+        {
+            // The choice is remembered, because each refusal is an entry in the node's audit log.
+            _asksForStatus = isStatus = !isStatus;
+            answer = await AskAsync().ConfigureAwait(false);
+        }
+
+        if (answer is not NodeAnswer.Answered { IsSuccess: true, Body: var body })
+        {
+            return answer.IsAccessDenied;
+        }
+
+        return isStatus ? Take(body.Span) : Take(answer.Read(ContractJson.Types.NodeAddressesDocument));
+
+        Task<NodeAnswer> AskAsync() => http.SendAsync(
+            node,
+            NodeRequest.To(isStatus ? ClusterRoutes.Status : ClusterRoutes.Addresses),
+            within - TimeProvider.System.GetElapsedTime(began),
+            cancellation);
+    }
+
+    private bool Take(NodeAddressesDocument? list)
+    {
+        if (list is null)
+        {
+            return false;
+        }
+
+        var announced = list.Addresses
+            .Select(text => NodeAddress.TryParse(text ?? "", out var address) ? NodeAddress.RootOf(address) : null);
+        _all = [.. _given.Concat(announced.OfType<Uri>().Where(MayAsk)).Distinct()];
+        return true;
     }
 
     private bool Take(ReadOnlySpan<byte> status)

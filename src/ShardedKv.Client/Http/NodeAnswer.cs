@@ -1,3 +1,4 @@
+using System.Text.Json.Serialization.Metadata;
 using ShardedKv.Core.Http;
 
 namespace ShardedKv.Client.Http;
@@ -20,6 +21,21 @@ internal abstract record NodeAnswer
     /// <summary>What somebody other than the store has answered instead; null when nobody has.</summary>
     public ProblemDocument? Foreign { get; init; }
 
+    /// <summary>The store or a proxy has refused the request because of who sent it.</summary>
+    public bool IsAccessDenied => this is Answered { Status: 401 or 403 };
+
+    /// <summary>The answer for a request that is not sent, because its credentials cannot work.</summary>
+    public static NodeAnswer NotLoggedIn(string detail)
+    {
+        var type = ProblemTypes.Unauthenticated;
+        return new Answered(type.Status, default) { Received = new(type.Status, type.Name, type.Title, detail) };
+    }
+
+    /// <returns>Null unless this is a success whose body is such a document.</returns>
+    public T? Read<T>(JsonTypeInfo<T> type)
+        where T : class =>
+        this is Answered { IsSuccess: true, Body: var body } ? ContractJson.TryRead(body, type, read => read) : null;
+
     /// <param name="ETag">With its quotes; null when there is none.</param>
     /// <param name="Token">The session's; null when there is none.</param>
     /// <param name="Location">Where the node says that it is; null when it says nothing.</param>
@@ -37,7 +53,7 @@ internal abstract record NodeAnswer
         public string? MediaType { get; init; }
 
         /// <summary>Null after a success, and if the body is not one of the store's problem documents.</summary>
-        public ReceivedProblem? Received { get; } = Status < 300 ? null : ReceivedProblem.Read(Status, Body);
+        public ReceivedProblem? Received { get; init; } = Status < 300 ? null : ReceivedProblem.Read(Status, Body);
 
         public ProblemDocument Problem =>
             (Received is null ? ProblemDocument.OfForeign(Status, Body.Span) : ProblemDocument.Of(Received)) with

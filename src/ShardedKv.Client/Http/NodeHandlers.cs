@@ -22,10 +22,9 @@ internal static class NodeHandlers
             throw new ArgumentException(fault, nameof(options));
         }
 
-        if (options is { Handler: not null, Proxy: not null })
+        if (ConflictIn(options) is { } conflict)
         {
-            throw new ArgumentException(
-                "Give either a Handler or a Proxy; a handler has its own proxy settings.", nameof(options));
+            throw new ArgumentException(conflict, nameof(options));
         }
 
         var http = options?.Handler is { } handler
@@ -39,6 +38,23 @@ internal static class NodeHandlers
         return http;
     }
 
+    private static string? ConflictIn(KvClientOptions? options) => options switch
+    {
+        { Handler: not null, Proxy: not null } =>
+            "Give either a Handler or a Proxy; a handler has its own proxy settings.",
+        { Handler: not null } and ({ ClientCertificate: not null } or { TrustedAuthorities: not null }) =>
+            "A Handler has its own TLS settings. Set the client certificate and the trusted authorities there.",
+        { Credentials: not null, HasAuthorizationHeader: true } =>
+            "Give either Credentials or an Authorization header.",
+        { TrustedAuthorities.Count: 0 } => "TrustedAuthorities is empty. Leave it null to trust those of the system.",
+        { ClientCertificate.HasPrivateKey: false } => "The client certificate has no private key.",
+
+        // Idempotency keys belong to a user, so a retry without the certificate could apply a write twice.
+        { ClientCertificate: not null } when options.Nodes.Any(node => node.Scheme != Uri.UriSchemeHttps) =>
+            "With a client certificate, all addresses must be https.",
+        _ => null,
+    };
+
     private static SocketsHttpHandler OwnHandler(KvClientOptions? options) => new()
     {
         AllowAutoRedirect = false,
@@ -47,7 +63,7 @@ internal static class NodeHandlers
         Proxy = options?.Proxy is { } proxy ? new WebProxy(proxy) : null,
         UseProxy = options?.Proxy is not null,
         UseCookies = false,
-        SslOptions = { CertificateChainPolicy = options?.Trust },
+        SslOptions = ClientTls.Of(options),
     };
 
     /// <summary>

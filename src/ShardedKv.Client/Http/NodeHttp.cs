@@ -2,6 +2,7 @@ using System.Diagnostics;
 using System.Globalization;
 using System.Net.Sockets;
 using System.Security.Authentication;
+using ShardedKv.Client.Logins;
 using ShardedKv.Core.Http;
 using static ShardedKv.Core.Requests.QuotedText;
 
@@ -26,6 +27,8 @@ internal sealed class NodeHttp : IDisposable
     private const int AnswerBytesMax = 64 * 1024 * 1024;
 
     private readonly HttpClient _http;
+    private readonly ITokenSource? _tokens;
+    private readonly Func<int, string>? _accessAdvice;
 
     /// <param name="options">Null: directly, and without extra headers.</param>
     /// <exception cref="ArgumentException">A header or the handler cannot be used.</exception>
@@ -34,17 +37,67 @@ internal sealed class NodeHttp : IDisposable
         _http = NodeHandlers.ClientOf(options);
         _http.Timeout = Timeout.InfiniteTimeSpan;
         _http.MaxResponseContentBufferSize = AnswerBytesMax;
+        _accessAdvice = options?.AccessAdvice;
+        _tokens = options?.Credentials?.Open(
+            (node, login) => SendOnceAsync(node, login, token: null, AnswerTimeMax, CancellationToken.None));
     }
 
     /// <param name="left">The answer has to come within it, and within the request's own limit.</param>
     /// <exception cref="OperationCanceledException">The caller gave up.</exception>
     public async Task<NodeAnswer> SendAsync(Uri node, NodeRequest request, TimeSpan left, CancellationToken cancellation)
     {
+        var began = Stopwatch.GetTimestamp();
+        var (token, failure) = await TokenAsync(node, rejected: null, left, cancellation).ConfigureAwait(false);
+        if (failure is not null)
+        {
+            return failure;
+        }
+
+        var answer = await SendOnceAsync(node, request, token, Rest(), cancellation).ConfigureAwait(false);
+        if (answer is not NodeAnswer.Answered { Status: 401 })
+        {
+            return answer;
+        }
+
+        // The node has done nothing, so any request can be sent again with a new token.
+        (var renewed, failure) = await TokenAsync(node, rejected: token, Rest(), cancellation).ConfigureAwait(false);
+        return failure ?? (renewed == token
+            ? answer
+            : await SendOnceAsync(node, request, renewed, Rest(), cancellation).ConfigureAwait(false));
+
+        TimeSpan Rest() => _tokens is null ? left : left - Stopwatch.GetElapsedTime(began);
+    }
+
+    /// <returns>Neither a token nor a failure if the client has no credentials.</returns>
+    private async ValueTask<(string? Token, NodeAnswer? Failure)> TokenAsync(
+        Uri node, string? rejected, TimeSpan left, CancellationToken cancellation)
+    {
+        if (_tokens is null)
+        {
+            return default;
+        }
+
+        using var time = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
+        time.CancelAfter(TimeSpan.FromTicks(Math.Clamp(left.Ticks, 0, SilenceMax.Ticks)));
+        try
+        {
+            return await _tokens.GetAsync(node, rejected, time.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return (null, new NodeAnswer.Unreachable($"{node}: the login or the token provider took too long"));
+        }
+    }
+
+    private async Task<NodeAnswer> SendOnceAsync(
+        Uri node, NodeRequest request, string? token, TimeSpan left, CancellationToken cancellation)
+    {
         var answerTime = left < request.AnswerTimeMax ? left : request.AnswerTimeMax;
         using var time = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         time.CancelAfter(answerTime > TimeSpan.Zero ? answerTime : TimeSpan.Zero);
         using var content = new WatchedContent(request.Body);
         using var message = new HttpRequestMessage(request.Method, NodeAddress.Resolve(node, request.TargetWithin(left))) { Content = request.Method == HttpMethod.Get ? null : content };
+        Authorize(message, token);
         foreach (var (name, value) in request.Headers)
         {
             message.Headers.TryAddWithoutValidation(name, value);
@@ -56,7 +109,7 @@ internal sealed class NodeHttp : IDisposable
             var sending = _http.SendAsync(message, time.Token);
             using var response = await (request.IsRead || request.IsRepeatable ? WhileAliveAsync(node, sending, time) : sending).ConfigureAwait(false);
             return ForeignAnswers.Judge(
-                node, request.Target, await ReadAsync(response, time.Token).ConfigureAwait(false));
+                node, request.Target, WithAdvice(await ReadAsync(response, time.Token).ConfigureAwait(false)));
         }
         catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.SecureConnectionError)
         {
@@ -78,15 +131,24 @@ internal sealed class NodeHttp : IDisposable
     public async Task<T> ReadAsync<T>(
         Uri node, string target, Func<Stream, CancellationToken, Task<T>> read, Func<NodeAnswer, T> refused, CancellationToken cancellation)
     {
+        var (token, noToken) = await TokenAsync(node, rejected: null, SilenceMax, cancellation).ConfigureAwait(false);
+        if (noToken is not null)
+        {
+            return refused(noToken);
+        }
+
+        using var message = new HttpRequestMessage(HttpMethod.Get, NodeAddress.Resolve(node, target));
+        Authorize(message, token);
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
         silence.CancelAfter(SilenceMax);
         try
         {
-            using var response = await _http.GetAsync(NodeAddress.Resolve(node, target), HttpCompletionOption.ResponseHeadersRead, silence.Token).ConfigureAwait(false);
+            using var response = await _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, silence.Token)
+                .ConfigureAwait(false);
             if (!response.IsSuccessStatusCode)
             {
-                return refused(
-                    ForeignAnswers.Judge(node, target, await ReadAsync(response, silence.Token).ConfigureAwait(false)));
+                var refusal = await ReadAsync(response, silence.Token).ConfigureAwait(false);
+                return refused(ForeignAnswers.Judge(node, target, WithAdvice(refusal)));
             }
 
             if (response.Content.Headers.ContentType?.MediaType is not (null or "application/octet-stream"))
@@ -108,6 +170,25 @@ internal sealed class NodeHttp : IDisposable
 
     /// <inheritdoc />
     public void Dispose() => _http.Dispose();
+
+    private static void Authorize(HttpRequestMessage message, string? token)
+    {
+        if (token is not null)
+        {
+            message.Headers.TryAddWithoutValidation("Authorization", "Bearer " + token);
+        }
+    }
+
+    private NodeAnswer.Answered WithAdvice(NodeAnswer.Answered answer)
+    {
+        if (_accessAdvice is null || !(answer.Is(ProblemTypes.Unauthenticated) || answer.Is(ProblemTypes.Forbidden)))
+        {
+            return answer;
+        }
+
+        var detail = $"{answer.Received!.Detail.TrimEnd('.')}. {_accessAdvice(answer.Status)}";
+        return answer with { Received = answer.Received with { Detail = detail } };
+    }
 
     /// <summary>A process that stands still, or is cut off, keeps its connections and says nothing: others can answer meanwhile.</summary>
     private async Task<HttpResponseMessage> WhileAliveAsync(Uri node, Task<HttpResponseMessage> sending, CancellationTokenSource time)

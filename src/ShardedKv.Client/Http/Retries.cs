@@ -17,6 +17,9 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
     /// <summary>A retry with less time would likely be cut off, and turn "not done" into "unknown".</summary>
     private static readonly TimeSpan RetryTimeMin = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>The pause after a rate limit, if the node names no longer one.</summary>
+    private static readonly TimeSpan RateLimitPauseMin = TimeSpan.FromMilliseconds(100);
+
     private readonly OrderedDictionary<Uri, string> _reasons = [];
     private NodeAnswer? _last;
     private NodeAnswer? _refusal;
@@ -40,6 +43,14 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
 
     private bool MayHaveFailedParts => request is { HasParts: true, IsRepeatable: true };
 
+    /// <returns>How long to wait before asking the same node again, or null if no rate limit was reached.</returns>
+    public static TimeSpan? RateLimitPause(NodeAnswer answer) => answer switch
+    {
+        NodeAnswer.Answered { Status: 429, RetryAfter: { } wait } when wait > RateLimitPauseMin => wait,
+        NodeAnswer.Answered { Status: 429 } => RateLimitPauseMin,
+        _ => null,
+    };
+
     public bool IsWorthSending(Attempt attempt) => !_isRetrying || _isOpen || attempt.Left >= RetryTimeMin;
 
     /// <returns>The request's final answer, or null if it is to be sent again.</returns>
@@ -61,6 +72,17 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
             case NodeAnswer.Answered { Status: 503 or 408 }:
                 _refusal = answer;
                 break;
+            case NodeAnswer.Answered when RateLimitPause(answer) is { } pause:
+                (_refusal, _reasons[attempt.Node]) = (answer, answer.Words);
+                return pause + RetryTimeMin > attempt.Left ? Outcome : null;
+
+            // No node will tell this user any more what became of the earlier attempt.
+            case NodeAnswer.Answered { IsAccessDenied: true, Received: not null } denied
+                when _isOpen || _partial is not null:
+                return _partial ?? new NodeAnswer.Lost($"{Reasons}; the retry was refused: {denied.Words}")
+                {
+                    Foreign = denied.Problem,
+                };
 
             // This attempt did nothing, which says nothing about an earlier one.
             case NodeAnswer.Answered { Status: 507 } when _isOpen || _partial is not null:

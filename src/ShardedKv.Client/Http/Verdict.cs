@@ -16,8 +16,8 @@ internal abstract record Verdict<T>
     /// <summary>Ask that node next, without a pause.</summary>
     internal sealed record There(Uri Node, string Reason) : Verdict<T>(Reason);
 
-    /// <summary>The same node, at once: it goes on with it.</summary>
-    internal sealed record Again(string Reason) : Verdict<T>(Reason);
+    /// <summary>Ask the same node again after the pause.</summary>
+    internal sealed record Again(string Reason, TimeSpan Pause = default) : Verdict<T>(Reason);
 }
 
 /// <param name="Left">Of the caller's time.</param>

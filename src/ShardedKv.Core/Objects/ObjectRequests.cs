@@ -25,7 +25,9 @@ internal sealed class ObjectRequests(IKvStore store, TimeSpan? timeout = null)
             var reply = await store.AskAsync(request, deadline, cancellation).ConfigureAwait(false);
             if (reply is not OutcomeUnknown && !reply.MaySendAgain)
             {
-                return reply;
+                // A request that is denied never reaches the shard that knows about the earlier attempt.
+                var isDenied = reply is Rejected { Reason: RejectReason.Unauthenticated or RejectReason.Forbidden };
+                return isDenied ? unknown ?? reply : reply;
             }
 
             unknown = reply as OutcomeUnknown ?? unknown;

@@ -94,7 +94,7 @@ public static class KvStoreWatches
 public sealed class WatchException(KvReply reply, SessionToken? from) : Exception(reply is Compacted
     ? "The store no longer keeps the changes that the watch needs in order to resume. Read the watched keys again, "
         + "and start a new watch from there"
-    : $"The watch has ended: {reply}")
+    : $"The watch has ended: {(reply as Rejected)?.Detail ?? reply.ToString()}")
 {
     /// <summary>
     /// The reply that ended the watch. <see cref="Compacted"/> means that changes are missing, and that you must read

@@ -1,0 +1,26 @@
+using ShardedKv.Client.Http;
+
+namespace ShardedKv.Client.Logins;
+
+/// <summary>Asks the application for each token.</summary>
+internal sealed class ProvidedTokens(Func<CancellationToken, ValueTask<string>> getToken) : ITokenSource
+{
+    public async ValueTask<(string? Token, NodeAnswer? Failure)> GetAsync(
+        Uri node, string? rejected, CancellationToken cancellation)
+    {
+        try
+        {
+            var text = await getToken(cancellation).AsTask().WaitAsync(cancellation).ConfigureAwait(false);
+            return BearerToken.Parse(text) is { } token
+                ? (token, null)
+                : (null, NodeAnswer.NotLoggedIn($"The token provider returned an invalid token. {BearerToken.Rule}"));
+        }
+        catch (Exception failure)
+        {
+            // Passing the exception on would hide that an earlier attempt of a write may have been applied. Its message
+            // is left out because it can quote a secret.
+            cancellation.ThrowIfCancellationRequested();
+            return (null, new NodeAnswer.Unreachable($"the token provider threw {failure.GetType().Name}"));
+        }
+    }
+}
