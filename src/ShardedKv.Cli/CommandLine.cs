@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Cli.Access;
 using ShardedKv.Cli.Completion;
 using ShardedKv.Cli.Hosting;
 using ShardedKv.Cli.Persistence;
@@ -40,6 +41,13 @@ internal static class CommandLine
             LockVerb.Create(),
             PersistenceIdsVerb.Create(),
             EventsVerb.Create(),
+            LoginVerbs.Login(),
+            LoginVerbs.Logout(),
+            LoginVerbs.WhoAmI(),
+            UserVerbs.Create(),
+            RoleVerbs.Create(),
+            TokenVerbs.Create(),
+            AuthVerbs.Create(),
             HealthVerb.Create(),
             StatusVerb.Create(),
             StatusVerb.Nodes(),

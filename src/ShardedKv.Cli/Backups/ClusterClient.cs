@@ -25,7 +25,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     private static readonly TimeSpan CutSilenceMax = TimeSpan.FromSeconds(5);
 
     private readonly ConcurrentDictionary<string, bool> _warnedOf = new();
-    private readonly ClusterHttp _cluster = new(options);
+    private readonly ClusterHttp _cluster = new(options with { LearnsLeaders = true });
     private readonly KvClient _keys = new(options with { Timeout = patience });
 
     /// <summary>Is told at once of a refusal that may need the operator, once for each cause. Retries go on.</summary>
@@ -67,6 +67,8 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             {
                 NodeAnswer.Answered { IsSuccess: true } taken => new Verdict<(CutDocument?, string?)>.Settled(
                     (JsonSerializer.Deserialize(taken.Body.Span, ContractJson.Types.CutDocument), null)),
+                NodeAnswer.Answered denied when denied.Is(ProblemTypes.Forbidden) =>
+                    throw new TransferException(ExitCode.Refused, denied.Words),
                 var refused when refused is NodeAnswer.Answered { Status: 403 or 404 or 405 or 501 }
                     or { IsUnknownPath: true } or { Foreign.Status: 404 or 405 } =>
                     new Verdict<(CutDocument?, string?)>.Settled((null, refused.Words)),
@@ -192,6 +194,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     {
         { Reply: Found found } => found,
         { Reply: NotFound } => null,
+        { Reply: Rejected refused } => throw new TransferException(ExitCode.Refused, refused.Detail),
         var answer => throw new TransferException(
             ExitCode.Unavailable,
             $"the key {key} could not be read from any node within {patience.TotalSeconds} s: "
@@ -209,7 +212,11 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         }
         catch (LockException failure)
         {
-            throw new TransferException(ExitCode.Unavailable, $"the cleanup of large values cannot be paused: {failure.Message}");
+            throw new TransferException(
+                failure.Reply is Rejected { Reason: RejectReason.Unauthenticated or RejectReason.Forbidden }
+                    ? ExitCode.Refused
+                    : ExitCode.Unavailable,
+                $"the cleanup of large values cannot be paused: {failure.Message}");
         }
     }
 
@@ -272,6 +279,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
 
         // What may have been done, and what was not done for now. A part of a restore can be sent again in either case.
         NodeAnswer.Answered { Status: 503 or 504 } or NodeAnswer.Lost or NodeAnswer.Unreachable => new Verdict<T>.Elsewhere(answer.Words),
+        _ when Retries.RateLimitPause(answer) is { } pause => new Verdict<T>.Again(answer.Words, pause),
         _ => throw new TransferException(ExitCode.Refused, answer.Words),
     };
 }

@@ -44,11 +44,11 @@ internal sealed class BenchRun(BenchSettings settings, Func<Uri, byte[], IBenchC
 
         // Without a warm-up the clients start only once the measurement has begun, so that their first requests count.
         var running = settings.Warmup > TimeSpan.Zero ? Start(clients, cancellation) : null;
-        await WaitAsync(settings.Warmup, "warm-up", clients, cancellation).ConfigureAwait(false);
+        await WaitAsync(settings.Warmup, "warm-up", clients, running ?? [], cancellation).ConfigureAwait(false);
         var (began, processor) = (Stopwatch.GetTimestamp(), Environment.CpuUsage.TotalTime);
         _phases.Current = BenchPhase.Measured;
         running ??= Start(clients, cancellation);
-        await WaitAsync(settings.Time, "measuring", clients, cancellation).ConfigureAwait(false);
+        await WaitAsync(settings.Time, "measuring", clients, running, cancellation).ConfigureAwait(false);
         _phases.Current = BenchPhase.Over;
         var time = Stopwatch.GetElapsedTime(began);
         processor = Environment.CpuUsage.TotalTime - processor;
@@ -59,11 +59,13 @@ internal sealed class BenchRun(BenchSettings settings, Func<Uri, byte[], IBenchC
     private static Task[] Start(BenchClient[] clients, CancellationToken cancellation) =>
         [.. clients.Select(client => Task.Run(() => client.RunAsync(cancellation), CancellationToken.None))];
 
-    private async Task WaitAsync(TimeSpan time, string phase, BenchClient[] clients, CancellationToken cancellation)
+    private async Task WaitAsync(
+        TimeSpan time, string phase, BenchClient[] clients, Task[] running, CancellationToken cancellation)
     {
         var began = Stopwatch.GetTimestamp();
         var doneBefore = 0L;
-        while (Stopwatch.GetElapsedTime(began) is var elapsed && elapsed < time && !cancellation.IsCancellationRequested)
+        while (Stopwatch.GetElapsedTime(began) is var elapsed && elapsed < time
+            && !cancellation.IsCancellationRequested && !running.Any(client => client.IsFaulted))
         {
             var step = time - elapsed < ProgressInterval ? time - elapsed : ProgressInterval;
             await Task.Delay(step, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);

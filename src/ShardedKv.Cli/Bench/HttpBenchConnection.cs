@@ -1,13 +1,14 @@
+using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
-using System.Security.Cryptography.X509Certificates;
 using ShardedKv.Cli.Bench.Raw;
 
 namespace ShardedKv.Cli.Bench;
 
 /// <summary>Over HTTP/1.1, on a connection of its own that is opened again when it broke.</summary>
-/// <param name="trust">How the certificate of an https address is checked. Null: as the system does.</param>
-internal sealed class HttpBenchConnection(Uri address, IRequestForm form, X509ChainPolicy? trust = null) : IBenchConnection
+/// <param name="tls">The certificates for an https address. Null trusts the system's authorities.</param>
+internal sealed class HttpBenchConnection(Uri address, IRequestForm form, SslClientAuthenticationOptions? tls = null)
+    : IBenchConnection
 {
     private static readonly TimeSpan ConnectPause = TimeSpan.FromMilliseconds(50);
 
@@ -29,7 +30,7 @@ internal sealed class HttpBenchConnection(Uri address, IRequestForm form, X509Ch
             if (_connection is not { IsOpen: true })
             {
                 _connection?.Dispose();
-                _connection = await HttpConnection.ConnectAsync(address, trust, cancellation).ConfigureAwait(false);
+                _connection = await HttpConnection.ConnectAsync(address, tls, cancellation).ConfigureAwait(false);
             }
 
             var response = await _connection.SendAsync(request, cancellation).ConfigureAwait(false);

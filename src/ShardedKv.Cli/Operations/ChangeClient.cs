@@ -56,6 +56,13 @@ internal sealed class ChangeClient(ClusterHttp cluster)
                     case NodeAnswer.Answered { Problem.Name: "" } when known != Known.NotSent:
                         // Somebody else's refusal of this attempt says nothing about an earlier one.
                         return new Verdict<OperationDocument>.Elsewhere(answer.Words);
+                    case { IsAccessDenied: true } when known != Known.NotSent:
+                        throw new ChangeFailedException(
+                            ExitCode.OutcomeUnknown,
+                            $"The change may have begun, but its retry was refused: {answer.Words} "
+                            + $"Run the same command with --key {key} to finish it or get its result.");
+                    case NodeAnswer.Answered when Retries.RateLimitPause(answer) is { } pause:
+                        return new Verdict<OperationDocument>.Again(answer.Words, pause);
                     case NodeAnswer.Unreachable:
                         return new Verdict<OperationDocument>.Elsewhere("no node can be reached: " + answer.Words);
                     case NodeAnswer.Lost or NodeAnswer.Answered { Status: >= 500 }:

@@ -24,6 +24,14 @@ internal sealed class SettleWatch(StatusReader statuses, ProgressView view, Time
                 }
 
                 var status = await statuses.ReadAsync(cancellation).ConfigureAwait(false);
+                if (statuses.IsAccessDenied)
+                {
+                    throw new ChangeFailedException(
+                        ExitCode.Failed,
+                        $"configuration {await change.ConfigureAwait(false)} is in effect, "
+                        + $"but --wait cannot follow the data: {statuses.Failure}");
+                }
+
                 if (status is not null)
                 {
                     var (done, total) = awaited.Look(status);

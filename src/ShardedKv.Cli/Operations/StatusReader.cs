@@ -17,6 +17,9 @@ internal sealed class StatusReader(ClusterHttp cluster)
     /// <summary>Why the last read that failed gave no status.</summary>
     public string Failure { get; private set; } = "";
 
+    /// <summary>The last read was refused because the user may not see the status.</summary>
+    public bool IsAccessDenied { get; private set; }
+
     /// <returns>Null when no node gives it in time.</returns>
     public Task<ClusterStatus?> ReadAsync(CancellationToken cancellation) => ReadAsync(TimeMax, cancellation);
 
@@ -24,6 +27,7 @@ internal sealed class StatusReader(ClusterHttp cluster)
     public async Task<ClusterStatus?> ReadAsync(TimeSpan patience, CancellationToken cancellation)
     {
         var answer = await cluster.SendAsync(Request, patience, cancellation).ConfigureAwait(false);
+        IsAccessDenied = answer.IsAccessDenied;
         if (answer is not NodeAnswer.Answered { IsSuccess: true, Body: var body })
         {
             Failure = answer.Words;

@@ -63,7 +63,7 @@ internal sealed class RecoveryClient(KvClientOptions options, TimeSpan patience)
         : null;
 
     private static TransferException FailureOf(NodeAnswer.Answered refusal) => new(
-        refusal.Status < 500 ? ExitCode.Refused : ExitCode.Unavailable,
+        refusal.Status is < 500 and not 429 ? ExitCode.Refused : ExitCode.Unavailable,
         refusal.IsUnknownPath ? "the node runs a version that cannot recover a cluster; upgrade all survivors."
         : refusal.Is(ProblemTypes.Refused) ? $"{refusal.Problem.Detail} Nothing was changed."
         : refusal.Words);
@@ -102,6 +102,16 @@ internal sealed class RecoveryClient(KvClientOptions options, TimeSpan patience)
     {
         var answer = await _cluster.Http.SendAsync(node, NodeRequest.To(ClusterRoutes.Status), ProbeTime, cancellation)
             .ConfigureAwait(false);
+
+        // Going on without the status would silently skip the check that the lost nodes are really down.
+        if (answer is NodeAnswer.Answered { Status: 401 or 403 or 429, Received: not null } refusal)
+        {
+            throw new TransferException(
+                FailureOf(refusal).Code,
+                $"{node} is running but refuses its status, so skv cannot check that the lost nodes are down: "
+                + $"{refusal.Words} Nothing was changed.");
+        }
+
         return answer is NodeAnswer.Answered { IsSuccess: true } status ? StatusJson.Read(status.Body.Span) : null;
     }
 }

@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Text.Json;
 using ShardedKv.Cli.Bench;
 using ShardedKv.Client;
+using ShardedKv.Client.Http;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -38,7 +39,9 @@ internal static class BenchVerb
                 arguments.GetValue(keys)!.Value,
                 TimeSpan.FromSeconds(arguments.GetValue(seconds)!.Value),
                 TimeSpan.FromSeconds(arguments.GetValue(warmup)!.Value)),
-            Connector(connection.Read(arguments), isEtcd: arguments.GetValue(target) == "etcd"),
+            arguments.GetValue(target) == "etcd"
+                ? Connector(connection.ReadWithoutToken(arguments).Options, isEtcd: true)
+                : Connector(connection.Read(arguments), isEtcd: false),
             arguments.GetValue(json),
             cancellation));
         return command;
@@ -46,9 +49,15 @@ internal static class BenchVerb
 
     private static Func<Uri, byte[], IBenchConnection> Connector(KvClientOptions options, bool isEtcd)
     {
-        var headers = string.Join("\r\n", options.Headers.Select(header => $"{header.Key}: {header.Value}"));
+        var lines = options.Headers.Select(header => $"{header.Key}: {header.Value}");
+        if (options.Credentials?.FixedToken is { } token)
+        {
+            lines = lines.Append($"Authorization: Bearer {token}");
+        }
+
+        var (headers, tls) = (string.Join("\r\n", lines), ClientTls.Of(options));
         return (uri, value) => new HttpBenchConnection(
-            uri, isEtcd ? new EtcdForm(uri, value, headers) : new SkvForm(uri, value, headers), options.Trust);
+            uri, isEtcd ? new EtcdForm(uri, value, headers) : new SkvForm(uri, value, headers), tls);
     }
 
     private static async Task<int> RunAsync(

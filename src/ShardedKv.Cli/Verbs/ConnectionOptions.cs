@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.CommandLine.Parsing;
+using ShardedKv.Cli.Credentials;
 using ShardedKv.Client;
 
 namespace ShardedKv.Cli.Verbs;
@@ -28,12 +29,15 @@ internal sealed class ConnectionOptions(bool withProxy = true)
         HelpName = "http://host:port",
     };
 
-    private readonly CredentialOptions _credentials = new();
+    /// <summary>The last result of <see cref="Read"/>. A token's file can be a pipe, which is read only once.</summary>
+    private (ParseResult Arguments, KvClientOptions Options)? _read;
+
+    public CredentialOptions Credentials { get; } = new();
 
     public void AddTo(Command command)
     {
         command.Options.Add(_address);
-        _credentials.AddTo(command);
+        Credentials.AddTo(command);
         if (withProxy)
         {
             command.Options.Add(_proxy);
@@ -41,10 +45,27 @@ internal sealed class ConnectionOptions(bool withProxy = true)
     }
 
     /// <exception cref="UsageException">An address, a header or a certificate is none.</exception>
-    public KvClientOptions Read(ParseResult arguments) => new(Addresses(arguments))
+    public KvClientOptions Read(ParseResult arguments)
     {
-        Headers = _credentials.Headers(arguments),
-        Trust = _credentials.Trust(arguments),
+        if (_read is not { } read || read.Arguments != arguments)
+        {
+            _read = read = (arguments, Credentials.Apply(arguments, Plain(arguments)));
+        }
+
+        return read.Options;
+    }
+
+    /// <summary>Like <see cref="Read"/>, but without a token. It also returns the certificates' paths.</summary>
+    public (KvClientOptions Options, TlsFiles Files) ReadWithoutToken(ParseResult arguments)
+    {
+        var plain = Plain(arguments);
+        var files = Credentials.Files(arguments, plain.Nodes);
+        return (files.AddTo(plain), files);
+    }
+
+    private KvClientOptions Plain(ParseResult arguments) => new(Addresses(arguments))
+    {
+        Headers = Credentials.Headers(arguments),
 
         // A mistyped address should not cost the default timeout; one that was typed is a wish to wait.
         WaitsForFirstConnection = arguments.CommandResult.Children

@@ -19,7 +19,8 @@ internal static class HealthVerb
             "health",
             "Check the health of the cluster. Exit codes: "
             + "0 all shards are served, all nodes are ready and all replicas are complete; 1 all shards are served, "
-            + "but a node or a replica is missing or a disk is full; 4 a shard is not served, or no node responds.");
+            + "but a node or a replica is missing or a disk is full; 3 you may not monitor the cluster; "
+            + "4 a shard is not served, or no node responds.");
         connection.AddTo(command);
         command.Options.Add(timeout);
         command.SetAction((arguments, cancellation) =>
@@ -33,6 +34,11 @@ internal static class HealthVerb
         var reader = new StatusReader(cluster);
         if (await reader.ReadAsync(patience, cancellation).ConfigureAwait(false) is not { } status)
         {
+            if (reader.IsAccessDenied)
+            {
+                throw new UsageException(reader.Failure, ExitCode.Refused);
+            }
+
             await Output.LineAsync("unavailable: no node answers").ConfigureAwait(false);
             await ErrorOutput.LineAsync(reader.Failure).ConfigureAwait(false);
             return (int)ExitCode.Unavailable;
@@ -82,6 +88,9 @@ internal static class HealthVerb
             .. status.Nodes.Where(node => node.Detour is not null).Select(node => $"{node.Name} {node.Detour}"),
             .. status.Nodes.Where(node => node.CertificateWarning is not null)
                 .Select(node => $"warning: {node.Name}: {node.CertificateWarning}"),
+            .. status.Nodes.Where(node => node.SecurityWarning is not null)
+                .GroupBy(node => node.SecurityWarning, node => node.Name)
+                .Select(names => $"warning: {string.Join(", ", names)}: {names.Key}"),
         ];
         return (code, string.Join(Environment.NewLine, lines) + Environment.NewLine);
     }

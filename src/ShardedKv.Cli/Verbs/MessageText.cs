@@ -21,6 +21,9 @@ internal static class MessageText
         return Shorten(string.Join(' ', words), LineLengthMax);
     }
 
+    /// <summary>One line of any length, for a table.</summary>
+    public static string Cell(string text) => Escape(text, keepLayout: false);
+
     /// <summary>A report of any length, with its lines and tabs. JSON stays valid.</summary>
     public static string Report(string text) => Escape(text, keepLayout: true);
 

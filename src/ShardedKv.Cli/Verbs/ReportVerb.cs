@@ -40,7 +40,7 @@ internal sealed class ReportVerb
                 await ErrorOutput.LineAsync(refused.Words).ConfigureAwait(false);
                 return (int)(refused.Status switch
                 {
-                    400 => ExitCode.Refused,
+                    400 or 401 or 403 => ExitCode.Refused,
                     404 => ExitCode.Failed,
                     _ => ExitCode.Unavailable,
                 });

@@ -32,8 +32,11 @@ internal sealed class SessionOptions
     {
         null => null,
         { } text when SessionToken.TryParse(text, out _) => text,
-        { } text => throw new UsageException(
-            $"'{text}' is not a valid session token. Use one printed by --show-token."),
+
+        // The text is not quoted, because it may be an API token.
+        _ => throw new UsageException(
+            "The value of --token is not a valid session token. Use one printed by --show-token. "
+            + "An API token belongs in SKV_TOKEN or --token-file."),
     };
 
     public async Task ShowAsync(ParseResult arguments, KvAnswer answer)

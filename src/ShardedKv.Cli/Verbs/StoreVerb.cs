@@ -140,6 +140,8 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
         Unavailable unavailable when answer.Problem is { IsUnknown: true } => unavailable.Reason,
         OutcomeUnknown when answer is { IdempotencyKey: { } key, Problem: { Name: "" } foreign } =>
             $"The write may or may not have been applied: {foreign} {AskAgain(key)}",
+        OutcomeUnknown when answer is { IdempotencyKey: { } key, Problem: { Status: 401 or 403 } denied } =>
+            $"The write may or may not have been applied, and its retry was refused: {denied} {AskAgain(key)}",
         OutcomeUnknown unknown when answer.IdempotencyKey is { } key =>
             string.Create(
                 CultureInfo.InvariantCulture,

@@ -1,6 +1,5 @@
 using System.Net.Security;
 using System.Net.Sockets;
-using System.Security.Cryptography.X509Certificates;
 
 namespace ShardedKv.Cli.Bench.Raw;
 
@@ -22,10 +21,11 @@ internal sealed class HttpConnection : IDisposable
     public bool IsOpen { get; private set; } = true;
 
     public static Task<HttpConnection> ConnectAsync(Uri address, CancellationToken cancellation) =>
-        ConnectAsync(address, trust: null, cancellation);
+        ConnectAsync(address, tls: null, cancellation);
 
-    /// <param name="trust">How the certificate of an https address is checked. Null: as the system does.</param>
-    public static async Task<HttpConnection> ConnectAsync(Uri address, X509ChainPolicy? trust, CancellationToken cancellation)
+    /// <param name="tls">The certificates for an https address. Null trusts the system's authorities.</param>
+    public static async Task<HttpConnection> ConnectAsync(
+        Uri address, SslClientAuthenticationOptions? tls, CancellationToken cancellation)
     {
         var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
         var connection = new HttpConnection(socket);
@@ -38,7 +38,8 @@ internal sealed class HttpConnection : IDisposable
                 var options = new SslClientAuthenticationOptions
                 {
                     TargetHost = address.IdnHost,
-                    CertificateChainPolicy = trust?.Clone(),
+                    CertificateChainPolicy = tls?.CertificateChainPolicy?.Clone(),
+                    ClientCertificateContext = tls?.ClientCertificateContext,
                 };
                 await connection._tls.AuthenticateAsClientAsync(options, cancellation).ConfigureAwait(false);
             }

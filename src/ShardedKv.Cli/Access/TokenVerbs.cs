@@ -1,0 +1,66 @@
+using System.CommandLine;
+using ShardedKv.Cli.Verbs;
+using ShardedKv.Core.Http;
+
+namespace ShardedKv.Cli.Access;
+
+/// <summary><c>skv token</c> and its verbs.</summary>
+internal static class TokenVerbs
+{
+    private static readonly TimeSpan LifetimeMax = TimeSpan.FromDays(3650);
+
+    public static Command Create() => new("token", "Create, list and revoke API tokens.") { New(), List(), Revoke() };
+
+    private static Command New()
+    {
+        var user = new Option<string>("--user")
+        {
+            Description = "The user whose rights the token has.",
+            HelpName = "name",
+            Required = true,
+        };
+        var lifetime = new Option<string?>("--expires-after")
+        {
+            Description = "The token's lifetime, such as 12h or 30d. The default is 90 days.",
+            HelpName = "duration",
+        };
+        var purpose = new Option<string?>("--description") { Description = "What it is for.", HelpName = "text" };
+        var command = new Command("create", "Create an API token and print it. It cannot be shown again.")
+        {
+            user, lifetime, purpose,
+        };
+        return AccessCall.Define(command, async call =>
+        {
+            var token = await call.Client.CreateTokenAsync(new ApiTokenRequestDocument
+            {
+                User = call.Value(user)!,
+                Description = call.Value(purpose),
+                ExpiresAfterMs = call.Value(lifetime) is { } text ? MillisecondsOf(text) : null,
+            }).ConfigureAwait(false);
+            await ErrorOutput.LineAsync($"Created the token {token.Id}. It expires {AccessText.Time(token.Expires)}.")
+                .ConfigureAwait(false);
+            await call.PrintAsync(token, token.Token ?? "").ConfigureAwait(false);
+        });
+    }
+
+    private static long MillisecondsOf(string text) =>
+        ContractJson.MillisecondsOf(DurationOption.Read(text, LifetimeMax)) ?? throw new UsageException(
+            $"--expires-after takes a duration of at most {LifetimeMax.Days}d, such as 12h or 30d, not '{text}'.");
+
+    private static Command List() => AccessCall.Define(
+        new Command("list", "List the API tokens, without their secrets."),
+        async call =>
+        {
+            var access = await call.Client.ListAsync().ConfigureAwait(false);
+            await call.PrintAsync(access.Tokens, AccessText.Tokens(access.Tokens)).ConfigureAwait(false);
+        });
+
+    private static Command Revoke()
+    {
+        var id = new Argument<string>("id") { Description = "The token's id, as 'skv token list' shows it." };
+        return AccessCall.Define(
+            new Command("revoke", "Revoke an API token.") { id },
+            call => call.ChangeAsync(
+                AuthRoutes.RevokeToken, new ApiTokenIdDocument { Id = call.Value(id) }, "Revoked the token."));
+    }
+}
