@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Cli.Certificates;
 using ShardedKv.Cli.Completion;
 using ShardedKv.Cli.Hosting;
 using ShardedKv.Cli.Persistence;
@@ -54,6 +55,7 @@ internal static class CommandLine
             BackupsVerb.Create(),
             RestoreVerb.Create(),
             RecoverVerb.Create(),
+            CertVerb.Create(),
             BenchVerb.Create(),
             RepairVerb.Create(),
         };
