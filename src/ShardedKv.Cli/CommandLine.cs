@@ -3,6 +3,7 @@ using System.CommandLine.Help;
 using System.CommandLine.Invocation;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Cli.Access;
+using ShardedKv.Cli.Certificates;
 using ShardedKv.Cli.Completion;
 using ShardedKv.Cli.Hosting;
 using ShardedKv.Cli.Persistence;
@@ -62,6 +63,7 @@ internal static class CommandLine
             BackupsVerb.Create(),
             RestoreVerb.Create(),
             RecoverVerb.Create(),
+            CertVerb.Create(),
             BenchVerb.Create(),
             RepairVerb.Create(),
         };
