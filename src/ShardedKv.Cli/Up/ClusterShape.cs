@@ -6,7 +6,8 @@ namespace ShardedKv.Cli.Up;
 
 /// <summary>What a cluster is made with and keeps: written beside its data, so that the next start needs no options.</summary>
 /// <param name="Groups">A number, or "auto".</param>
-internal sealed record ClusterShape(int Nodes, int Shards, string Groups)
+/// <param name="IsSecure">Once it is set it stays, so that a forgotten option does not turn TLS off.</param>
+internal sealed record ClusterShape(int Nodes, int Shards, string Groups, bool IsSecure = false)
 {
     public static ClusterShape Default { get; } = new(3, 64, "auto");
 
@@ -15,6 +16,7 @@ internal sealed record ClusterShape(int Nodes, int Shards, string Groups)
         .AppendLine(CultureInfo.InvariantCulture, $"nodes = {Nodes}")
         .AppendLine(CultureInfo.InvariantCulture, $"shards = {Shards}")
         .AppendLine(CultureInfo.InvariantCulture, $"groups = {Groups}")
+        .Append(IsSecure ? $"secure = true{Environment.NewLine}" : "")
         .ToString();
 
     /// <exception cref="FormatException">The text is not what <see cref="Write"/> writes.</exception>
@@ -23,7 +25,11 @@ internal sealed record ClusterShape(int Nodes, int Shards, string Groups)
         try
         {
             var root = HoconParser.Parse(text);
-            return new ClusterShape(root.GetInt("nodes"), root.GetInt("shards"), root.GetString("groups"));
+            return new ClusterShape(
+                root.GetInt("nodes"),
+                root.GetInt("shards"),
+                root.GetString("groups"),
+                root.HasPath("secure") && root.GetBoolean("secure"));
         }
         catch (Exception failure) when (failure is HoconException or HoconParserException)
         {

@@ -18,6 +18,8 @@ internal static class LocalCluster
         }
 
         OneCluster.Check(plans);
+        directory.Secure?.Prepare(plans);
+        var secure = directory.Secure is { } files ? new SecureStart(plans, files, console) : null;
         var where = Verbs.MessageText.Line(directory.Path);
         await console.WriteLineAsync(
             $"starting {plans.Count} {(plans.Count == 1 ? "node" : "nodes")} over {where}, shards {directory.Shape.Shards}, groups {directory.Shape.Groups}")
@@ -26,7 +28,7 @@ internal static class LocalCluster
         var running = supervisors.Select(supervisor => supervisor.RunAsync()).ToArray();
         try
         {
-            await ServeAsync(plans, running, signals, console).ConfigureAwait(false);
+            await ServeAsync(plans, secure, running, signals, console).ConfigureAwait(false);
         }
         finally
         {
@@ -41,16 +43,20 @@ internal static class LocalCluster
 
     /// <summary>Until a signal comes, or a node cannot run.</summary>
     private static async Task ServeAsync(
-        IReadOnlyList<NodePlan> plans, Task[] running, StopSignals signals, TextWriter console)
+        IReadOnlyList<NodePlan> plans, SecureStart? secure, Task[] running, StopSignals signals, TextWriter console)
     {
         using var waiting = new CancellationTokenSource();
-        var ready = new ReadyWatch(plans, console).WaitAsync(waiting.Token);
+        var ready = secure?.RunAsync(waiting.Token) ?? new ReadyWatch(plans, console).WaitAsync(waiting.Token);
         var ended = Task.WhenAny(running);
         if (await Task.WhenAny(ready, signals.Stopped, ended).ConfigureAwait(false) == ready)
         {
             await ready.ConfigureAwait(false);
             await console.WriteLineAsync("ready " + string.Join(' ', plans.Select(plan => plan.HttpAddress.ToString().TrimEnd('/'))))
                 .ConfigureAwait(false);
+            if (secure is not null)
+            {
+                await console.WriteLineAsync(secure.Instructions()).ConfigureAwait(false);
+            }
         }
 
         if (await Task.WhenAny(signals.Stopped, ended).ConfigureAwait(false) == ended)

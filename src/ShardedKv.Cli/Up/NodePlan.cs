@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using ShardedKv.Cli.Certificates;
 using ShardedKv.Cli.Verbs;
 using ShardedKv.Node.Hosting;
 
@@ -12,8 +13,12 @@ internal sealed record NodePlan(string Name, string Directory, IPEndPoint Http, 
 
     public string Log => Path.Combine(Directory, "log");
 
+    public string Data => Path.Combine(Directory, "data");
+
+    public bool IsSecure { get; private init; }
+
     /// <summary>How this machine's own clients reach the node.</summary>
-    public Uri HttpAddress => new($"http://{Reachable(Http)}");
+    public Uri HttpAddress => new($"{(IsSecure ? "https" : "http")}://{Reachable(Http)}");
 
     public static IReadOnlyList<NodePlan> For(UpSettings settings, UpDirectory directory)
     {
@@ -39,7 +44,9 @@ internal sealed record NodePlan(string Name, string Directory, IPEndPoint Http, 
             var http = new IPEndPoint(settings.Bind, settings.HttpPort + at);
             var remoting = new IPEndPoint(IPAddress.Loopback, settings.RemotePort + at);
             var folder = directory.NodeDirectory(name);
-            return new NodePlan(name, folder, http, remoting, Write(name, folder, http, remoting, bootstrap, directory.Shape));
+            var text = Write(name, folder, http, remoting, bootstrap, directory.Shape);
+            var plan = new NodePlan(name, folder, http, remoting, text);
+            return directory.Secure is { } secure ? plan.SecuredWith(secure.Certificates) : plan;
         })];
     }
 
@@ -54,6 +61,30 @@ internal sealed record NodePlan(string Name, string Directory, IPEndPoint Http, 
     {
         System.IO.Directory.CreateDirectory(Directory);
         System.IO.File.WriteAllText(File, Text);
+    }
+
+    private NodePlan SecuredWith(CertificateDirectory certificates)
+    {
+        var files = $"""
+            certificate = {Quoted(certificates.Node(Name).Certificate)}
+                key = {Quoted(certificates.Node(Name).Key)}
+                authority = {Quoted(certificates.Authority.Certificate)}
+            """;
+        var settings = $$"""
+            sharded-kv {
+              security.require-login = on
+              node.http-address = "https://{{Reachable(Http)}}"
+              http.tls {
+                {{files}}
+                client-certificates = optional
+              }
+              links.tls {
+                {{files}}
+              }
+            }
+
+            """;
+        return this with { IsSecure = true, Text = Text + settings };
     }
 
     private static IPEndPoint Reachable(IPEndPoint bound) => bound.Address.Equals(IPAddress.Any) || bound.Address.Equals(IPAddress.IPv6Any)

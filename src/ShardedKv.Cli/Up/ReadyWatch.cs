@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Status;
+using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Http;
 using ShardedKv.Node.Http;
@@ -12,10 +13,25 @@ internal sealed class ReadyWatch(IReadOnlyList<NodePlan> plans, TextWriter conso
 
     public async Task WaitAsync(CancellationToken cancellation)
     {
+        await WaitForNodesAsync(null, cancellation).ConfigureAwait(false);
+        await WaitForLeadersAsync(null, cancellation).ConfigureAwait(false);
+    }
+
+    /// <param name="options">Null for plain HTTP without credentials.</param>
+    public Task WaitForNodesAsync(KvClientOptions? options, CancellationToken cancellation) =>
+        WaitAsync(options, http => LookAtNodesAsync(http, cancellation), cancellation);
+
+    /// <inheritdoc cref="WaitForNodesAsync"/>
+    public Task WaitForLeadersAsync(KvClientOptions? options, CancellationToken cancellation) =>
+        WaitAsync(options, http => LookAtGroupsAsync(http, cancellation), cancellation);
+
+    private async Task WaitAsync(
+        KvClientOptions? options, Func<NodeHttp, Task<string?>> look, CancellationToken cancellation)
+    {
         using var timer = new PeriodicTimer(Interval);
-        using var http = new NodeHttp();
+        using var http = new NodeHttp(options);
         var said = "";
-        while (await LookAsync(http, cancellation).ConfigureAwait(false) is { } missing)
+        while (await look(http).ConfigureAwait(false) is { } missing)
         {
             if (missing != said)
             {
@@ -28,7 +44,7 @@ internal sealed class ReadyWatch(IReadOnlyList<NodePlan> plans, TextWriter conso
     }
 
     /// <returns>Null when there is nothing to wait for.</returns>
-    private async Task<string?> LookAsync(NodeHttp http, CancellationToken cancellation)
+    private async Task<string?> LookAtNodesAsync(NodeHttp http, CancellationToken cancellation)
     {
         foreach (var plan in plans)
         {
@@ -39,7 +55,19 @@ internal sealed class ReadyWatch(IReadOnlyList<NodePlan> plans, TextWriter conso
             }
         }
 
+        return null;
+    }
+
+    /// <inheritdoc cref="LookAtNodesAsync"/>
+    private async Task<string?> LookAtGroupsAsync(NodeHttp http, CancellationToken cancellation)
+    {
         var status = await AskAsync(http, plans[0], ClusterRoutes.Status, cancellation).ConfigureAwait(false);
+        if (status is { IsAccessDenied: true })
+        {
+            // After 'skv auth enable' the status needs a login, so it has to be enough that the nodes are ready.
+            return null;
+        }
+
         return status is { IsSuccess: true } report ? Missing(StatusJson.Read(report.Body.Span)) : $"{plans[0].Name} gives no status yet";
     }
 

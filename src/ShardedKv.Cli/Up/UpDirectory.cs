@@ -18,6 +18,9 @@ internal sealed class UpDirectory : IDisposable
 
     public ClusterShape Shape { get; }
 
+    /// <summary>Null unless the cluster is secured.</summary>
+    public SecureFiles? Secure => Shape.IsSecure ? new SecureFiles(Path) : null;
+
     /// <exception cref="UpDirectoryException">It cannot be written, is in use, or holds something else.</exception>
     public static UpDirectory Open(UpSettings settings)
     {
@@ -81,10 +84,9 @@ internal sealed class UpDirectory : IDisposable
             var asked = new ClusterShape(
                 settings.Nodes ?? ClusterShape.Default.Nodes,
                 settings.Shards ?? ClusterShape.Default.Shards,
-                settings.Groups ?? ClusterShape.Default.Groups);
-            File.WriteAllText(file + ".new", asked.Write());
-            File.Move(file + ".new", file);
-            return asked;
+                settings.Groups ?? ClusterShape.Default.Groups,
+                settings.IsSecure);
+            return Write(file, asked);
         }
 
         var made = Read(file);
@@ -92,7 +94,14 @@ internal sealed class UpDirectory : IDisposable
         Same(path, "shards", made.Shards, settings.Shards ?? made.Shards);
         Same(path, "groups", made.Groups, settings.Groups ?? made.Groups);
 
-        return made;
+        return settings.IsSecure && !made.IsSecure ? Write(file, made with { IsSecure = true }) : made;
+    }
+
+    private static ClusterShape Write(string file, ClusterShape shape)
+    {
+        File.WriteAllText(file + ".new", shape.Write());
+        File.Move(file + ".new", file, overwrite: true);
+        return shape;
     }
 
     private static ClusterShape Read(string file)

@@ -14,4 +14,5 @@ internal sealed record UpSettings(
     IPAddress Bind,
     int HttpPort,
     int RemotePort,
-    IReadOnlyList<string> Overrides);
+    IReadOnlyList<string> Overrides,
+    bool IsSecure = false);

@@ -42,15 +42,20 @@ internal static class UpVerb
         var bind = new Option<string>("--bind")
         {
             Description = "IP address for HTTP to listen on. "
-                + "The API has no authentication, so use loopback or a private network.",
+                + "Without --secure, anyone who reaches it can change all data.",
             DefaultValueFactory = _ => "127.0.0.1",
             HelpName = "address",
+        };
+        var secure = new Option<bool>("--secure")
+        {
+            Description = "Use TLS for clients and between the nodes, and require a login. It creates the certificates "
+                + "and the user admin. The cluster stays secured at later starts.",
         };
         var set = SharedOptions.Set();
         var command = new Command(
             "up", "Run a cluster on this machine, with one process per node, until Ctrl-C or SIGTERM.")
         {
-            data, nodes, shards, groups, http, remote, bind, set,
+            data, nodes, shards, groups, http, remote, bind, secure, set,
         };
         command.SetAction((arguments, _) =>
         {
@@ -68,7 +73,8 @@ internal static class UpVerb
                             + "0.0.0.0 listens on all interfaces."),
                     httpPort,
                     arguments.GetValue(remote) ?? httpPort + RemotePortDistance,
-                    arguments.GetValue(set)!),
+                    arguments.GetValue(set)!,
+                    arguments.GetValue(secure)),
                 TextWriter.Synchronized(Console.Out));
         });
         return command;

@@ -50,10 +50,12 @@ internal static class StatusTable
 
     public static string Nodes(ClusterStatus status)
     {
-        var text = new StringBuilder().AppendLine($"{"NODE",-12}{"HTTP",-24}{"REMOTING",-24}REACHABLE");
+        var width = status.Nodes.Select(node => (node.HttpAddress?.Length ?? 0) + 1).Append(24).Max();
+        var text = new StringBuilder().AppendLine($"{"NODE",-12}{"HTTP".PadRight(width)}{"REMOTING",-24}REACHABLE");
         foreach (var node in status.Nodes)
         {
-            text.AppendLine($"{node.Name,-12}{node.HttpAddress ?? "-",-24}{node.RemotingAddress ?? "-",-24}"
+            var http = (node.HttpAddress ?? "-").PadRight(width);
+            text.AppendLine($"{node.Name,-12}{http}{node.RemotingAddress ?? "-",-24}"
                 + $"{(node.Reachable ? "yes" : "no")}{Going(node)}{(node.IsDiskFull ? ", disk full" : "")}"
                 + $"{(node.Fault is { } fault ? $", {fault}" : "")}{(node.Detour is { } detour ? $", {detour}" : "")}{(node.Self ? ", answered this" : "")}");
         }
