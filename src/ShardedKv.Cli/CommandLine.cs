@@ -19,7 +19,7 @@ namespace ShardedKv.Cli;
 internal static class CommandLine
 {
     /// <summary>Verbs that end in order when a signal comes, or must not be left half-way by one.</summary>
-    private static readonly HashSet<string> OwnSignals = ["up", "node", "repair", "lock"];
+    private static readonly HashSet<string> OwnSignals = ["skv up", "skv node", "skv repair", "skv lock"];
 
     public static RootCommand Root()
     {
@@ -101,11 +101,12 @@ internal static class CommandLine
         if (!isHelp && OptionRules.Doubtful(parsed) is { } word)
         {
             await ErrorOutput.WarnAsync(
-                $"'{word}' is not an option of 'skv {parsed.CommandResult.Command.Name}', "
+                $"'{word}' is not an option of '{VerbPath.Of(parsed.CommandResult.Command)}', "
                 + "so it is treated as an argument. Put -- before it if that is what you mean.").ConfigureAwait(false);
         }
 
-        using var interruption = OwnSignals.Contains(parsed.CommandResult.Command.Name) ? null : new Interruption();
+        var hasOwnSignals = OwnSignals.Contains(VerbPath.Of(parsed.CommandResult.Command));
+        using var interruption = hasOwnSignals ? null : new Interruption();
         var code = await InvokeAsync(parsed, interruption?.Token ?? CancellationToken.None).ConfigureAwait(false);
         return interruption?.Code ?? code;
     }

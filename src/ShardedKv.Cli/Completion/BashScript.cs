@@ -14,9 +14,16 @@ internal static class BashScript
               local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD-1]} verb=${COMP_WORDS[1]} words= options=
               COMPREPLY=()
               if [ "$COMP_CWORD" -eq 1 ]; then
-                COMPREPLY=($(compgen -W "{{string.Join(' ', tree.Verbs.Select(verb => verb.Name))}} --help --version" -- "$word"))
+                COMPREPLY=($(compgen -W "{{string.Join(' ', tree.First.Select(verb => verb.Name))}} --help --version" -- "$word"))
                 return
               fi
+              local at
+              for ((at = 2; at < COMP_CWORD; at++)); do
+                case "$verb ${COMP_WORDS[at]}" in
+                  {{string.Join('|', tree.Nested)}}) verb="$verb ${COMP_WORDS[at]}" ;;
+                  *) break ;;
+                esac
+              done
               case "$verb $before" in
 
             """);
@@ -34,14 +41,14 @@ internal static class BashScript
         text.Append("  esac\n  case \"$verb\" in\n");
         foreach (var verb in tree.Verbs)
         {
-            text.Append($"    {verb.Name}) words=\"{string.Join(' ', verb.Words)}\" options=\"{string.Join(' ', verb.Options.SelectMany(option => option.Names))}\" ;;\n");
+            text.Append($"    '{verb.Name}') words=\"{string.Join(' ', verb.Words)}\" options=\"{string.Join(' ', verb.Options.SelectMany(option => option.Names))}\" ;;\n");
         }
 
         text.Append($$"""
               esac
               case "$word:$verb" in
                 -*) COMPREPLY=($(compgen -W "$options" -- "$word")) ;;
-                {{string.Join('|', tree.Verbs.Where(verb => verb.TakesPath).Select(verb => "*:" + verb.Name))}}) COMPREPLY=($(compgen -d -- "$word")) ;;
+                {{string.Join('|', tree.Verbs.Where(verb => verb.TakesPath).Select(verb => $"*:'{verb.Name}'"))}}) COMPREPLY=($(compgen -d -- "$word")) ;;
                 *) COMPREPLY=($(compgen -W "$words" -- "$word")) ;;
               esac
             }

@@ -10,13 +10,28 @@ internal sealed record CompletionTree(ImmutableArray<CompletionVerbRow> Verbs)
     public static CompletionTree Of(RootCommand root)
     {
         var shared = root.Options.Where(option => option.Recursive || option.Name == "--help").ToArray();
-        return new CompletionTree([.. root.Subcommands.Where(verb => !verb.Hidden).Select(verb => new CompletionVerbRow(
-            verb.Name,
-            FirstSentence(verb.Description),
-            [.. verb.Options.Concat(shared).Where(option => !option.Hidden).Distinct().Select(Row)],
-            [.. verb.Arguments.SelectMany(argument => Words(argument.GetCompletions(CompletionContext.Empty)))],
-            verb.Arguments.Any(argument => argument.Name.EndsWith("directory", StringComparison.Ordinal))))]);
+        return new CompletionTree([.. RowsBelow(root, "", shared)]);
     }
+
+    /// <summary>The verbs that directly follow "skv".</summary>
+    public IEnumerable<CompletionVerbRow> First => Verbs.Where(verb => !verb.Name.Contains(' '));
+
+    /// <summary>The quoted names of the nested verbs, such as 'user add'.</summary>
+    public IEnumerable<string> Nested => Verbs.Except(First).Select(verb => $"'{verb.Name}'");
+
+    private static IEnumerable<CompletionVerbRow> RowsBelow(Command outer, string prefix, Option[] shared) =>
+        outer.Subcommands.Where(verb => !verb.Hidden).SelectMany(verb =>
+            RowsBelow(verb, $"{prefix}{verb.Name} ", shared).Prepend(Row(verb, prefix, shared)));
+
+    private static CompletionVerbRow Row(Command verb, string prefix, Option[] shared) => new(
+        prefix + verb.Name,
+        FirstSentence(verb.Description),
+        [.. verb.Options.Concat(shared).Where(option => !option.Hidden).Distinct().Select(Row)],
+        [
+            .. verb.Subcommands.Select(inner => inner.Name),
+            .. verb.Arguments.SelectMany(argument => Words(argument.GetCompletions(CompletionContext.Empty))),
+        ],
+        verb.Arguments.Any(argument => argument.Name.EndsWith("directory", StringComparison.Ordinal)));
 
     private static CompletionOptionRow Row(Option option) => new(
         [.. option.Aliases.Prepend(option.Name).Where(name => name != "-?").Distinct()],
@@ -36,7 +51,8 @@ internal sealed record CompletionTree(ImmutableArray<CompletionVerbRow> Verbs)
     }
 }
 
-/// <param name="Words">Values of its arguments, where they are known.</param>
+/// <param name="Name">All its words, such as "user add".</param>
+/// <param name="Words">Its nested verbs, or the values of its arguments where they are known.</param>
 /// <param name="TakesPath">An argument is a directory.</param>
 internal sealed record CompletionVerbRow(
     string Name, string Description, ImmutableArray<CompletionOptionRow> Options, ImmutableArray<string> Words, bool TakesPath);

@@ -9,16 +9,26 @@ internal static class ZshScript
     {
         var text = new StringBuilder();
         text.Append("#compdef skv\n# Completes skv's command lines; made by 'skv completion zsh'.\n_skv() {\n  local -a verbs\n  verbs=(\n");
-        foreach (var verb in tree.Verbs)
+        foreach (var verb in tree.First)
         {
             text.Append($"    \"{verb.Name}:{verb.Description}\"\n");
         }
 
-        text.Append("  )\n  if (( CURRENT == 2 )); then\n    _describe verb verbs\n    return\n  fi\n  local verb=$words[2]\n  shift words; (( CURRENT-- ))\n  case $verb in\n");
+        text.Append("  )\n  if (( CURRENT == 2 )); then\n    _describe verb verbs\n    return\n  fi\n  local verb=$words[2]\n  shift words; (( CURRENT-- ))\n");
+        text.Append($"""
+              while (( CURRENT > 2 )); do
+                case "$verb $words[2]" in
+                  {string.Join('|', tree.Nested)}) verb="$verb $words[2]"; shift words; (( CURRENT-- )) ;;
+                  *) break ;;
+                esac
+              done
+              case $verb in
+
+            """);
         foreach (var verb in tree.Verbs)
         {
             var specs = verb.Options.SelectMany(Specs).Concat(Arguments(verb));
-            text.Append($"    {verb.Name}) _arguments -s {string.Join(" \\\n      ", specs)} ;;\n");
+            text.Append($"    '{verb.Name}') _arguments -s {string.Join(" \\\n      ", specs)} ;;\n");
         }
 
         return text.Append("  esac\n}\ncompdef _skv skv\n").ToString();

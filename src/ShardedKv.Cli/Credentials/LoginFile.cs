@@ -72,6 +72,12 @@ internal sealed class LoginFile(string? path)
             throw new UsageException($"There is no home directory to save the login in. Name a file in {Variable}.");
         }
 
+        // Replacing a device such as /dev/null would break it for every other program.
+        if (!OperatingSystem.IsWindows() && UnixFiles.StatusOf(path) is { IsRegularFile: false })
+        {
+            throw new UsageException($"{path} is not a regular file. Name another one in {Variable}.");
+        }
+
         try
         {
             var file = File.Exists(path) ? File.ResolveLinkTarget(Path.GetFullPath(path), true)?.FullName : null;

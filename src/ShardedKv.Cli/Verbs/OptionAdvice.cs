@@ -18,6 +18,9 @@ internal static class OptionAdvice
         ["--endpoints"] = "--address",
         ["--host"] = "--address",
         ["--url"] = "--address",
+        ["--key"] = "--cert-key",
+        ["--password"] = "--password-stdin",
+        ["--token"] = "--token-file",
         ["--reverse"] = "--descending",
         ["--keys-only"] = "--keys",
         ["--count-only"] = "--count",
@@ -32,7 +35,7 @@ internal static class OptionAdvice
             yield break;
         }
 
-        var name = verb is RootCommand ? "skv" : $"skv {verb.Name}";
+        var name = VerbPath.Of(verb);
         yield return $"'{name}' has no option '{option}'. {Instead(option, verb, root)}".TrimEnd();
         if (verb.Arguments.Count > 0)
         {
@@ -45,7 +48,8 @@ internal static class OptionAdvice
     {
         if (verb.Arguments.FirstOrDefault(argument => "--" + argument.Name == option) is { } positional)
         {
-            return $"Give the {positional.Name} as an argument, without '{option}'.";
+            return $"Give the {positional.Name} as an argument, without '{option}'."
+                + (option == "--key" ? " For a certificate's private key, use --cert-key." : "");
         }
 
         var own = verb.Options.Where(one => !one.Hidden).Select(one => one.Name).Append("--help").ToArray();

@@ -49,7 +49,7 @@ internal static class UsageErrors
             await ErrorOutput.LineAsync(line).ConfigureAwait(false);
         }
 
-        await Console.Error.WriteLineAsync($"See 'skv {(command is RootCommand ? "" : command.Name + " ")}--help'.").ConfigureAwait(false);
+        await Console.Error.WriteLineAsync($"See '{VerbPath.Of(command)} --help'.").ConfigureAwait(false);
     }
 
     private static IEnumerable<string> Lines(ParseResult parsed)
@@ -61,6 +61,19 @@ internal static class UsageErrors
             var meant = Synonyms.GetValueOrDefault(word)
                 ?? Spelling.Nearest(root.Subcommands.Select(verb => verb.Name), word);
             return [$"There is no verb '{word}'.{(meant is null ? "" : $" Did you mean {meant}?")}"];
+        }
+
+        if (command is not RootCommand && command.Subcommands.Count > 0 && OptionRules.Unknown(parsed) is null)
+        {
+            var verbs = string.Join(", ", command.Subcommands.Select(verb => verb.Name));
+            return [$"'{VerbPath.Of(command)}' needs one of these verbs: {verbs}."];
+        }
+
+        // The parser would quote the surplus word, which is probably a password.
+        if (command.Options.Any(own => own.Name == "--password-stdin") && parsed.UnmatchedTokens.Count > 0
+            && OptionRules.Unknown(parsed) is null)
+        {
+            return ["There are too many arguments. skv asks for a password, or reads it with --password-stdin."];
         }
 
         return OptionRules.Unknown(parsed) is { } option

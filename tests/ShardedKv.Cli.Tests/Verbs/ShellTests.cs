@@ -286,6 +286,7 @@ public sealed class ShellTests : IAsyncLifetime
 
     /// <summary>Where the shell is installed.</summary>
     [SkippableTheory, InlineData("put k --file va", "value"), InlineData("get k --read e", "eventual"), InlineData("repair da", "data/")]
+    [InlineData("auth provider set --iss", "--issuer")]
     public async Task Fish_completes_as_well(string words, string completed)
     {
         Skip.IfNot(File.Exists("/usr/bin/fish"), "fish is not installed");
@@ -316,6 +317,7 @@ public sealed class ShellTests : IAsyncLifetime
     [InlineData("skv bench --op ''", "get mixed put")]
     [InlineData("skv completion ''", "bash fish zsh")]
     [InlineData("skv repair da", "data")]
+    [InlineData("skv auth provider ''", "set remove"), InlineData("skv role grant shop --wr", "--write")]
     public async Task Bash_completes_verbs_options_values_and_files(string words, string completed)
     {
         _skv.Write("value", "");
