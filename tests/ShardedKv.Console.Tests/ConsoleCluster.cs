@@ -3,7 +3,7 @@ using Microsoft.Playwright;
 namespace ShardedKv.Console.Tests;
 
 /// <summary>A cluster of real processes and a browser, for all tests. Without a browser there is neither.</summary>
-public sealed class ConsoleCluster : IAsyncLifetime
+public class ConsoleCluster : IAsyncLifetime
 {
     private static readonly string[] _names = ["chromium", "chromium-browser", "google-chrome", "chrome"];
 
@@ -25,7 +25,7 @@ public sealed class ConsoleCluster : IAsyncLifetime
 
         // This limit only ends a test that has failed. It says nothing about the console's speed.
         Assertions.SetDefaultExpectTimeout(60_000);
-        var starting = RunningCluster.StartAsync(_folder.Sub("data"), FreePorts.Blocks(3), "--groups", "2", "--shards", "8");
+        var starting = RunningCluster.StartAsync(_folder.Sub("data"), FreePorts.Blocks(3), Options());
         _playwright = await Playwright.CreateAsync();
         _browser = await _playwright.Chromium.LaunchAsync(new() { ExecutablePath = browser });
         _cluster = await starting;
@@ -45,7 +45,14 @@ public sealed class ConsoleCluster : IAsyncLifetime
     public async Task<ConsolePage> OpenAsync(string node, string hash = "", int width = 1280)
     {
         Skip.If(_browser is null, "a browser is needed (Debian's package chromium)");
-        var page = new ConsolePage(await _browser.NewPageAsync(new() { ViewportSize = new() { Width = width, Height = 800 } }), Cluster.AddressOf(node));
+        var options = new BrowserNewPageOptions
+        {
+            ViewportSize = new() { Width = width, Height = 800 },
+
+            // The browser does not know the authority that a secured test cluster has just created.
+            IgnoreHTTPSErrors = true,
+        };
+        var page = new ConsolePage(await _browser.NewPageAsync(options), Cluster.AddressOf(node));
         await page.Page.GotoAsync($"{page.Node}console/{hash}");
         return page;
     }
@@ -58,6 +65,9 @@ public sealed class ConsoleCluster : IAsyncLifetime
         using var answer = await Http.PutAsync(AddressOf("n1", key, query), content);
         answer.EnsureSuccessStatusCode();
     }
+
+    /// <summary>The options of <c>skv up</c>.</summary>
+    protected virtual string[] Options() => ["--groups", "2", "--shards", "8"];
 
     /// <summary>Playwright's own browsers are not asked for: a test downloads nothing.</summary>
     private static string? FindBrowser() => (Environment.GetEnvironmentVariable("PATH") ?? "").Split(Path.PathSeparator)

@@ -18,7 +18,11 @@ export class Problem extends Error {
 
   /** Sending the same again, with its Idempotency-Key, may bring an answer. */
   get maySendAgain() {
-    return this.status === 0 || this.status === 503 || this.status === 504;
+    return [0, 429, 503, 504].includes(this.status);
+  }
+
+  get isDenied() {
+    return this.status === 401 || this.status === 403;
   }
 }
 
@@ -29,6 +33,8 @@ export class Problem extends Error {
  * @throws {Problem}
  */
 export async function ask(path, { timeoutMs = 15_000, ...options } = {}) {
+  // Another site cannot make a browser send this header, so the node demands it with the cookie.
+  options.headers = { 'X-Requested-With': 'console', ...options.headers };
   let response;
   try {
     response = await fetch(`../v1/${path}`, { cache: 'no-store', redirect: 'error', signal: AbortSignal.timeout(timeoutMs), ...options });
@@ -41,12 +47,17 @@ export async function ask(path, { timeoutMs = 15_000, ...options } = {}) {
   }
 
   const document = await response.json().catch(() => ({}));
-  throw new Problem({
+  const problem = new Problem({
     title: `The request failed with status ${response.status}`,
     detail: 'The response has no explanation. Check the log of the node.',
     ...document,
     status: response.status,
   });
+  if (problem.isDenied && !path.startsWith('auth/')) {
+    dispatchEvent(new Event('denied'));
+  }
+
+  throw problem;
 }
 
 /** A new name for a write, under which it is done once, however often it is sent. crypto.randomUUID is missing on pages that come by plain HTTP. */
@@ -61,10 +72,17 @@ export const newIdempotencyKey = () => 'console-' + Array.from(crypto.getRandomV
 export async function write(path, options, onRetry) {
   const headers = { 'Idempotency-Key': newIdempotencyKey(), ...options.headers };
   const end = Date.now() + 30_000;
+  let mayBeApplied = false;
   for (;;) {
     try {
       return await ask(path, { ...options, headers });
     } catch (problem) {
+      if (mayBeApplied && (problem.isDenied || problem.status === 429)) {
+        problem.title = 'The change may or may not have been applied';
+        problem.detail = `The first attempt got no answer, and its retry was refused: ${problem.detail}`;
+      }
+
+      mayBeApplied ||= problem.status === 0 || problem.status === 504;
       if (!problem.maySendAgain || Date.now() > end) {
         throw problem;
       }

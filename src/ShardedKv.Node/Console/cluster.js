@@ -1,6 +1,7 @@
 /** What this page knows of the cluster: the node's last report, how old it is, and the load of the last minutes. */
 
 import { ask } from './api.js';
+import { may, mustSignIn } from './caller.js';
 
 /** Together less than 2 s: as long as a node that does not answer may go unnoticed. */
 const pollMs = 700;
@@ -49,9 +50,9 @@ let timer = 0;
 let isLooking = false;
 
 /** Asks about once a second while somebody can see the page. */
-async function poll() {
+export async function poll() {
   clearTimeout(timer);
-  if (isLooking || document.hidden) {
+  if (isLooking || document.hidden || mustSignIn || !may('monitor')) {
     return;
   }
 
@@ -59,9 +60,4 @@ async function poll() {
   const began = await look();
   isLooking = false;
   timer = setTimeout(poll, Math.max(50, began + pollMs - performance.now()));
-}
-
-export function begin() {
-  document.addEventListener('visibilitychange', poll);
-  return poll();
 }

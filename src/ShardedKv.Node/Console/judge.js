@@ -37,8 +37,9 @@ export function outageOf(status) {
 }
 
 /** What will go wrong if nobody acts. The cluster is healthy meanwhile. @returns {string[]} */
-export const warningsOf = status => status.nodes.filter(node => node.certificateWarning)
-  .map(node => `${node.name}: ${node.certificateWarning}`);
+export const warningsOf = status => ['securityWarning', 'certificateWarning'].flatMap(field =>
+  [...new Set(status.nodes.map(node => node[field]).filter(Boolean))].map(warning =>
+    `${some(status.nodes.filter(node => node[field] === warning).map(node => node.name))}: ${warning}`));
 
 /** @returns {string | null} Why groups, shards and nodes cannot be changed now; null if they can. */
 export const whyNoChange = status => status.groups.some(group => group.group === 0 && group.leaderNode) ? null

@@ -2,6 +2,7 @@
 
 import { ask, write } from './api.js';
 import { bytesOf, from64, lineOf, to64 } from './bytes.js';
+import { hasRight, mustSignIn } from './caller.js';
 import { openDialog, problemOf } from './dialog.js';
 import { h, show } from './dom.js';
 import { expiryField, expiryIn } from './expiry.js';
@@ -39,7 +40,8 @@ export function showKey(target, key64, around) {
 }
 
 async function refresh(key) {
-  if (!document.hidden && !key.isWriting) {
+  const isRefused = mustSignIn || (key.problem?.isDenied && !hasRight('read', from64(key.key64)));
+  if (!document.hidden && !key.isWriting && !isRefused) {
     await load(key);
   }
 
@@ -106,7 +108,8 @@ function viewOf(key) {
   const { forms, best } = value.seen;
   const form = forms[key.form] === undefined ? best : key.form;
   const isWhole = value.length === value.bytes.length;
-  const canEdit = isWhole && editable(forms.text) !== null;
+  const mayWrite = hasRight('write', from64(key.key64));
+  const canEdit = mayWrite && isWhole && editable(forms.text) !== null;
   return [
     Object.keys(forms).length > 1 && h('fieldset', { key: 'forms', class: 'forms' },
       h('legend', { class: 'unseen' }, 'Show as'),
@@ -115,13 +118,13 @@ function viewOf(key) {
     value.length === 0 ? h('p', { key: 'empty' }, '(empty)') : h('pre', { key: 'value', tabindex: '0', 'aria-label': 'Value', class: form }, forms[form]),
     !isWhole && h('p', { key: 'part' },
       `The first ${size(value.bytes.length)} of ${size(value.length)}. This value is too large to edit here.`),
-    isWhole && !canEdit && h('p', { key: 'fixed', class: 'hint' },
+    mayWrite && isWhole && !canEdit && h('p', { key: 'fixed', class: 'hint' },
       'This value cannot be edited here, because a text field would change its bytes. Use "skv put --file".'),
     h('p', { key: 'buttons', class: 'buttons' },
       canEdit && h('button', { type: 'button', class: 'main', onclick: () => beginEdit(key) }, 'Edit'), ' ',
       h('a', { href: `../v1/kv?key64=${key.key64}`, download: nameOf(key), class: 'button' }, 'Download'), ' ',
-      h('button', { type: 'button', onclick: () => askExpiry(key) }, 'Expiry…'), ' ',
-      h('button', { type: 'button', onclick: () => askToDelete(key) }, 'Delete…')),
+      mayWrite && h('button', { type: 'button', onclick: () => askExpiry(key) }, 'Expiry…'), ' ',
+      mayWrite && h('button', { type: 'button', onclick: () => askToDelete(key) }, 'Delete…')),
   ];
 }
 

@@ -2,6 +2,7 @@
 
 import { ask } from './api.js';
 import { bytesOf, fieldOf, from64, lineOf, to64 } from './bytes.js';
+import { mayList, ownPrefixes, prefixesWith } from './caller.js';
 import { openDialog, problemOf } from './dialog.js';
 import { h, show } from './dom.js';
 import { createKey, showKey } from './key.js';
@@ -26,7 +27,7 @@ function listOf(prefix, contains) {
 
 /** @param {Element} target @param {URLSearchParams} query */
 export function showKeys(target, query) {
-  const [prefix, contains] = [query.get('prefix') ?? '', query.get('contains') ?? ''];
+  const [prefix, contains] = [query.get('prefix') || (ownPrefixes()[0] ?? ''), query.get('contains') ?? ''];
   // Who comes back from another view wants to know what is there now.
   const isNew = list.prefix !== prefix || list.contains !== contains || !target.querySelector('form');
   list = isNew ? listOf(prefix, contains) : list;
@@ -72,6 +73,8 @@ function follow(target, open) {
   }
 }
 
+const create = () => createKey(list.prefix, key => { reload(); goTo(linkTo(key)); });
+
 function draw(target, query) {
   const open = keyIn(query);
   show(target,
@@ -80,7 +83,9 @@ function draw(target, query) {
       h('label', null, 'Begins with', h('input', { name: 'prefix', value: list.prefix, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false' })),
       h('label', null, 'Contains', h('input', { name: 'part', value: list.contains, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false' })),
       h('button', { type: 'submit', class: 'main' }, 'Find'),
-      h('button', { type: 'button', onclick: () => createKey(list.prefix, key => { reload(); goTo(linkTo(key)); }) }, 'New key…')),
+      prefixesWith('write').length > 0 && h('button', { type: 'button', onclick: create }, 'New key…')),
+    ownPrefixes().length > 0 && h('ul', { key: 'own', class: 'prefixes' },
+      h('li', { class: 'hint' }, 'You may read:'), ownPrefixes().map(prefix => link(prefix, prefix))),
     prefixesOf(),
     h('div', { key: 'panes', class: open ? 'panes open' : 'panes' },
       h('section', { key: 'list', class: 'list', 'aria-label': 'Keys found' }, rowsOf(open), endOf()),
@@ -90,18 +95,20 @@ function draw(target, query) {
   }
 }
 
+const link = (prefix, words) => h('li', null, h('a', { href: `#keys?${new URLSearchParams({ prefix })}` }, words));
+
 function prefixesOf() {
   const above = list.prefix.replace(/[/:]$/, '').match(/^.*[/:]/s)?.[0] ?? '';
-  const link = (prefix, words) => h('li', null, h('a', { href: `#keys?${new URLSearchParams({ prefix })}` }, words));
   const hasItems = list.prefix || list.prefixes.length > 0 || list.lacksPrefixes;
   return hasItems && !list.contains && h('ul', { key: 'prefixes', class: 'prefixes', 'aria-label': 'Prefixes' },
-    list.prefix && link(above, above ? `Up to ${above}` : 'All keys'), list.prefixes.map(prefix => link(prefix, prefix)),
+    list.prefix && mayList(above) && link(above, above ? `Up to ${above}` : 'All keys'),
+    list.prefixes.map(prefix => link(prefix, prefix)),
     list.lacksPrefixes && h('li', { class: 'hint' }, 'The prefixes could not be read.'));
 }
 
 /** Prefixes are a help: without them the keys are shown all the same. */
 async function lookAhead(to) {
-  const prefixes = to.contains ? [] : await prefixesBelow(to.prefix).catch(() => null);
+  const prefixes = to.contains || !mayList(to.prefix) ? [] : await prefixesBelow(to.prefix).catch(() => null);
   [to.prefixes, to.lacksPrefixes] = [prefixes ?? [], prefixes === null];
   redraw();
 }

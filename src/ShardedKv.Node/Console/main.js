@@ -1,6 +1,7 @@
 /** Shows the view that the hash names, and says how the node is. */
 
-import { begin, cluster, watch } from './cluster.js';
+import { caller, loadCaller, may, mustSignIn, prefixesWith } from './caller.js';
+import { cluster, poll, watch } from './cluster.js';
 import { h, show } from './dom.js';
 import { healthOf, outageOf } from './judge.js';
 import { showKeys } from './keys.js';
@@ -8,6 +9,7 @@ import { showOperations } from './operations.js';
 import { consoleOf, showOverview } from './overview.js';
 import { here } from './route.js';
 import { showShards } from './shards.js';
+import { drawSignIn, drawUser } from './signin.js';
 import { signOf } from './signs.js';
 
 const content = document.getElementById('content');
@@ -20,11 +22,30 @@ const views = {
   operations: { title: 'Operations', draw: showOperations, isOfStatus: true },
 };
 
+/** An idle page notices within this time that its session has ended, or that the user's rights have changed. */
+const callerMs = 15_000;
+
+const noView = {
+  draw: target => show(target,
+    h('h1', null, 'Nothing to show'),
+    h('p', null, 'Your roles let you neither monitor the cluster nor read keys. Ask an administrator for a role.')),
+};
+
+const isAllowed = view => view.isOfStatus ? may('monitor') : prefixesWith('read').length > 0;
+
 let shown = null;
 
 function drawView() {
+  if (mustSignIn) {
+    return;
+  }
+
   const { view: name, query } = here();
-  const view = views[name] ?? views.overview;
+  const view = [views[name], views.overview, views.keys].find(one => one && isAllowed(one)) ?? noView;
+  if (view === views.keys && name !== 'keys') {
+    history.replaceState(null, '', '#keys');
+  }
+
   if (view !== shown) {
     shown = view;
     content.replaceChildren();
@@ -32,6 +53,7 @@ function drawView() {
   }
 
   for (const link of document.querySelectorAll('nav a')) {
+    link.hidden = !isAllowed(views[link.hash.slice(1)]);
     if (views[link.hash.slice(1)] === view) {
       link.setAttribute('aria-current', 'page');
     } else {
@@ -82,16 +104,40 @@ function drawConnection(self) {
     others.length > 0 && [' Other nodes: ', others.map((node, index) => [index > 0 && ', ', node.name, ' ', consoleOf(node)]), '.']));
 }
 
+async function refreshCaller() {
+  const [before, wasSignedOut] = [caller, mustSignIn];
+  await loadCaller();
+  if (shown && before.user && caller.user !== before.user) {
+    // One user must not find what another has left on the page.
+    location.reload();
+    return;
+  }
+
+  drawSignIn(refreshCaller);
+  if (!shown || wasSignedOut || JSON.stringify(caller) !== JSON.stringify(before)) {
+    if (!may('monitor')) {
+      cluster.status = cluster.problem = null;
+    }
+
+    drawUser();
+    drawNode();
+    drawView();
+    poll();
+  }
+}
+
 document.querySelector('.skip').addEventListener('click', event => {
   event.preventDefault();
   content.focus();
 });
-addEventListener('hashchange', drawView);
 watch(() => {
   drawNode();
-  if (shown.isOfStatus) {
+  if (shown?.isOfStatus) {
     drawView();
   }
 });
-drawView();
-begin();
+addEventListener('denied', refreshCaller);
+await refreshCaller();
+addEventListener('hashchange', drawView);
+document.addEventListener('visibilitychange', poll);
+setInterval(() => document.hidden || refreshCaller(), callerMs);

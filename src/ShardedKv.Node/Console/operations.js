@@ -1,6 +1,7 @@
 /** What can be done to the cluster, and what was: each change is followed until the data is where it belongs. */
 
 import { ask } from './api.js';
+import { may } from './caller.js';
 import { askToDrain, askToJoin, askToLeave, askToMove, lastAsked } from './changes.js';
 import { cluster } from './cluster.js';
 import { problemOf } from './dialog.js';
@@ -34,7 +35,8 @@ export function showOperations(target) {
   show(target,
     h('h1', { key: 'title' }, 'Operations'),
     obstacle && h('p', { key: 'obstacle', class: 'caution' }, obstacle),
-    h('ul', { key: 'kinds', class: 'kinds' }, kinds.map(([title, purpose, act]) =>
+    !may('operate') && h('p', { key: 'rights', class: 'hint' }, 'Your roles do not let you change the cluster.'),
+    may('operate') && h('ul', { key: 'kinds', class: 'kinds' }, kinds.map(([title, purpose, act]) =>
       h('li', null,
         h('button', { type: 'button', onclick: act, disabled: obstacle !== null }, title),
         h('span', null, purpose)))),

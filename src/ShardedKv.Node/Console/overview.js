@@ -64,7 +64,7 @@ const stateOf = node => node.isDrained ? [signOf('ok'), ' drained, can be stoppe
   : !node.reachable ? [signOf('failure'), ' no answer']
   : node.isDraining ? [signOf('busy'), ` draining, ${counted(node.replicas, 'copy', 'copies')} left`]
   : node.isDiskFull ? [signOf('warning'), ' disk full']
-  : node.fault || node.detour || node.certificateWarning ? [signOf('warning'), ' see above']
+  : node.fault || node.detour || node.certificateWarning || node.securityWarning ? [signOf('warning'), ' see above']
   : [signOf('ok'), ' answers'];
 
 /** Under the path that this page has here. @returns {Node | string} */
