@@ -44,7 +44,6 @@ public sealed class ShardedKvExtension : IExtension
 
     private readonly IActorRef _node;
     private readonly NodeGate _gate;
-    private readonly CertificateFiles? _certificates;
     private readonly SharedPlacement _placement = new();
     private readonly NodeCondition _condition = new();
     private readonly Lazy<Task> _stopped;
@@ -75,8 +74,7 @@ public sealed class ShardedKvExtension : IExtension
             var settings = Settings;
             RemotingGuard.Install(system);
             var opened = door = LinkDoor.Open(system, settings, () => clock.Now.Milliseconds);
-            _certificates = door?.Links.Certificates;
-            CertificateInstruments.Create(Meter, _certificates);
+            ReportExpiryOf(door?.Links.Certificates);
             var end = new NodeEnd(CoordinatedShutdown.Get(system));
             var (placement, condition, calls) = (_placement, _condition, new NodeCalls(settings.Node));
             var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
@@ -213,7 +211,7 @@ public sealed class ShardedKvExtension : IExtension
     {
         var health = _node.Ask<NodeHealth>(HealthQuery.Instance, AskSlack);
         return await Task.WhenAny(health, Ended).ConfigureAwait(false) == health
-            ? (await health.ConfigureAwait(false)).WarningOf(_certificates)
+            ? (await health.ConfigureAwait(false)).WarningOf(_condition.Certificates.Warning)
             : new NodeHealth.NotServing(await Ended.ConfigureAwait(false));
     }
 
@@ -295,6 +293,23 @@ public sealed class ShardedKvExtension : IExtension
     /// <summary>A node that has ended leads nothing.</summary>
     private async Task HandOverAsync() =>
         await Task.WhenAny(_node.Ask<HandedOver>(HandOverLeaderships.Instance, AskSlack), Ended).ConfigureAwait(false);
+
+    /// <summary>Includes a certificate in the node's health, status and metrics.</summary>
+    /// <param name="files">Null if the port in question has no TLS.</param>
+    internal void ReportExpiryOf(CertificateFiles? files)
+    {
+        if (files is null)
+        {
+            return;
+        }
+
+        var all = _condition.Certificates;
+        all.Add(files);
+        if (all.Count == 1)
+        {
+            CertificateInstruments.Create(Meter, () => all.FirstExpiry);
+        }
+    }
 
     private async Task StopNodeAsync()
     {

@@ -3,18 +3,22 @@ using System.Security.Cryptography.X509Certificates;
 
 namespace ShardedKv.Actors.Links;
 
-/// <summary>The authorities whose certificates admit a node. Each may be a root or an intermediate authority.</summary>
+/// <summary>The authorities whose certificates are trusted. Each may be a root or an intermediate authority.</summary>
 /// <remarks>
 /// .NET only trusts a chain that ends in a self-signed certificate. So the chain is judged here, from the node's
 /// certificate up to the first listed authority; what lies above that authority does not count.
 /// </remarks>
 /// <param name="intermediates">Not trusted. They complete the chain of a peer that sends none.</param>
-internal sealed class Authorities(X509Certificate2Collection trusted, X509Certificate2Collection intermediates)
+internal sealed class Authorities(
+    X509Certificate2Collection trusted, X509Certificate2Collection intermediates, CertificatePurpose purpose)
 {
     public const string ServerUse = "1.3.6.1.5.5.7.3.1";
     public const string ClientUse = "1.3.6.1.5.5.7.3.2";
 
     private const X509ChainStatusFlags NoRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
+
+    /// <summary>The same authorities, for certificates with another purpose.</summary>
+    public Authorities For(CertificatePurpose other) => new(trusted, intermediates, other);
 
     /// <summary>Builds chains without downloading anything: a stranger's certificate would say from where.</summary>
     public X509ChainPolicy Policy()
@@ -28,13 +32,16 @@ internal sealed class Authorities(X509Certificate2Collection trusted, X509Certif
         policy.CustomTrustStore.AddRange(trusted);
         policy.ExtraStore.AddRange(trusted);
         policy.ExtraStore.AddRange(intermediates);
-        policy.ApplicationPolicy.Add(new Oid(ServerUse));
-        policy.ApplicationPolicy.Add(new Oid(ClientUse));
+        foreach (var use in purpose.Uses)
+        {
+            policy.ApplicationPolicy.Add(new Oid(use));
+        }
+
         return policy;
     }
 
     /// <param name="chain">Built with <see cref="Policy"/>.</param>
-    /// <returns>Why the chain admits no node, or null if it does.</returns>
+    /// <returns>Why the chain is not trusted for the purpose, or null if it is.</returns>
     public string? Fault(X509Chain chain)
     {
         var path = PathOf(chain);
@@ -42,7 +49,7 @@ internal sealed class Authorities(X509Certificate2Collection trusted, X509Certif
         {
             var issuer = chain.ChainElements.Count > 0 ? chain.ChainElements[^1].Certificate.Issuer : "";
             return $"its chain ends at the issuer {PeerCertificate.Shown(issuer)}, "
-                + $"which is not in {TlsSettings.Section}.authority";
+                + $"which is not in {purpose.Section}.authority";
         }
 
         foreach (var element in path)
@@ -75,7 +82,7 @@ internal sealed class Authorities(X509Certificate2Collection trusted, X509Certif
         return elements[..(last + 1)];
     }
 
-    private static string? Fault(X509Certificate2 certificate, X509ChainStatusFlags faults) => faults switch
+    private string? Fault(X509Certificate2 certificate, X509ChainStatusFlags faults) => faults switch
     {
         X509ChainStatusFlags.NoError => null,
         _ when faults.HasFlag(X509ChainStatusFlags.NotSignatureValid) => "was not signed by the issuer that it names",
@@ -83,8 +90,7 @@ internal sealed class Authorities(X509Certificate2Collection trusted, X509Certif
             $"is only valid from {certificate.NotBefore.ToUniversalTime():u} "
             + $"to {certificate.NotAfter.ToUniversalTime():u}",
         _ when faults.HasFlag(X509ChainStatusFlags.InvalidBasicConstraints) => "is not allowed to issue this chain",
-        _ when faults.HasFlag(X509ChainStatusFlags.NotValidForUsage) =>
-            "does not allow both server and client authentication",
+        _ when faults.HasFlag(X509ChainStatusFlags.NotValidForUsage) => $"does not allow {purpose.UsesInWords}",
         _ => $"fails the check {faults}",
     };
 }

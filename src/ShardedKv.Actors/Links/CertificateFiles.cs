@@ -36,10 +36,12 @@ internal sealed class CertificateFiles
         }
         catch (Exception failure) when (IsOfFiles(failure))
         {
+            var others = settings.Authority.Length > 0
+                ? $", its key or the authority {settings.Authority}"
+                : " or its key";
             throw new SettingsException(
-                $"{TlsSettings.Section}.certificate",
-                $"cannot load the certificate {settings.Certificate}, its key or the authority {settings.Authority}: "
-                + $"{failure.Message}");
+                $"{settings.Purpose.Section}.certificate",
+                $"cannot load the certificate {settings.Certificate}{others}: {failure.Message}");
         }
 
         WarnOfExpiry();
@@ -78,8 +80,8 @@ internal sealed class CertificateFiles
 
             (_current, _used, _refused) = (loaded, contents, null);
             _log.Info(
-                "Loaded the new certificate from {0}, valid until {1:u}. New connections between nodes will use it.",
-                _settings.Certificate, _current.Expiry.At);
+                "Loaded the new certificate from {0}, valid until {1:u}. New {2} will use it.",
+                _settings.Certificate, _current.Expiry.At, _settings.Purpose.Connections);
         }
         catch (Exception failure) when (IsOfFiles(failure))
         {
@@ -104,7 +106,7 @@ internal sealed class CertificateFiles
         if (!isRepeat && Warning is { } warning)
         {
             _warned = (expiry, isOver, now);
-            _log.Warning("TLS between nodes: {0}.", warning);
+            _log.Warning("{0}: {1}.", _settings.Purpose.IsBetweenNodes ? "TLS between nodes" : "HTTPS", warning);
         }
     }
 
@@ -124,9 +126,9 @@ internal sealed class CertificateFiles
         {
             var certificate = File.ReadAllBytes(_settings.Certificate);
             var key = _settings.Key.Length == 0 ? certificate : File.ReadAllBytes(_settings.Key);
-            var authority = File.ReadAllBytes(_settings.Authority);
+            var authority = _settings.Authority.Length == 0 ? [] : File.ReadAllBytes(_settings.Authority);
             var contents = string.Join(' ', new[] { certificate, key, authority }.Select(file => Convert.ToHexString(SHA256.HashData(file))));
-            return (contents, () => NodeCertificate.Load(certificate, key, _settings.Password, authority, _clock.GetUtcNow()));
+            return (contents, () => NodeCertificate.Load(certificate, key, authority, _settings, _clock.GetUtcNow()));
         }
         catch (Exception failure) when (IsOfFiles(failure))
         {

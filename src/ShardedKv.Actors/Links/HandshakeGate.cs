@@ -23,6 +23,12 @@ internal sealed class HandshakeGate(string port, SparseLog log, TimeProvider? cl
     // The oldest comes first.
     private readonly List<Handshake> _pending = [];
 
+    /// <summary>How many handshakes may be unfinished.</summary>
+    public int Limit { get; init; } = HandshakesMax;
+
+    /// <summary>The last sentence of each log line.</summary>
+    public string Advice { get; init; } = "Only nodes should be able to reach this port.";
+
     /// <param name="close">Closes the connection. It is called at most once, from any thread.</param>
     /// <returns>To be disposed when the handshake has finished or the connection has ended.</returns>
     public IDisposable Enter(EndPoint? from, Action close)
@@ -34,7 +40,7 @@ internal sealed class HandshakeGate(string port, SparseLog log, TimeProvider? cl
             _pending.Add(handshake);
             handshake.Timer =
                 _clock.CreateTimer(_ => Expire(handshake), null, HandshakeTimeMax, Timeout.InfiniteTimeSpan);
-            if (_pending.Count > HandshakesMax)
+            if (_pending.Count > Limit)
             {
                 var busiest = _pending.CountBy(other => other.Source).MaxBy(source => source.Value).Key;
                 surplus = _pending.First(other => other.Source.Equals(busiest));
@@ -44,7 +50,7 @@ internal sealed class HandshakeGate(string port, SparseLog log, TimeProvider? cl
 
         if (surplus is not null)
         {
-            Close(surplus, $"more than {HandshakesMax} connections were waiting to finish their handshake");
+            Close(surplus, $"more than {Limit} connections were waiting to finish their handshake");
         }
 
         return handshake;
@@ -60,9 +66,7 @@ internal sealed class HandshakeGate(string port, SparseLog log, TimeProvider? cl
 
     private void Close(Handshake handshake, string reason)
     {
-        log.Warning(
-            $"A connection from {handshake.Source} to the {port} port was closed: {reason}. "
-            + "Only nodes should be able to reach this port.");
+        log.Warning($"A connection from {handshake.Source} to the {port} port was closed: {reason}. {Advice}".Trim());
         handshake.Close();
     }
 

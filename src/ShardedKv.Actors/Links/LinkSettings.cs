@@ -29,6 +29,9 @@ internal sealed record LinkSettings
     /// <summary>Null: what goes over the links is not encrypted.</summary>
     public required TlsSettings? Tls { get; init; }
 
+    /// <summary>Whether the links admit only holders of a node's certificate.</summary>
+    public bool IsMutualTlsRequired => Tls is { Mode: TlsMode.Require };
+
     /// <exception cref="SettingsException">A value is missing or out of range.</exception>
     public static LinkSettings Read(Config config)
     {

@@ -1,4 +1,5 @@
 using System.Net.Security;
+using System.Net.Sockets;
 using System.Security.Authentication;
 
 namespace ShardedKv.Actors.Links;
@@ -10,7 +11,16 @@ internal sealed class LinkTls(CertificateFiles files, bool checksHostNames, bool
     /// <summary>Sent by the accepting end once the connecting one is let in: with TLS 1.3 that end is done before anybody has looked at its own certificate.</summary>
     private static readonly byte[] _welcome = [1];
 
-    private const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
+    public const SslProtocols Versions = SslProtocols.Tls12 | SslProtocols.Tls13;
+
+    public TlsMode Mode { get; init; } = TlsMode.Require;
+
+    /// <summary>Whether this node begins its own connections with TLS.</summary>
+    public bool IsDialled => Mode != TlsMode.Accept;
+
+    /// <summary>Whether an incoming connection has to go through <see cref="AcceptAsync"/>.</summary>
+    public async Task<bool> AppliesToAsync(Socket incoming, CancellationToken cancellation) =>
+        Mode == TlsMode.Require || await TlsOpening.ArrivesAtAsync(incoming, cancellation).ConfigureAwait(false);
 
     /// <exception cref="AuthenticationException">Who connects is no node, or does not speak TLS.</exception>
     /// <exception cref="IOException">It went away.</exception>

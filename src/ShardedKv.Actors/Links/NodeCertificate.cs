@@ -11,10 +11,18 @@ internal sealed class NodeCertificate
     private const string Pem = "-----BEGIN ";
 
     private NodeCertificate(
-        X509Certificate2 own, X509Certificate2Collection between, Authorities authorities, DateTimeOffset now)
+        X509Certificate2 own,
+        X509Certificate2Collection between,
+        Authorities authorities,
+        CertificatePurpose purpose,
+        DateTimeOffset now)
     {
         (Own, Authorities) = (own, authorities);
-        (Expiry, Distrust) = CheckChain(own, authorities, now);
+        (Expiry, var distrust) = CheckChain(own, authorities, purpose, now);
+        IsOfAuthority = distrust is null;
+
+        // An HTTPS certificate may come from a public authority, while the configured one is for clients.
+        Distrust = purpose.IsBetweenNodes ? distrust : null;
         Shown = SslStreamCertificateContext.Create(own, between, offline: true);
     }
 
@@ -26,6 +34,9 @@ internal sealed class NodeCertificate
     /// because the other nodes may trust more authorities, such as one for client nodes.</summary>
     public string? Distrust { get; }
 
+    /// <summary>Whether the configured authorities verify this certificate.</summary>
+    public bool IsOfAuthority { get; }
+
     public X509Certificate2 Own { get; }
 
     /// <summary>With what lies between it and its authority.</summary>
@@ -34,24 +45,26 @@ internal sealed class NodeCertificate
     /// <param name="certificate">The contents of the files that the settings name.</param>
     /// <param name="key">Those of the certificate again when it has no file of its own.</param>
     /// <exception cref="CryptographicException">They are not what they have to be, or do not belong together.</exception>
-    public static NodeCertificate Load(byte[] certificate, byte[] key, string password, byte[] authority, DateTimeOffset now)
+    public static NodeCertificate Load(
+        byte[] certificate, byte[] key, byte[] authority, TlsSettings settings, DateTimeOffset now)
     {
+        var (password, purpose) = (settings.Password, settings.Purpose);
         var (own, between) = IsPem(certificate) ? FromPem(certificate, key, password) : FromPfx(certificate, password);
-        Check(own, now);
+        Check(own, purpose, now);
         var trusted = new X509Certificate2Collection();
         trusted.ImportFromPem(Encoding.UTF8.GetString(authority));
-        if (trusted.Count == 0)
+        if (trusted.Count == 0 && settings.Authority.Length > 0)
         {
             throw new CryptographicException("The authority file contains no PEM certificate.");
         }
 
-        var authorities = new Authorities(trusted, between);
-        return new NodeCertificate(own, [.. between, .. trusted], authorities, now);
+        var authorities = new Authorities(trusted, between, purpose);
+        return new NodeCertificate(own, [.. between, .. trusted], authorities, purpose, now);
     }
 
     /// <summary>Builds the node's own chain as the other nodes will.</summary>
     private static (CertificateExpiry Expiry, string? Distrust) CheckChain(
-        X509Certificate2 own, Authorities authorities, DateTimeOffset now)
+        X509Certificate2 own, Authorities authorities, CertificatePurpose purpose, DateTimeOffset now)
     {
         using var chain = new X509Chain { ChainPolicy = authorities.Policy() };
         chain.ChainPolicy.VerificationTime = now.LocalDateTime;
@@ -64,11 +77,13 @@ internal sealed class NodeCertificate
         {
             distrust += ". Append the missing intermediate certificates to the certificate's file, or add the issuer's "
                 + "certificate to the authority's file";
+            path = [.. chain.ChainElements];
         }
 
         var first = path.Skip(1).Select(element => element.Certificate).Prepend(own).MinBy(one => one.NotAfter)!;
-        var which = ReferenceEquals(first, own) ? "the node's certificate" : "the certificate of the authority";
-        return (new($"{which} {PeerCertificate.Shown(first.Subject)}", first.NotAfter.ToUniversalTime()), distrust);
+        var which = ReferenceEquals(first, own) ? purpose.Certificate : "the certificate of the authority";
+        var name = $"{which} {PeerCertificate.Shown(first.Subject)}";
+        return (new(name, first.NotAfter.ToUniversalTime()) { Purpose = purpose }, distrust);
     }
 
     private static bool IsPem(byte[] file) => file.AsSpan().IndexOf(Encoding.ASCII.GetBytes(Pem)) >= 0;
@@ -98,7 +113,7 @@ internal sealed class NodeCertificate
     }
 
     /// <summary>The others would find it, one after the other, and say it in their logs.</summary>
-    private static void Check(X509Certificate2 own, DateTimeOffset now)
+    private static void Check(X509Certificate2 own, CertificatePurpose purpose, DateTimeOffset now)
     {
         if (now > own.NotAfter || now < own.NotBefore)
         {
@@ -108,11 +123,10 @@ internal sealed class NodeCertificate
         }
 
         var uses = own.Extensions.OfType<X509EnhancedKeyUsageExtension>().FirstOrDefault()?.EnhancedKeyUsages.Cast<Oid>().Select(use => use.Value).ToArray();
-        if (uses is not null && !(uses.Contains(Authorities.ServerUse) && uses.Contains(Authorities.ClientUse)))
+        if (uses is not null && purpose.Uses.Except(uses).Any())
         {
-            throw new CryptographicException(
-                "The certificate must allow both server and client authentication, "
-                + "because nodes connect to each other in both directions.");
+            var reason = purpose.IsBetweenNodes ? ", because nodes connect to each other in both directions" : "";
+            throw new CryptographicException($"The certificate must allow {purpose.UsesInWords}{reason}.");
         }
     }
 }

@@ -37,11 +37,16 @@ public static class RemotingTls
             return ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config));
         }
 
-        config = config.WithText($"{Remoting}.enable-ssl", "on");
+        config = config.WithText($"{Remoting}.enable-ssl", tls.Mode == TlsMode.Accept ? "off" : "on");
         var transport = config.GetString($"{Remoting}.transport-class", RemotingTransport.AkkaClassName);
         if (transport.Replace(" ", "", StringComparison.Ordinal) == RemotingTransport.AkkaClassName)
         {
             config = config.WithText($"{Remoting}.transport-class", RemotingTransport.ClassName);
+        }
+
+        if (tls.Mode != TlsMode.Require)
+        {
+            config = SecondSchemeTransport.EnabledIn(config, Remoting);
         }
 
         // The store's links read the same files, and say in the log what is wrong with them.
@@ -50,7 +55,7 @@ public static class RemotingTls
         return ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(config),
             forAkka,
-            new RemotingTlsSetup(new LinkTls(files, tls.ChecksHostNames, welcomes: false), forAkka));
+            new RemotingTlsSetup(new LinkTls(files, tls.ChecksHostNames, welcomes: false) { Mode = tls.Mode }, forAkka));
     }
 
     /// <summary>Checks the certificates as the start of a node does, and also refuses one that a start only warns of

@@ -41,7 +41,7 @@ internal sealed class TcpLinks : ILinkTransport
         if (settings.Tls is { } tls)
         {
             Certificates = new CertificateFiles(tls, log);
-            _tls = new LinkTls(Certificates, tls.ChecksHostNames);
+            _tls = new LinkTls(Certificates, tls.ChecksHostNames) { Mode = tls.Mode };
         }
     }
 
@@ -85,8 +85,13 @@ internal sealed class TcpLinks : ILinkTransport
         try
         {
             await socket.ConnectAsync(to.Host, to.Port, limit.Token).ConfigureAwait(false);
-            var stream = new SendingStream(Open(socket));
-            return Carry(socket, _tls is null ? stream : await _tls.ConnectAsync(stream, to.Host, limit.Token).ConfigureAwait(false), address);
+            Stream stream = new SendingStream(Open(socket));
+            if (_tls is { IsDialled: true })
+            {
+                stream = await _tls.ConnectAsync(stream, to.Host, limit.Token).ConfigureAwait(false);
+            }
+
+            return Carry(socket, stream, address);
         }
         catch (Exception failure) when (failure is SocketException or IOException or AuthenticationException or OperationCanceledException or ObjectDisposedException)
         {
@@ -124,7 +129,7 @@ internal sealed class TcpLinks : ILinkTransport
         }
 
         return new LinkException(
-            _tls is null
+            _tls is not { IsDialled: true }
                 ? $"The connection to the node at {address} closed immediately: {failure.Message}"
                 : $"The TLS handshake with the node at {address} failed: {failure.Message}. "
                     + $"Set {TlsSettings.Section} on all nodes, with certificates from the same authority.",
@@ -162,7 +167,10 @@ internal sealed class TcpLinks : ILinkTransport
         try
         {
             using var limit = new CancellationTokenSource(ConnectTimeMax);
-            accept(CarryIn(stream, await tls.AcceptAsync(stream, limit.Token).ConfigureAwait(false), peer));
+            Stream outer = await tls.AppliesToAsync(stream.Socket, limit.Token).ConfigureAwait(false)
+                ? await tls.AcceptAsync(stream, limit.Token).ConfigureAwait(false)
+                : stream;
+            accept(CarryIn(stream, outer, peer));
         }
         catch (Exception failure)
         {

@@ -3,7 +3,7 @@ using ShardedKv.Actors.Links;
 
 namespace ShardedKv.Actors.Metrics;
 
-/// <summary>The gauge of the certificates that a node or client uses on its links.</summary>
+/// <summary>The gauge of the certificates that a node or client uses.</summary>
 internal static class CertificateInstruments
 {
     /// <param name="files">Null: the links have no TLS, and there is no gauge.</param>
@@ -11,11 +11,13 @@ internal static class CertificateInstruments
     {
         if (files is not null)
         {
-            meter.CreateObservableGauge(
-                "shardedkv.certificate.expiry.timestamp",
-                () => new Measurement<long>(files.Current.Expiry.At.ToUnixTimeSeconds(), NodeMeter.TagOf(meter)),
-                "s",
-                "Earliest expiry time of the node's certificate or a certificate in its chain, as Unix time");
+            Create(meter, () => files.Current.Expiry.At);
         }
     }
+
+    public static void Create(Meter meter, Func<DateTimeOffset> expiry) => meter.CreateObservableGauge(
+        "shardedkv.certificate.expiry.timestamp",
+        () => new Measurement<long>(expiry().ToUnixTimeSeconds(), NodeMeter.TagOf(meter)),
+        "s",
+        "Earliest expiry time of the node's certificate or a certificate in its chain, as Unix time");
 }

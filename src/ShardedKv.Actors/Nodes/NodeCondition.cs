@@ -1,3 +1,5 @@
+using ShardedKv.Actors.Links;
+
 namespace ShardedKv.Actors.Nodes;
 
 /// <summary>What the node actor has found out, for code that must not wait for that actor. Any thread.</summary>
@@ -14,6 +16,9 @@ internal sealed class NodeCondition
         get => _restartReason;
         set => _restartReason = value;
     }
+
+    /// <summary>Those of the links and of HTTPS.</summary>
+    public CertificatesInUse Certificates { get; } = new();
 
     /// <summary>A group with a replica here refuses writes, because no majority of its nodes has room on disk.
     /// </summary>

@@ -284,7 +284,7 @@ internal sealed class NodeParts : IDisposable
         Heard = Peers.Heard,
         Fault = _spec.Fence.Now.Fault,
         Detour = Peers.Detour,
-        CertificateWarning = _spec.Door?.Links.Certificates?.Warning,
+        CertificateWarning = _spec.Condition.Certificates.Warning,
         Load = _spec.Meter.Requests.Load(),
     };
 

@@ -7,7 +7,11 @@ internal static class HealthWarnings
 {
     /// <param name="certificates">Null: the links have no TLS.</param>
     public static NodeHealth WarningOf(this NodeHealth health, CertificateFiles? certificates) =>
-        (health, certificates?.Warning) switch
+        health.WarningOf(certificates?.Warning);
+
+    /// <param name="concern">Null if there is nothing to warn of.</param>
+    public static NodeHealth WarningOf(this NodeHealth health, string? concern) =>
+        (health, concern) switch
         {
             (NodeHealth.Serving serving, { } warning) => serving with { Warning = warning },
             (NodeHealth.NotServing not, { } warning) => new NodeHealth.NotServing($"{not.Reason}; {warning}"),

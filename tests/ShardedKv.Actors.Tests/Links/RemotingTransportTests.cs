@@ -44,6 +44,24 @@ public sealed class RemotingTransportTests : IAsyncLifetime
         Assert.Equal(sent, echoes);
     }
 
+    [Theory]
+    [InlineData("off", "accept", "akka.tcp"), InlineData("accept", "off", "akka.tcp")]
+    [InlineData("accept", "prefer", "akka.tcp"), InlineData("prefer", "accept", "akka.ssl.tcp")]
+    [InlineData("prefer", "require", "akka.ssl.tcp"), InlineData("require", "prefer", "akka.ssl.tcp")]
+    public async Task Systems_whose_TLS_modes_are_one_step_apart_reach_each_other(string from, string to, string scheme)
+    {
+        var (here, there) = (StartIn(from), StartIn(to));
+
+        var echo = await here.ActorSelection($"{AddressOf(there).WithProtocol(scheme)}/user/echo")
+            .Ask<string>("hello", TestCluster.Patience);
+
+        Assert.Equal(("hello", scheme), (echo, AddressOf(here).Protocol));
+
+        ActorSystem StartIn(string mode) => Start(mode == "off"
+            ? ""
+            : $"{_root.Install(_folder.Path, mode, _root.Pem)}{TlsSettings.Section}.mode = {mode}\n");
+    }
+
     /// <summary>The first frame arrives with the end of the handshake only by chance, so several dial.</summary>
     [Fact]
     public async Task The_first_message_to_Akkas_transport_over_TLS_does_not_wait_for_a_heartbeat()

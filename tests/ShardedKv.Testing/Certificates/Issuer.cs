@@ -1,3 +1,4 @@
+using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
 
@@ -28,13 +29,17 @@ public sealed class Issuer
 
     private string Intermediates => _parent is null ? "" : Pem + _parent.Intermediates;
 
-    /// <returns>A node's certificate with its key.</returns>
-    public X509Certificate2 Issue(string name, int days = 365)
+    /// <returns>A certificate for 127.0.0.1 with its key. Unless a use is left out, it is a node's.</returns>
+    public X509Certificate2 Issue(string name, int days = 365, bool isServer = true, bool isClient = true)
     {
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
         var request = new CertificateRequest($"CN={name}", key, HashAlgorithmName.SHA256);
-        request.CertificateExtensions.Add(
-            new X509EnhancedKeyUsageExtension([new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2")], false));
+        var (server, client) = (new Oid("1.3.6.1.5.5.7.3.1"), new Oid("1.3.6.1.5.5.7.3.2"));
+        OidCollection uses = isServer && isClient ? [server, client] : [isServer ? server : client];
+        request.CertificateExtensions.Add(new X509EnhancedKeyUsageExtension(uses, false));
+        var hosts = new SubjectAlternativeNameBuilder();
+        hosts.AddIpAddress(IPAddress.Loopback);
+        request.CertificateExtensions.Add(hosts.Build());
         using var issued = Sign(request, days);
         return issued.CopyWithPrivateKey(key);
     }

@@ -1,3 +1,5 @@
+using System.Runtime.CompilerServices;
+using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Remote.Transport.DotNetty;
 
@@ -10,4 +12,7 @@ internal sealed class RemotingTlsSetup(LinkTls handshakes, DotNettySslSetup forA
 
     /// <summary>The same certificates for Akka's transport. An application that replaces it wants its own.</summary>
     public DotNettySslSetup ForAkka => forAkka;
+
+    /// <summary>Where a <see cref="SecondSchemeTransport"/> finds the sockets of its actor system.</summary>
+    public ConditionalWeakTable<ActorSystem, SocketTransport> Transports { get; } = [];
 }

@@ -22,11 +22,15 @@ internal sealed class RemotingTransport : Transport
         (System, Config) = (system, config);
         var setups = system.Settings.Setup;
         var tls = setups.Get<RemotingTlsSetup>().GetOrElse(null!);
-        var isSecure = config.GetBoolean("enable-ssl");
+        var isSecure = config.GetBoolean("enable-ssl") || tls?.Handshakes.Mode == TlsMode.Accept;
         var hasOwnTls = isSecure && (tls is null || setups.Get<DotNettySslSetup>().GetOrElse(null!) != tls.ForAkka);
         Inner = hasOwnTls || config.GetBoolean("enable-backwards-compatibility")
             ? (Transport)Activator.CreateInstance(Type.GetType(AkkaClassName, throwOnError: true)!, system, config)!
             : new SocketTransport(system, config, isSecure ? tls!.Handshakes : null);
+        if (isSecure && Inner is SocketTransport sockets)
+        {
+            tls!.Transports.TryAdd(system, sockets);
+        }
     }
 
     public Transport Inner { get; }

@@ -16,6 +16,9 @@ namespace ShardedKv.Actors.Links.Remoting;
 /// </remarks>
 internal sealed class SocketTransport : Transport
 {
+    private const string PlainScheme = "tcp";
+    private const string TlsScheme = "ssl.tcp";
+
     private readonly SocketSettings _settings;
     private readonly LinkTls? _tls;
     private readonly ILoggingAdapter _log;
@@ -23,8 +26,12 @@ internal sealed class SocketTransport : Transport
     private readonly SparseLog _handshakes;
     private readonly HandshakeGate _gate;
     private readonly ConcurrentDictionary<SocketAssociation, byte> _open = new(ReferenceEqualityComparer.Instance);
-    private readonly TaskCompletionSource<IAssociationEventListener> _akka =
-        new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private readonly Lazy<Task> _listening;
+    private readonly Dictionary<string, TaskCompletionSource<IAssociationEventListener>> _akkaByScheme = new()
+    {
+        [PlainScheme] = new(TaskCreationOptions.RunContinuationsAsynchronously),
+        [TlsScheme] = new(TaskCreationOptions.RunContinuationsAsynchronously),
+    };
 
     private Address _address = null!;
     private TcpLinkListener? _listener;
@@ -38,25 +45,33 @@ internal sealed class SocketTransport : Transport
         _log = Logging.GetLogger(system.EventStream, nameof(SocketTransport));
         (_strangers, _handshakes) = (new SparseLog(_log), new SparseLog(_log));
         _gate = new HandshakeGate("remoting", new SparseLog(_log));
+        _listening = new Lazy<Task>(BindAsync);
     }
 
-    public override string SchemeIdentifier => _tls is null ? "tcp" : "ssl.tcp";
+    public override string SchemeIdentifier => _tls is { IsDialled: true } ? TlsScheme : PlainScheme;
+
+    /// <summary>The scheme of the <see cref="SecondSchemeTransport"/>, if the actor system has one.</summary>
+    public string SecondScheme => SchemeIdentifier == TlsScheme ? PlainScheme : TlsScheme;
 
     public override long MaximumPayloadBytes => _settings.FrameBytesMax;
 
     public override bool IsResponsibleFor(Address remote) => true;
 
-    public override async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen()
+    public override Task<(Address, TaskCompletionSource<IAssociationEventListener>)> Listen() =>
+        ListenAsync(SchemeIdentifier);
+
+    public override Task<AssociationHandle> Associate(Address remoteAddress) =>
+        AssociateAsync(remoteAddress, SchemeIdentifier);
+
+    public async Task<(Address, TaskCompletionSource<IAssociationEventListener>)> ListenAsync(string scheme)
     {
-        var addresses = await ResolveAsync(_settings.Host, CancellationToken.None).ConfigureAwait(false);
-        var socket = TcpLinkListener.Bind(addresses[0], _settings.Port, _settings.Backlog);
-        _address = AddressOf(_settings.PublicHost, _settings.PublicPort ?? ((IPEndPoint)socket.LocalEndPoint!).Port);
-        _listener = TcpLinkListener.Start(socket, _log, accepted => _ = AcceptAsync(accepted));
-        return (_address, _akka);
+        await _listening.Value.ConfigureAwait(false);
+        return (_address.WithProtocol(scheme), _akkaByScheme[scheme]);
     }
 
-    public override async Task<AssociationHandle> Associate(Address remoteAddress)
+    public async Task<AssociationHandle> AssociateAsync(Address remoteAddress, string scheme)
     {
+        var tls = scheme == TlsScheme ? _tls : null;
         using var limit = new CancellationTokenSource(_settings.ConnectTimeMax);
         Socket? socket = null;
         try
@@ -68,13 +83,13 @@ internal sealed class SocketTransport : Transport
                 .ConfigureAwait(false);
             _settings.Apply(socket);
             Stream stream = new NetworkStream(socket);
-            if (_tls is not null)
+            if (tls is not null)
             {
-                stream = await _tls.ConnectAsync(stream, host, limit.Token).ConfigureAwait(false);
+                stream = await tls.ConnectAsync(stream, host, limit.Token).ConfigureAwait(false);
             }
 
-            var association = Open(socket, stream, remoteAddress, handshake: null);
-            if (_tls is not null)
+            var association = Open(socket, stream, scheme, remoteAddress, handshake: null);
+            if (tls is not null)
             {
                 _ = association.NudgeAsync();
             }
@@ -88,7 +103,7 @@ internal sealed class SocketTransport : Transport
             {
                 OperationCanceledException => $"no answer within {_settings.ConnectTimeMax.TotalSeconds:0} s",
                 SocketException => failure.Message,
-                _ when _tls is not null => $"the TLS handshake failed: {failure.Message}",
+                _ when tls is not null => $"the TLS handshake failed: {failure.Message}",
                 _ => failure.Message,
             };
             var message = $"Cannot connect to {remoteAddress}: {reason}";
@@ -121,6 +136,14 @@ internal sealed class SocketTransport : Transport
     private static bool IsLinkLocal(IPAddress address) =>
         address.IsIPv6LinkLocal || address.GetAddressBytes() is [169, 254, _, _];
 
+    private async Task BindAsync()
+    {
+        var addresses = await ResolveAsync(_settings.Host, CancellationToken.None).ConfigureAwait(false);
+        var socket = TcpLinkListener.Bind(addresses[0], _settings.Port, _settings.Backlog);
+        _address = AddressOf(_settings.PublicHost, _settings.PublicPort ?? ((IPEndPoint)socket.LocalEndPoint!).Port);
+        _listener = TcpLinkListener.Start(socket, _log, accepted => _ = AcceptAsync(accepted));
+    }
+
     /// <summary>Looks the name up anew each time. The first result is the one that Akka's transport takes.</summary>
     private async Task<IPAddress[]> ResolveAsync(string host, CancellationToken cancellation)
     {
@@ -150,13 +173,16 @@ internal sealed class SocketTransport : Transport
             handshake = _gate.Enter(peer, socket.Dispose);
             _settings.Apply(socket);
             Stream stream = new NetworkStream(socket);
-            if (_tls is not null)
+            var scheme = PlainScheme;
+            if (_tls is not null && await _tls.AppliesToAsync(socket, CancellationToken.None).ConfigureAwait(false))
             {
+                scheme = TlsScheme;
                 stream = await _tls.AcceptAsync(stream, CancellationToken.None).ConfigureAwait(false);
             }
 
-            var akka = await _akka.Task.ConfigureAwait(false);
-            var association = Open(socket, stream, AddressOf($"{peer.Address}", peer.Port), handshake);
+            var akka = await _akkaByScheme[scheme].Task.ConfigureAwait(false);
+            var remote = AddressOf($"{peer.Address}", peer.Port).WithProtocol(scheme);
+            var association = Open(socket, stream, scheme, remote, handshake);
             if (await association.HasFrameAsync().ConfigureAwait(false))
             {
                 akka.Notify(new InboundAssociation(association));
@@ -173,9 +199,10 @@ internal sealed class SocketTransport : Transport
         }
     }
 
-    private SocketAssociation Open(Socket socket, Stream stream, Address remote, IDisposable? handshake)
+    private SocketAssociation Open(Socket socket, Stream stream, string scheme, Address remote, IDisposable? handshake)
     {
-        var association = new SocketAssociation(_address, remote, socket, stream, _settings, _strangers, handshake);
+        var local = _address.WithProtocol(scheme);
+        var association = new SocketAssociation(local, remote, socket, stream, _settings, _strangers, handshake);
         _open[association] = 0;
         _ = association.Ended.ContinueWith(ended => _open.TryRemove(association, out _), TaskScheduler.Default);
         if (Volatile.Read(ref _isOver) != 0)

@@ -1,0 +1,31 @@
+namespace ShardedKv.Actors.Links;
+
+/// <summary>What a certificate is checked for, and the words that messages use for it.</summary>
+/// <param name="Section">The settings section that names the files.</param>
+/// <param name="Uses">The extended key usages that the certificate must all allow.</param>
+/// <param name="UsesInWords">The same, for messages.</param>
+/// <param name="Certificate">What messages call the certificate.</param>
+/// <param name="Connections">What messages call the connections that use it.</param>
+internal sealed record CertificatePurpose(
+    string Section, IReadOnlyList<string> Uses, string UsesInWords, string Certificate, string Connections)
+{
+    /// <summary>Demanding both usages keeps out the holders of client certificates from the same authority.</summary>
+    public static CertificatePurpose Node { get; } = new(
+        TlsSettings.Section,
+        [Authorities.ServerUse, Authorities.ClientUse],
+        "both server and client authentication",
+        "the node's certificate",
+        "connections between nodes");
+
+    public static CertificatePurpose HttpsServer { get; } = new(
+        "sharded-kv.http.tls",
+        [Authorities.ServerUse],
+        "server authentication",
+        "the HTTPS certificate",
+        "HTTPS connections");
+
+    public static CertificatePurpose HttpsClient { get; } =
+        HttpsServer with { Uses = [Authorities.ClientUse], UsesInWords = "client authentication" };
+
+    public bool IsBetweenNodes => ReferenceEquals(this, Node);
+}
