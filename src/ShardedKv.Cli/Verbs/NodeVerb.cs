@@ -3,6 +3,7 @@ using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Cli.Hosting;
 using ShardedKv.Node.Hosting;
+using ShardedKv.Node.Http.Tls;
 using ShardedKv.Node.Settings;
 
 namespace ShardedKv.Cli.Verbs;
@@ -42,8 +43,10 @@ internal static class NodeVerb
     private static async Task<int> CheckAsync(string file, string[] overrides)
     {
         var settings = await ReadAsync(file, overrides).ConfigureAwait(false);
-        ShardedKvSettings.From(settings.Akka);
-        if (RemotingTls.Check(settings.Akka) is { } warning)
+        var announced = ShardedKvSettings.From(settings.Akka).HttpAddress;
+        string?[] warnings =
+            [RemotingTls.Check(settings.Akka), .. HttpsCheck.BeforeStart(settings.Http.Tls, announced)];
+        foreach (var warning in warnings.OfType<string>())
         {
             await ErrorOutput.WarnAsync(warning).ConfigureAwait(false);
         }

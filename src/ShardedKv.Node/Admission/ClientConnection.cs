@@ -6,6 +6,7 @@ using ShardedKv.Actors.Memory;
 namespace ShardedKv.Node.Admission;
 
 /// <summary>An open connection of a stand-alone node, with its place in the table and its memory.</summary>
+/// <remarks>With HTTP/1.1 it has one request at a time. With HTTP/2 several requests call it at once.</remarks>
 internal sealed class ClientConnection : ITrackedConnection, IDisposable
 {
     /// <summary>The server holds a request's head as bytes and as strings.</summary>
@@ -18,13 +19,22 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
     /// connection can wait for seconds, which a short lock does not have.</summary>
     private const int HolderIdleMilliseconds = 15_000;
 
+    /// <summary>How long a spare HTTP/2 connection may go on with requests after it was asked to end.</summary>
+    private const int GoingAwayMillisecondsMax = 15_000;
+
     private static readonly TimeSpan VanishedCheck = TimeSpan.FromSeconds(1);
+
+    /// <summary>How long an idle HTTP/2 connection that has lost its place gets to end in order.</summary>
+    private static readonly TimeSpan OrderlyEndMax = TimeSpan.FromMilliseconds(250);
 
     private readonly ConnectionContext _connection;
     private readonly ClientLimits _limits;
     private readonly ConnectionTable _table;
     private readonly MemoryLease _head;
+    private readonly Lock _lock = new();
+    private volatile ConnectionStreams? _streams;
     private ClientPace? _request;
+    private long _overdueAt = long.MaxValue;
     private long _idleSince = Environment.TickCount64;
     private int _isClosing;
     private bool _isHolder;
@@ -34,11 +44,17 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
     {
         (_connection, _limits, _table) = (connection, limits, limits.Connections!);
         _head = new MemoryLease(limits.Memory);
-        limits.Memory.Take(MemoryUse.Connections, ClientLimits.ConnectionBytes);
+        limits.Memory.Take(MemoryUse.Connections, limits.BytesPerConnection);
         _table.Add(this);
     }
 
     public bool IsSpare { get; set; }
+
+    /// <summary>Whether the connection speaks HTTP/2.</summary>
+    public bool IsMultiplexed => _streams is not null;
+
+    /// <summary>What the head of a request can cost, if that is more than any connection is charged.</summary>
+    public long HeadCost => _head.Bytes;
 
     public bool IsWorking => Request is { IsWaiting: false };
 
@@ -60,18 +76,35 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
         }
     }
 
-    private ClientPace? Request => Volatile.Read(ref _request);
+    private ClientPace? Request => _streams?.Fastest(Environment.TickCount64) ?? Volatile.Read(ref _request);
 
     private Socket? Socket => _connection.Features.Get<IConnectionSocketFeature>()?.Socket;
 
-    public long WastedFor(long now) => Request?.LagAt(now) ?? now - Volatile.Read(ref _idleSince);
+    public long WastedFor(long now)
+    {
+        var wasted = Request?.LagAt(now) ?? now - Volatile.Read(ref _idleSince);
+        return IsSpare ? Math.Max(wasted, now - Volatile.Read(ref _overdueAt)) : wasted;
+    }
+
+    /// <summary>The client could send no request during its TLS handshake, so it is idle only from now on.</summary>
+    public void FinishHandshake(bool isMultiplexed)
+    {
+        _streams = isMultiplexed ? new ConnectionStreams() : null;
+        Volatile.Write(ref _idleSince, Environment.TickCount64);
+    }
 
     /// <inheritdoc cref="ConnectionTable.TryServe" path="/returns"/>
-    public bool TryBegin(ClientPace request)
+    /// <param name="isAlone">Whether the connection has no other request.</param>
+    public bool TryBegin(ClientPace request, out bool isAlone)
     {
         // Either Close sees this request, or this sees that the connection is closing. So no request is carried out
         // after its client was told that the connection was closed while idle.
-        Interlocked.Exchange(ref _request, request);
+        isAlone = _streams?.Add(request) ?? true;
+        if (!IsMultiplexed)
+        {
+            Interlocked.Exchange(ref _request, request);
+        }
+
         if (Volatile.Read(ref _isClosing) != 0)
         {
             return false;
@@ -88,14 +121,30 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
     }
 
     /// <summary>The client has just acquired or renewed a lock.</summary>
-    public void NoteLockHolder() => _isHolder = _isHolder || (!IsSpare && _limits.TryAddHolder());
+    public void NoteLockHolder()
+    {
+        lock (_lock)
+        {
+            _isHolder = _isHolder || (!IsSpare && _limits.TryAddHolder());
+        }
+    }
 
-    public void End()
+    public void End(ClientPace request)
     {
         var grace = _isHolder && !IsSpare ? HolderIdleMilliseconds : 0;
         Volatile.Write(ref _idleSince, Environment.TickCount64 + grace);
-        Volatile.Write(ref _request, null);
-        _head.Release();
+        if (_streams is not { } streams)
+        {
+            Volatile.Write(ref _request, null);
+            _head.Release();
+            return;
+        }
+
+        streams.Remove(request);
+        if (IsSpare || _limits.IsLeaving)
+        {
+            GoAway();
+        }
     }
 
     /// <summary>So much of a request's head has arrived. A long one that there is no room for ends the connection,
@@ -120,7 +169,10 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
             if (OperatingSystem.IsLinux())
             {
                 Socket?.SetRawSocketOption(tcp, userTimeout, BitConverter.GetBytes(UnacknowledgedMillisecondsMax));
-                _vanishedCheck ??= new Timer(_ => CloseIfVanished(), null, VanishedCheck, VanishedCheck);
+                lock (_lock)
+                {
+                    _vanishedCheck ??= new Timer(_ => CloseIfVanished(), null, VanishedCheck, VanishedCheck);
+                }
             }
         }
         catch (Exception closed) when (closed is SocketException or ObjectDisposedException)
@@ -134,14 +186,15 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
         if (Interlocked.Exchange(ref _isClosing, 1) == 0)
         {
             _limits.NoteDisconnect();
-            Abort("The node needs the connection for another client.");
+            _ = CloseAsync();
         }
     }
 
     /// <summary>Closes the connection after a refusal, once the client has had the chance to read it.</summary>
+    /// <remarks>With HTTP/2, Kestrel resets the one stream instead, and the other requests go on.</remarks>
     public async Task CloseAfterRefusalAsync()
     {
-        if (Socket is { } socket)
+        if (!IsMultiplexed && Socket is { } socket)
         {
             IsReading = true;
             await RefusedBody.DiscardAsync(socket).ConfigureAwait(false);
@@ -159,7 +212,25 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
         }
 
         _head.Release();
-        _limits.Memory.Release(MemoryUse.Connections, ClientLimits.ConnectionBytes);
+        _limits.Memory.Release(MemoryUse.Connections, _limits.BytesPerConnection);
+    }
+
+    private async Task CloseAsync()
+    {
+        if (IsMultiplexed && Request is null)
+        {
+            GoAway();
+            await Task.Delay(OrderlyEndMax).ConfigureAwait(false);
+        }
+
+        Abort("The node needs the connection for another client.");
+    }
+
+    /// <summary>Sends HTTP/2's GOAWAY: the requests under way finish, and new ones use another connection.</summary>
+    private void GoAway()
+    {
+        Interlocked.CompareExchange(ref _overdueAt, Environment.TickCount64 + GoingAwayMillisecondsMax, long.MaxValue);
+        _connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
     }
 
     /// <summary>Kestrel aborts with a reset. Between requests an orderly close goes first, because that is what makes

@@ -11,6 +11,9 @@ internal sealed class ClientLimits : IDisposable
     /// <summary>What an open connection takes with its buffers and a small request.</summary>
     public const int ConnectionBytes = 32 * 1024;
 
+    /// <summary>What TLS and HTTP/2 add to that. Much of it is OpenSSL's, outside the managed heap.</summary>
+    public const int TlsBytes = 64 * 1024;
+
     /// <summary>So much of a body an application's Kestrel reads ahead, unless it is told otherwise.</summary>
     public const int HostReadAheadBytes = 1024 * 1024;
 
@@ -20,13 +23,16 @@ internal sealed class ClientLimits : IDisposable
     private int _longRequests;
     private int _memoryWaiters;
     private int _holders;
+    private long _streamBytes;
     private long _refused;
     private long _disconnected;
+    private volatile bool _isLeaving;
 
     /// <param name="connectionsMax">The setting of a stand-alone node; null in an application, which owns its
     /// connections.</param>
-    public ClientLimits(NodeBudget? budget, int? connectionsMax)
+    public ClientLimits(NodeBudget? budget, int? connectionsMax, bool hasTls = false)
     {
+        BytesPerConnection = ConnectionBytes + (hasTls ? TlsBytes : 0);
         Memory = (budget?.Memory ?? NodeMemory.Default()).Clients;
         _requests = budget?.Requests;
         Slow = new SlowClients(Memory);
@@ -38,6 +44,11 @@ internal sealed class ClientLimits : IDisposable
     }
 
     public ClientMemory Memory { get; }
+
+    public int BytesPerConnection { get; }
+
+    /// <summary>The node is about to stop, and wants its clients to connect to another one.</summary>
+    public bool IsLeaving => _isLeaving;
 
     public SlowClients Slow { get; }
 
@@ -51,15 +62,34 @@ internal sealed class ClientLimits : IDisposable
 
     private int ConnectionsMax => Connections?.Limit ?? ConnectionsInMemory;
 
-    private int ConnectionsInMemory => (int)Math.Min(int.MaxValue, Memory.BytesMax / 5 * 2 / ConnectionBytes);
+    private int ConnectionsInMemory => (int)Math.Min(int.MaxValue, Memory.BytesMax / 5 * 2 / BytesPerConnection);
+
+    /// <summary>For the requests of HTTP/2 connections beyond the first of each. It leaves the connections' own two
+    /// fifths free, because a connection is charged without asking.</summary>
+    private long StreamBytesMax => Memory.BytesMax / 10 * 3;
 
     /// <summary>Each takes a connection, and in an application also what its server has read ahead.</summary>
     private long MemoryWaitersMax =>
         Math.Max(MemoryWaitersMin, Connections is null ? Memory.BytesMax / 4 / HostReadAheadBytes : ConnectionsMax / 8);
 
+    public void Leave() => _isLeaving = true;
+
     public bool TryBeginLongRequest() => TryCount(ref _longRequests, LongRequestsMax);
 
     public void EndLongRequest() => Interlocked.Decrement(ref _longRequests);
+
+    public bool TryBeginStream(long bytes)
+    {
+        if (Interlocked.Add(ref _streamBytes, bytes) <= StreamBytesMax)
+        {
+            return true;
+        }
+
+        EndStream(bytes);
+        return false;
+    }
+
+    public void EndStream(long bytes) => Interlocked.Add(ref _streamBytes, -bytes);
 
     public bool TryBeginMemoryWait() => TryCount(ref _memoryWaiters, MemoryWaitersMax);
 

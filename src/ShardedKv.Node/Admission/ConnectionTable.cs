@@ -72,6 +72,13 @@ internal sealed class ConnectionTable(int limit)
     {
         lock (_lock)
         {
+            if (!connection.IsSpare)
+            {
+                // Another request of the same HTTP/2 connection has just found it a place.
+                victim = null;
+                return true;
+            }
+
             victim = _regular.Count < Limit ? null : FindVictim(now);
             if (victim is not null)
             {

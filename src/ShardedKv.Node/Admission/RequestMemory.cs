@@ -3,8 +3,8 @@ using ShardedKv.Actors.Memory;
 
 namespace ShardedKv.Node.Admission;
 
-/// <summary>What one HTTP request holds of the node's memory and other limits. A connection's requests use it in turn.
-/// </summary>
+/// <summary>What one HTTP request holds of the node's memory and other limits. Later requests of the same
+/// connection use it again.</summary>
 internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection features)
 {
     /// <summary>Longer than <see cref="SlowClientRules.SlowMilliseconds"/>, so that slow clients make room in time.
@@ -13,6 +13,9 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
 
     /// <summary>The most that a response to a health check or a scrape gets when there is no room.</summary>
     private const int ProbeBytesMax = 256 * 1024;
+
+    /// <summary>How long a slow HTTP/2 request may outlast the reset of its stream.</summary>
+    private const int ResetMillisecondsMax = 1_000;
 
     private readonly ClientConnection? _connection = features.Get<ClientConnection>();
     private readonly MemoryLease _base = new(limits.Memory);
@@ -24,13 +27,15 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
     private bool _isBodyReserved;
     private bool _isWatched;
     private bool _isLong;
+    private long _streamBytes;
+    private long? _abortedAt;
 
     public ClientPace Pace { get; } = new();
 
     /// <summary>How long the request has waited for memory.</summary>
     public TimeSpan Waited { get; private set; }
 
-    public long Bytes => _body.Bytes + _reply.Bytes;
+    public long Bytes => _body.Bytes + _reply.Bytes + _streamBytes;
 
     /// <summary>The connection is beyond the node's limit, and must end with this request.</summary>
     public bool IsOnSpareConnection => _connection is { IsSpare: true };
@@ -43,7 +48,9 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
     {
         (_kind, Waited, _isBodyReserved) = (kind, TimeSpan.Zero, false);
         Pace.Reset();
-        var hasRoom = _connection?.TryBegin(Pace) ?? _base.TryResize(MemoryUse.Connections, ClientLimits.ConnectionBytes);
+        var hasRoom = _connection is null
+            ? _base.TryResize(MemoryUse.Connections, ClientLimits.ConnectionBytes)
+            : _connection.TryBegin(Pace, out var isAlone) && TryHoldStream(_connection, isAlone);
         _patience = IsOnSpareConnection ? TimeSpan.Zero : deadline / 2 < WaitMax ? deadline / 2 : WaitMax;
         return limits.Counted(hasRoom || kind == AdmissionKind.Probe);
     }
@@ -55,7 +62,7 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
             limits.Slow.Remove(this);
             lock (_ending)
             {
-                _isWatched = false;
+                (_isWatched, _abortedAt) = (false, null);
             }
         }
 
@@ -65,10 +72,16 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
             limits.EndLongRequest();
         }
 
+        if (_streamBytes > 0)
+        {
+            limits.EndStream(_streamBytes);
+            _streamBytes = 0;
+        }
+
         _reply.Release();
         _body.Release();
         _base.Release();
-        _connection?.End();
+        _connection?.End(Pace);
     }
 
     /// <summary>Follows <see cref="End"/> when a request with a large body has been refused.</summary>
@@ -185,12 +198,46 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
     {
         lock (_ending)
         {
-            if (_isWatched && Pace.LagAt(now) >= SlowClientRules.SlowMilliseconds)
+            if (!_isWatched || Pace.LagAt(now) < SlowClientRules.SlowMilliseconds)
             {
+                return;
+            }
+
+            if (_abortedAt is null)
+            {
+                _abortedAt = now;
                 limits.NoteDisconnect();
                 Lifetime.Abort();
             }
+            else if (now - _abortedAt >= ResetMillisecondsMax)
+            {
+                // Resetting an HTTP/2 stream frees nothing while the client reads nothing of the whole connection.
+                _connection?.Close();
+            }
         }
+    }
+
+    /// <summary>A connection's charge covers one request. With HTTP/2, each further one pays for itself, and for the
+    /// part of its body that the client may send before the node asks for it.</summary>
+    private bool TryHoldStream(ClientConnection connection, bool isAlone)
+    {
+        if (!connection.IsMultiplexed)
+        {
+            return true;
+        }
+
+        var bodyBytes = features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody
+            ? features.GetRequiredFeature<IHttpRequestFeature>().Headers.ContentLength ?? long.MaxValue
+            : 0;
+        var bytes = Math.Min(bodyBytes, ConnectionStreams.StreamWindowBytes);
+        if (isAlone)
+        {
+            return bytes <= MemoryCosts.Covered || _base.TryResize(MemoryUse.Connections, bytes);
+        }
+
+        bytes += ClientLimits.ConnectionBytes + connection.HeadCost;
+        _streamBytes = limits.TryBeginStream(bytes) ? bytes : 0;
+        return _streamBytes > 0 && _base.TryResize(MemoryUse.Connections, bytes);
     }
 
     private static bool Covers(MemoryLease lease, long bytes) => bytes <= Math.Max(MemoryCosts.Covered, lease.Bytes);

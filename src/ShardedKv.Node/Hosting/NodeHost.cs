@@ -9,6 +9,7 @@ using ShardedKv.Actors.Links;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Http.Tls;
 using ShardedKv.Node.Settings;
 using ShardedKv.Node.Telemetry;
 
@@ -71,11 +72,18 @@ public sealed class NodeHost
                 system.Log.Warning("{0}", warning);
             }
 
+            var https = settings.Http.Tls is { } tls ? new HttpsHandshakes(tls, system.Log) : null;
             var extension = ShardedKvExtension.Get(system);
+            extension.ReportExpiryOf(https?.Files);
+            foreach (var warning in HttpsCheck.Warnings(https, extension.Settings.HttpAddress))
+            {
+                system.Log.Warning("{0}", warning);
+            }
+
             var loggers = new SystemLoggerFactory(system);
             door = new ExtensionDoor(extension);
             var budget = new NodeBudget(extension.Settings.Memory, extension.Meter, extension.Requests);
-            var http = settings.Http with { Budget = budget };
+            var http = settings.Http with { Budget = budget, Https = https };
             var listener = await StoreListener.StartAsync(http, door, loggers, cancellation).ConfigureAwait(false);
             system.Log.Info(
                 "The memory budget is {0} MiB, and the node accepts up to {1} HTTP connections{2}",

@@ -11,7 +11,8 @@ using ShardedKv.Node.Http.Problems;
 namespace ShardedKv.Node.Http;
 
 /// <summary>One connection's request and response in turn. Kestrel gives the same features for the connection's whole life,
-/// so one object serves all its requests; there is no HttpContext.</summary>
+/// so one object serves all its requests; there is no HttpContext. With HTTP/2, each stream that Kestrel keeps for
+/// reuse has its own.</summary>
 /// <param name="mount">Null in a stand-alone node, whose targets are the whole of what the request line has.</param>
 internal sealed class Exchange(IFeatureCollection features, ClientLimits limits, Mount? mount = null)
 {
@@ -92,6 +93,13 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
 
     private PipeWriter ResponseBody =>
         field ??= new PacedWriter(features.GetRequiredFeature<IHttpResponseBodyFeature>(), Memory);
+
+    /// <summary>Whether the request came over TLS.</summary>
+    public bool IsTls => mount?.IsTls ?? features.Get<ITlsConnectionFeature>() is not null;
+
+    /// <summary>A node's announced address, with the scheme and prefix that this request's client uses.</summary>
+    public string AddressOf(string announced) =>
+        mount?.AddressOf(announced) ?? (IsTls ? Tls.HttpsAddress.Of(announced) : announced);
 
     /// <summary>The client's next request needs another connection. Later versions than HTTP/1.1 forbid this header.</summary>
     public void IsLast()

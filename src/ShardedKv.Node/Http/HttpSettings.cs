@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using ShardedKv.Node.Admission;
+using ShardedKv.Node.Http.Tls;
 
 namespace ShardedKv.Node.Http;
 
@@ -8,7 +9,7 @@ namespace ShardedKv.Node.Http;
 /// <param name="Deadline">Of a request that names no timeout of its own.</param>
 /// <param name="KeyBytesMax">This door's bound; the cluster's own limits hold behind it.</param>
 /// <param name="ValueBytesMax">Likewise; also bounds what is read of a body.</param>
-/// <param name="ConnectionsMax">Memory and file descriptors may allow fewer. Each holds one request at a time.</param>
+/// <param name="ConnectionsMax">Memory and file descriptors may allow fewer.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HttpSettings(
     IPEndPoint EndPoint, TimeSpan Deadline, int KeyBytesMax = 4096, int ValueBytesMax = 1 << 20, int ConnectionsMax = 10_000)
@@ -18,6 +19,12 @@ public sealed record HttpSettings(
 
     /// <summary>Names of this node itself, besides localhost and the machine's.</summary>
     internal ImmutableArray<string> OwnNames { get; init; } = [];
+
+    /// <summary>Null if the node serves only plain HTTP.</summary>
+    internal HttpTlsSettings? Tls { get; init; }
+
+    /// <summary>The loaded certificates of <see cref="Tls"/>. The listener loads them if its host has not.</summary>
+    internal HttpsHandshakes? Https { get; init; }
 
     /// <summary>Null: the interface has a budget of its own, as large as an embedded store's.</summary>
     internal NodeBudget? Budget { get; init; }

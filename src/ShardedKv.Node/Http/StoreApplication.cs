@@ -30,7 +30,8 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
     private readonly BrowserGuard _guard = new(settings.BrowserHosts, settings.OwnNames);
     private volatile bool _isLeaving;
 
-    public ClientLimits Limits { get; } = new(settings.Budget, ownsConnections ? settings.ConnectionsMax : null);
+    public ClientLimits Limits { get; } =
+        new(settings.Budget, ownsConnections ? settings.ConnectionsMax : null, hasTls: settings.Tls is not null);
 
     /// <summary>Each connection ends with its next answer, so that clients find another node before this one is gone. Watches end at once: they could go on for ever.</summary>
     public void Leave()

@@ -1,5 +1,6 @@
 using System.Net;
 using System.Net.Sockets;
+using Akka.Event;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Hosting.Server.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
@@ -9,10 +10,11 @@ using Microsoft.Extensions.Options;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http.Framing;
+using ShardedKv.Node.Http.Tls;
 
 namespace ShardedKv.Node.Http;
 
-/// <summary>The node's HTTP/1.1 listener: Kestrel with one application and no host, routing or middleware above it.</summary>
+/// <summary>The node's listener: Kestrel with one application and no host, routing or middleware above it.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StoreListener : IAsyncDisposable
 {
@@ -20,7 +22,7 @@ public sealed class StoreListener : IAsyncDisposable
     private const int RequestLineBytesMax = 16 * 1024;
 
     /// <summary>A session's token with a mark of every shard that a cluster can have takes 60,000 characters.</summary>
-    private const int RequestHeadersBytesMax = 72 * 1024;
+    internal const int RequestHeadersBytesMax = 72 * 1024;
 
     /// <summary>What a connection buffers in each direction while its request, or its client, is not reading.</summary>
     private const int BufferBytesMax = 16 * 1024;
@@ -36,11 +38,14 @@ public sealed class StoreListener : IAsyncDisposable
 
     private readonly KestrelServer _server;
     private readonly StoreApplication _application;
+    private readonly string _scheme;
 
-    private StoreListener(KestrelServer server, StoreApplication application) => (_server, _application) = (server, application);
+    private StoreListener(KestrelServer server, StoreApplication application, string scheme) =>
+        (_server, _application, _scheme) = (server, application, scheme);
 
     /// <summary>The address that is listened on; the port taken when the settings said 0.</summary>
-    public Uri Address => new(_server.Features.Get<IServerAddressesFeature>()!.Addresses.Single());
+    public Uri Address =>
+        new UriBuilder(_server.Features.Get<IServerAddressesFeature>()!.Addresses.Single()) { Scheme = _scheme }.Uri;
 
     /// <summary>How many connections the settings, the memory and the file descriptors allow now.</summary>
     internal int ConnectionsMax => _application.Limits.Connections!.Limit;
@@ -49,16 +54,34 @@ public sealed class StoreListener : IAsyncDisposable
     public static async Task<StoreListener> StartAsync(
         HttpSettings settings, IStoreDoor door, ILoggerFactory loggers, CancellationToken cancellation = default)
     {
+        if (settings is { Tls: { } tls, Https: null })
+        {
+            settings = settings with { Https = new HttpsHandshakes(tls, NoLogger.Instance) };
+        }
+
         var options = new KestrelServerOptions { AddServerHeader = false };
         options.Limits.MaxRequestLineSize = RequestLineBytesMax;
         options.Limits.MaxRequestHeadersTotalSize = RequestHeadersBytesMax;
+        options.Limits.Http2.MaxRequestHeaderFieldSize = RequestHeadersBytesMax;
+        options.Limits.Http2.MaxStreamsPerConnection = ConnectionStreams.StreamsMax;
+        options.Limits.Http2.InitialStreamWindowSize = ConnectionStreams.StreamWindowBytes;
+        options.Limits.Http2.InitialConnectionWindowSize = ConnectionStreams.ConnectionWindowBytes;
 
         // The body's bound is held while reading, so that the answer can be a problem document.
         options.Limits.MaxRequestBodySize = null;
         options.Listen(settings.EndPoint, listen =>
         {
-            listen.Protocols = HttpProtocols.Http1;
             listen.Use(LimitedTransport.Wrap);
+            if (settings.Https is { } https)
+            {
+                // Kestrel's default is HTTP/1.1 and HTTP/2. Naming them would make it warn that it knows of no TLS.
+                listen.Use(next => new TlsTransport(https, next).ServeAsync);
+            }
+            else
+            {
+                listen.Protocols = HttpProtocols.Http1;
+            }
+
             listen.Use(MarkedTransport.Wrap);
         });
 
@@ -77,7 +100,7 @@ public sealed class StoreListener : IAsyncDisposable
         try
         {
             await server.StartAsync(application, cancellation).ConfigureAwait(false);
-            return new StoreListener(server, application);
+            return new StoreListener(server, application, settings.Tls is null ? "http" : "https");
         }
         catch (Exception failure)
         {
@@ -93,12 +116,16 @@ public sealed class StoreListener : IAsyncDisposable
     }
 
     /// <summary>Has each connection end with its next answer. New ones are taken until <see cref="StopAsync"/>.</summary>
-    internal void Leave() => _application.Leave();
+    internal void Leave()
+    {
+        _application.Limits.Leave();
+        _application.Leave();
+    }
 
     /// <summary>Takes no new connection, and lets the requests that are under way finish until the token is cancelled.</summary>
     public Task StopAsync(CancellationToken cancellation)
     {
-        _application.Leave();
+        Leave();
         return _server.StopAsync(cancellation);
     }
 

@@ -5,6 +5,7 @@ using ShardedKv.Actors;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Http.Tls;
 
 namespace ShardedKv.Node.Settings;
 
@@ -38,6 +39,12 @@ public static class NodeSettingsReader
             config = config.WithText(Section + ".node.http-address", isAny ? $"{SettingsWarnings.Shown(config, "hostname")}:{http.EndPoint.Port}" : $"{http.EndPoint}");
         }
 
+        if (http.Tls is { AllowsPlaintext: false })
+        {
+            const string announced = Section + ".node.http-address";
+            config = config.WithText(announced, HttpsAddress.Of(config.GetString(announced)));
+        }
+
         config = KeepLinksOff(config, http.EndPoint.Port);
         foreach (var path in (string[])["akka.loglevel", "akka.stdout-loglevel"])
         {
@@ -68,6 +75,7 @@ public static class NodeSettingsReader
             (int)Get(config, Section + ".limits.value-bytes-max", path => config.GetByteSize(path) ?? 0),
             Number(config, Section + ".http.connections-max", 1, 1_000_000))
         {
+            Tls = HttpTlsSettings.Read(config),
             BrowserHosts = [.. Get(config, Section + ".http.browser-hosts", path => config.GetStringList(path))],
             OwnNames = [.. ((string[])["hostname", "public-hostname"]).Select(name => config.GetString(Remoting + name, "")).Where(name => name.Length > 0)],
         };

@@ -2,7 +2,6 @@ using System.Net;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
-using Microsoft.AspNetCore.Http.Features;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
 using ShardedKv.Node.Http;
@@ -17,9 +16,6 @@ namespace ShardedKv.Node.Tests.Fakes;
 internal sealed class MappedApplication : IAsyncDisposable
 {
     public const string Prefix = "/t/a%20b/store";
-
-    private static readonly string[] OfOneHop = ["Connection", "Transfer-Encoding", "TE", "Expect"];
-    private static readonly UriCreationOptions AsItIs = new() { DangerousDisablePathAndQueryCanonicalization = true };
 
     private readonly HttpMessageInvoker _http =
         new(new SocketsHttpHandler { AllowAutoRedirect = false, UseProxy = false });
@@ -63,46 +59,6 @@ internal sealed class MappedApplication : IAsyncDisposable
         _store.Dispose();
     }
 
-    private async Task RelayAsync(HttpContext context)
-    {
-        using var request = RequestOf(context);
-        using var response = await _http.SendAsync(request, context.RequestAborted);
-        context.Response.StatusCode = (int)response.StatusCode;
-        foreach (var (name, values) in response.Headers.NonValidated.Concat(response.Content.Headers.NonValidated))
-        {
-            if (name != "Transfer-Encoding")
-            {
-                context.Response.Headers[name] = values.ToString();
-            }
-        }
-
-        await context.Response.StartAsync();
-        await response.Content.CopyToAsync(context.Response.Body, context.RequestAborted);
-    }
-
-    private HttpRequestMessage RequestOf(HttpContext context)
-    {
-        var target = context.Features.GetRequiredFeature<IHttpRequestFeature>().RawTarget;
-        var request = new HttpRequestMessage(
-            new HttpMethod(context.Request.Method), new Uri($"http://{_mapped.IPEndPoint}{Prefix}{target}", AsItIs))
-        {
-            Version = _isHttp2 ? HttpVersion.Version20 : HttpVersion.Version11,
-            VersionPolicy = HttpVersionPolicy.RequestVersionExact,
-        };
-        if (context.Features.GetRequiredFeature<IHttpRequestBodyDetectionFeature>().CanHaveBody)
-        {
-            request.Content = new StreamContent(context.Request.Body);
-        }
-
-        foreach (var (name, values) in context.Request.Headers)
-        {
-            var isLeftOut = OfOneHop.Contains(name) || (_isHttp2 && name == "Content-Length");
-            if (!isLeftOut && !request.Headers.TryAddWithoutValidation(name, values.AsEnumerable()))
-            {
-                request.Content?.Headers.TryAddWithoutValidation(name, values.AsEnumerable());
-            }
-        }
-
-        return request;
-    }
+    private Task RelayAsync(HttpContext context) =>
+        new Relay(_http, $"http://{_mapped.IPEndPoint}{Prefix}", _isHttp2).PassAsync(context);
 }

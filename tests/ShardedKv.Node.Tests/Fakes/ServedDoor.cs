@@ -14,6 +14,9 @@ internal sealed class ServedDoor(MemoryDoor door, Uri address, Action leave, IAs
     /// <summary>The path before <c>/v1/</c> as the interface sees it. Tests leave it out of their requests.</summary>
     public string Prefix => server is MappedApplication ? MappedApplication.Prefix : "";
 
+    /// <summary>The scheme of the requests as the interface sees them.</summary>
+    public string Scheme => server is HttpsNode ? "https" : "http";
+
     /// <summary>As a stand-alone node.</summary>
     public static Task<ServedDoor> StartAsync(TimeSpan? watchSilence = null, params string[] browserHosts) =>
         StartAsync(Serving.StandAlone, watchSilence, browserHosts);
@@ -28,6 +31,12 @@ internal sealed class ServedDoor(MemoryDoor door, Uri address, Action leave, IAs
         {
             var listener = await StoreListener.StartAsync(settings, door, NullLoggerFactory.Instance);
             return new ServedDoor(door, listener.Address, listener.Leave, listener);
+        }
+
+        if (serving == Serving.StandAloneHttp2)
+        {
+            var node = await new HttpsNode { Door = door, Settings = settings }.StartAsync();
+            return new ServedDoor(door, await node.StartRelayAsync(), node.Listener.Leave, node);
         }
 
         var store = new StoreApplication(door, settings);

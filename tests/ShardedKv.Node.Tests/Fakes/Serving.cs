@@ -1,6 +1,6 @@
 namespace ShardedKv.Node.Tests.Fakes;
 
-/// <summary>The ways in which the HTTP interface is served. A stand-alone node speaks HTTP/1.1 only.</summary>
+/// <summary>The ways in which the HTTP interface is served.</summary>
 public enum Serving
 {
     StandAlone,
@@ -10,4 +10,7 @@ public enum Serving
 
     /// <summary>The same over HTTP/2, with bodies whose length is not announced.</summary>
     MappedHttp2,
+
+    /// <summary>A stand-alone node over TLS and HTTP/2.</summary>
+    StandAloneHttp2,
 }

@@ -71,3 +71,26 @@ public static class MappedHttp2
     public sealed class TheTransactionEndpoint() : TransactionEndpointTests(Serving.MappedHttp2);
     public sealed class TheWatchEndpoint() : WatchEndpointTests(Serving.MappedHttp2);
 }
+
+public static class StandAloneHttp2
+{
+    public sealed class TheBatchEndpoint() : BatchEndpointTests(Serving.StandAloneHttp2);
+    public sealed class TheChangeEndpoint() : ChangeEndpointTests(Serving.StandAloneHttp2);
+    public sealed class TheCondition() : ConditionTests(Serving.StandAloneHttp2);
+    public sealed class TheControllerReport() : ControllerReportTests(Serving.StandAloneHttp2);
+    public sealed class TheDigest() : DigestTests(Serving.StandAloneHttp2);
+    public sealed class TheExpiry() : ExpiryTests(Serving.StandAloneHttp2);
+    public sealed class TheHead() : HeadTests(Serving.StandAloneHttp2);
+    public sealed class TheKvEndpoint() : KvEndpointTests(Serving.StandAloneHttp2);
+    public sealed class TheKvIdempotency() : KvIdempotencyTests(Serving.StandAloneHttp2);
+    public sealed class TheLockEndpoint() : LockEndpointTests(Serving.StandAloneHttp2);
+    public sealed class TheManyEndpoint() : ManyEndpointTests(Serving.StandAloneHttp2);
+    public sealed class TheReadCondition() : ReadConditionTests(Serving.StandAloneHttp2);
+    public sealed class TheReadTier() : ReadTierTests(Serving.StandAloneHttp2);
+    public sealed class TheReplyMapping() : ReplyMappingTests(Serving.StandAloneHttp2);
+    public sealed class TheScanEndpoint() : ScanEndpointTests(Serving.StandAloneHttp2);
+    public sealed class TheShardEndpoint() : ShardEndpointTests(Serving.StandAloneHttp2);
+    public sealed class TheStatusEndpoint() : StatusEndpointTests(Serving.StandAloneHttp2);
+    public sealed class TheTransactionEndpoint() : TransactionEndpointTests(Serving.StandAloneHttp2);
+    public sealed class TheWatchEndpoint() : WatchEndpointTests(Serving.StandAloneHttp2);
+}

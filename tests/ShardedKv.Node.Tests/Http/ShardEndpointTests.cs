@@ -51,7 +51,7 @@ public abstract class ShardEndpointTests(Serving serving)
 
         var other = served.Address.Authority;
         var elsewhere = await Ask(new ExportAnswer.Elsewhere(other));
-        Assert.Equal((307, $"http://{other}{served.Prefix}/v1/shards/7/export"),
+        Assert.Equal((307, $"{served.Scheme}://{other}{served.Prefix}/v1/shards/7/export"),
             (elsewhere.Status, elsewhere.Header("Location")));
         var announced = await Ask(new ExportAnswer.Elsewhere($"https://{other}/kv/"));
         Assert.Equal($"https://{other}/kv/v1/shards/7/export", announced.Header("Location"));

@@ -52,7 +52,7 @@ public abstract class StatusEndpointTests(Serving serving)
         var answer = await served.AskAsync("GET /v1/status HTTP/1.1\r\nHost: x\r\n\r\n");
 
         Assert.Equal(
-            serving == Serving.StandAlone ? "10.0.0.2:8080" : $"http://10.0.0.2:8080{served.Prefix}",
+            serving == Serving.StandAlone ? "10.0.0.2:8080" : $"{served.Scheme}://10.0.0.2:8080{served.Prefix}",
             StatusJson.Read(Encoding.UTF8.GetBytes(answer.Body)).Nodes[0].HttpAddress);
     }
 

@@ -53,7 +53,7 @@ public abstract class WatchEndpointTests(Serving serving) : IAsyncLifetime
 
         var headers = events.Response.Headers;
         Assert.Equal(
-            ("text/event-stream", "no-store", "no", serving != Serving.MappedHttp2),
+            ("text/event-stream", "no-store", "no", serving is Serving.StandAlone or Serving.MappedHttp1),
             (events.Response.Content.Headers.ContentType?.ToString(), headers.CacheControl?.ToString(), headers.GetValues("X-Accel-Buffering").Single(), headers.ConnectionClose is true));
         await raw.ReadUntilAsync(":\n\n");
         await raw.ReadUntilAsync(":\n\n");

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ShardedKv.Core.Http;
+using ShardedKv.Node.Http.Tls;
 
 namespace ShardedKv.Node.Http.Endpoints;
 
@@ -21,8 +22,8 @@ internal static class ExportRelay
     /// <summary>How long the other node may send nothing. It is below the 30 s that <c>skv</c> waits.</summary>
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(20);
 
-    // No connection is kept after its export, so there is nothing to dispose of.
-    private static readonly HttpMessageInvoker Http = new(new SocketsHttpHandler
+    /// <summary>Each export has a client of its own, which therefore uses the current certificates.</summary>
+    private static HttpMessageInvoker ClientOf(HttpsHandshakes? https) => new(new SocketsHttpHandler
     {
         AllowAutoRedirect = false,
         UseProxy = false,
@@ -30,13 +31,15 @@ internal static class ExportRelay
         ConnectTimeout = TimeSpan.FromSeconds(2),
         PooledConnectionLifetime = TimeSpan.Zero,
         MaxResponseDrainSize = 0,
+        SslOptions = https?.ToOtherNode() ?? new(),
     });
 
     /// <param name="url">Of the export at the other node.</param>
+    /// <param name="https">Null unless this is a stand-alone node with HTTPS.</param>
     /// <returns>
     /// False if nothing was sent to the client, because the other node cannot be reached or does not admit this one.
     /// </returns>
-    public static async Task<bool> TryAsync(Exchange exchange, string url)
+    public static async Task<bool> TryAsync(Exchange exchange, string url, HttpsHandshakes? https)
     {
         if (exchange.RequestHeaders.ContainsKey(RelayedHeader) || !Uri.TryCreate(url, UriKind.Absolute, out var source))
         {
@@ -45,7 +48,8 @@ internal static class ExportRelay
 
         using var silence = CancellationTokenSource.CreateLinkedTokenSource(exchange.Gone);
         silence.CancelAfter(SilenceMax);
-        using var answer = await AskAsync(exchange, source, silence.Token).ConfigureAwait(false);
+        using var http = ClientOf(https);
+        using var answer = await AskAsync(http, exchange, source, silence.Token).ConfigureAwait(false);
         switch (answer?.StatusCode)
         {
             case HttpStatusCode.OK when answer.Content.Headers.ContentType?.MediaType == ShardEndpoint.ExportMediaType:
@@ -62,14 +66,15 @@ internal static class ExportRelay
     }
 
     /// <returns>The first answer that is no redirect; null if there is none.</returns>
-    private static async Task<HttpResponseMessage?> AskAsync(Exchange exchange, Uri? source, CancellationToken stop)
+    private static async Task<HttpResponseMessage?> AskAsync(
+        HttpMessageInvoker http, Exchange exchange, Uri? source, CancellationToken stop)
     {
         try
         {
             for (var asked = 0; asked < NodesAskedMax && source is not null && MayAsk(exchange, source); asked++)
             {
                 using var request = RequestOf(exchange, source);
-                var answer = await Http.SendAsync(request, stop).ConfigureAwait(false);
+                var answer = await http.SendAsync(request, stop).ConfigureAwait(false);
                 if (answer.StatusCode != HttpStatusCode.TemporaryRedirect)
                 {
                     return answer;
@@ -116,7 +121,7 @@ internal static class ExportRelay
 
     /// <summary>What a client asks for over TLS does not travel between nodes without it.</summary>
     private static bool MayAsk(Exchange exchange, Uri source) =>
-        source.Scheme == Uri.UriSchemeHttps || (source.Scheme == Uri.UriSchemeHttp && exchange.Mount?.IsTls != true);
+        source.Scheme == Uri.UriSchemeHttps || (source.Scheme == Uri.UriSchemeHttp && !exchange.IsTls);
 
     private static HttpRequestMessage RequestOf(Exchange exchange, Uri source)
     {

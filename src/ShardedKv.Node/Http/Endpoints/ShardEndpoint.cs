@@ -103,14 +103,15 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
             {
                 ExportAnswer.NoSuchShard => NoSuchShard(shard),
                 ExportAnswer.Elsewhere { HttpAddress: { } address } =>
-                    Elsewhere(shard, cut, exchange.Mount?.AddressOf(address) ?? address),
+                    Elsewhere(shard, cut, exchange.AddressOf(address)),
                 ExportAnswer.Elsewhere => NobodyKnown,
                 ExportAnswer.CutGone => CutGone,
                 ExportAnswer.NotHere => new Problem(ProblemTypes.NoSuchShard, $"This node has no shard {shard.Value}."),
                 ExportAnswer.Later later => ReplyProblems.NotServing(later.Reason),
                 _ => throw new InvalidOperationException("Unexpected kind of answer."),
             };
-            if (refusal.Location is not { } url || !await ExportRelay.TryAsync(exchange, url).ConfigureAwait(false))
+            if (refusal.Location is not { } url
+                || !await ExportRelay.TryAsync(exchange, url, settings.Https).ConfigureAwait(false))
             {
                 await exchange.ProblemAsync(refusal).ConfigureAwait(false);
             }

@@ -80,17 +80,17 @@ internal sealed class StatusEndpoint(IStoreDoor door)
             return;
         }
 
-        if (exchange.Mount is { } mount)
+        if (exchange.Mount is not null || exchange.IsTls)
         {
-            status = status with { Nodes = [.. status.Nodes.Select(node => Under(mount, node))] };
+            status = status with { Nodes = [.. status.Nodes.Select(node => Under(exchange, node))] };
         }
 
         await exchange.ContentAsync(StatusJson.Write(status), "application/json").ConfigureAwait(false);
     }
 
     /// <summary>Clients learn the other nodes from the status, and need their scheme and prefix, too.</summary>
-    private static NodeRow Under(Mount mount, NodeRow node) =>
-        node.HttpAddress is { } address ? node with { HttpAddress = mount.AddressOf(address) } : node;
+    private static NodeRow Under(Exchange exchange, NodeRow node) =>
+        node.HttpAddress is { } address ? node with { HttpAddress = exchange.AddressOf(address) } : node;
 
     private async Task ReadinessAsync(Exchange exchange)
     {

@@ -10,7 +10,7 @@ namespace ShardedKv.Node.Http.Framing;
 /// request lines, and marks zero bytes in those. Bodies are passed over, never changed. What it does not understand is
 /// left to Kestrel, which refuses it and closes the connection.
 /// </summary>
-internal sealed class RequestFraming
+internal sealed class RequestFraming : IFraming
 {
     private enum Place
     {

@@ -13,7 +13,7 @@ namespace ShardedKv.Node.Http.Framing;
 /// <param name="client">Is told how long the head of a request has become.</param>
 internal sealed class RequestReader(PipeReader inner, ClientConnection? client = null) : PipeReader
 {
-    private readonly RequestFraming _framing = new();
+    private readonly IFraming _framing = client is { IsMultiplexed: true } ? new Http2Framing() : new RequestFraming();
     private ReadOnlySequence<byte> _buffer;
     private long _walked;
 
