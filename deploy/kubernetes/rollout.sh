@@ -5,11 +5,21 @@
 #   deploy/kubernetes/rollout.sh [KUBECTL OPTION]...    such as --namespace store
 #
 # SKV_WAIT_SECONDS is the timeout for each step (default 600). SKV_POLL_SECONDS is the polling interval (default 2).
+# If the cluster needs a login, set SKV_TOKEN to the token of a user with the role monitor.
 set -euo pipefail
 
 options=("$@")
 wait_seconds=${SKV_WAIT_SECONDS:-600}
 kube() { kubectl ${options[@]+"${options[@]}"} "$@"; }
+
+# The token goes through standard input, so that it appears in no process list and not in Kubernetes' audit log.
+health() {
+  if [ -n "${SKV_TOKEN:-}" ]; then
+    kube exec skv-0 -i -- sh -c 'read -r SKV_TOKEN && export SKV_TOKEN && exec skv health' <<<"$SKV_TOKEN"
+  else
+    kube exec skv-0 -- skv health
+  fi
+}
 
 # Unlike a deletion, an eviction is refused if it would break the disruption budget.
 evict() {
@@ -53,7 +63,7 @@ while true; do
     next=$old_unready
   elif [ "$ready" != "$replicas" ] || [ "$total" != "$replicas" ]; then
     reason="$ready of $replicas pods are ready"
-  elif reason=$(kube exec skv-0 -- skv health 2>&1); then
+  elif reason=$(health 2>&1); then
     [ -n "$old_ready" ] || { echo "$reason"; exit 0; }
     next=$old_ready
   fi

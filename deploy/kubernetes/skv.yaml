@@ -118,8 +118,8 @@ spec:
   selector:
     matchLabels: { app.kubernetes.io/name: skv }
 ---
-# The HTTP API has no authentication or encryption, so only pods in this namespace and in the namespace "monitoring"
-# (for Prometheus) may reach it. Only the store's own pods may reach the other ports.
+# Only pods in this namespace and in the namespace "monitoring" (for Prometheus) may reach the HTTP API, which has no
+# TLS or login by default. Only the store's own pods may reach the other ports.
 apiVersion: networking.k8s.io/v1
 kind: NetworkPolicy
 metadata:

@@ -17,7 +17,9 @@ public sealed class RolloutTests
         case "$1 $2" in
           "get statefulset") echo -n "store,3,2,2,new" ;;
           "get pods") cat pods; sed -i "/^$BROKEN,/!s/,False,$/,True,/; s/,True,stopping$/,False,/" pods ;;
-          "exec skv-0") echo "$HEALTH"; [ "$HEALTH" = healthy ] ;;
+          "exec skv-0")
+            [[ -z $SKV_TOKEN || ($3 == -i && $(cat) == "$SKV_TOKEN" && $* != *"$SKV_TOKEN"*) ]] || exit 1
+            echo "$HEALTH"; [ "$HEALTH" = healthy ] ;;
           "create --raw")
             pod=$(cut -d/ -f7 <<<"$3")
             grep -q "\"name\":\"$pod\"" || exit 1
@@ -27,10 +29,10 @@ public sealed class RolloutTests
         esac
         """;
 
-    [Fact]
-    public async Task Pods_are_replaced_one_at_a_time()
+    [Theory, InlineData(""), InlineData("secret-token")]
+    public async Task Pods_are_replaced_one_at_a_time(string token)
     {
-        var (code, _, evicted) = await RollOutAsync(broken: "", "healthy", waitSeconds: 60);
+        var (code, _, evicted) = await RollOutAsync(broken: "", "healthy", waitSeconds: 60, token);
 
         Assert.Equal(0, code);
         Assert.Equal(["skv-2 with 2 others ready", "skv-1 with 2 others ready", "skv-0 with 2 others ready"], evicted);
@@ -57,7 +59,7 @@ public sealed class RolloutTests
     }
 
     private static async Task<(int Code, string Error, string[] Evicted)> RollOutAsync(
-        string broken, string health, int waitSeconds)
+        string broken, string health, int waitSeconds, string token = "")
     {
         using var folder = new TestFolder();
         var tools = Directory.CreateDirectory(folder.Sub("tools")).FullName;
@@ -76,6 +78,7 @@ public sealed class RolloutTests
                     ["PATH"] = $"{tools}:{Environment.GetEnvironmentVariable("PATH")}",
                     ["SKV_WAIT_SECONDS"] = $"{waitSeconds}",
                     ["SKV_POLL_SECONDS"] = "0.05",
+                    ["SKV_TOKEN"] = token,
                     ["BROKEN"] = broken,
                     ["HEALTH"] = health,
                 },
