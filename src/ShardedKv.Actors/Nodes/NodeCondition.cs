@@ -1,3 +1,4 @@
+using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Security;
 
 namespace ShardedKv.Actors.Nodes;
@@ -18,6 +19,9 @@ internal sealed class NodeCondition
         get => _restartReason;
         set => _restartReason = value;
     }
+
+    /// <summary>Those of the links and of HTTPS.</summary>
+    public CertificatesInUse Certificates { get; } = new();
 
     /// <summary>A group with a replica here refuses writes, because no majority of its nodes has room on disk.
     /// </summary>

@@ -285,7 +285,7 @@ internal sealed class NodeParts : IDisposable
         Heard = Peers.Heard,
         Fault = _spec.Fence.Now.Fault,
         Detour = Peers.Detour,
-        CertificateWarning = _spec.Door?.Links.Certificates?.Warning,
+        CertificateWarning = _spec.Condition.Certificates.Warning,
         SecurityWarning = _spec.Condition.Access.Warning,
         Load = _spec.Meter.Requests.Load(),
     };
