@@ -51,11 +51,12 @@ public static class RemotingTls
 
         // The store's links read the same files, and say in the log what is wrong with them.
         var files = new CertificateFiles(tls, NoLogger.Instance);
+        var handshakes = new LinkTls(files, tls.ChecksHostNames, welcomes: false) { Mode = tls.Mode };
         var forAkka = SslSetupOf(files, tls.ChecksHostNames);
         return ActorSystemSetup.Create(
             BootstrapSetup.Create().WithConfig(config),
             forAkka,
-            new RemotingTlsSetup(new LinkTls(files, tls.ChecksHostNames, welcomes: false) { Mode = tls.Mode }, forAkka));
+            new RemotingTlsSetup(handshakes, forAkka));
     }
 
     /// <summary>Checks the certificates as the start of a node does, and also refuses one that a start only warns of

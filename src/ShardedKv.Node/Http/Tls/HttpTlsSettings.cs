@@ -6,7 +6,8 @@ namespace ShardedKv.Node.Http.Tls;
 
 /// <summary>The settings section <c>sharded-kv.http.tls</c>.</summary>
 /// <param name="AllowsPlaintext">Whether the port also serves HTTP without TLS.</param>
-internal sealed record HttpTlsSettings(TlsSettings Files, ClientCertificateRule ClientCertificates, bool AllowsPlaintext)
+internal sealed record HttpTlsSettings(
+    TlsSettings Files, ClientCertificateRule ClientCertificates, bool AllowsPlaintext)
 {
     public static string Section => CertificatePurpose.HttpsServer.Section;
 
