@@ -76,6 +76,11 @@ public sealed class ShardedKvExtension : IExtension
             RemotingGuard.Install(system);
             var opened = door = LinkDoor.Open(system, settings, () => clock.Now.Milliseconds);
             ReportExpiryOf(door?.Links.Certificates);
+            if (door?.Links is TcpLinks && !settings.Links.IsMutualTlsRequired)
+            {
+                Ports.NotePortWithoutTls(settings.Links.Host);
+            }
+
             var end = new NodeEnd(CoordinatedShutdown.Get(system));
             var (placement, condition, calls) = (_placement, _condition, new NodeCalls(settings.Node));
             var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
@@ -166,6 +171,8 @@ public sealed class ShardedKvExtension : IExtension
     internal RequestInstruments Requests { get; }
 
     internal ReplicatedAccess Access { get; }
+
+    internal PortWarnings Ports => _condition.Ports;
 
     /// <summary>Why the node takes no requests for now; null if it takes them.</summary>
     internal string? Refusal => _gate.RefusalOf(CallKind.Request);

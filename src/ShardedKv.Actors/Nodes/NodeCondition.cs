@@ -13,6 +13,8 @@ internal sealed class NodeCondition
 
     public KnownAccess Access { get; } = new();
 
+    public PortWarnings Ports { get; } = new();
+
     /// <summary>Why only a restart of the process can help; null: nothing calls for one.</summary>
     public string? RestartReason
     {

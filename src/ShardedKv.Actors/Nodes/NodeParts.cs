@@ -162,6 +162,11 @@ internal sealed class NodeParts : IDisposable
             return;
         }
 
+        if (Meta is not null && _spec.Condition.Ports.TakeNews() is { } warning)
+        {
+            _log.Warning("{0}", warning);
+        }
+
         Entry.Tick();
         Cluster.Tick(MetaReplica);
         Direct();
@@ -286,7 +291,7 @@ internal sealed class NodeParts : IDisposable
         Fault = _spec.Fence.Now.Fault,
         Detour = Peers.Detour,
         CertificateWarning = _spec.Condition.Certificates.Warning,
-        SecurityWarning = _spec.Condition.Access.Warning,
+        SecurityWarning = _spec.Condition.Ports.Text,
         Load = _spec.Meter.Requests.Load(),
     };
 

@@ -7,18 +7,9 @@ internal sealed class KnownAccess
 {
     private volatile TaskCompletionSource _next = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile MetaState? _state;
-    private volatile Func<string?>? _warning;
 
     /// <summary>Null until the node knows its cluster.</summary>
     public MetaState? State => _state;
-
-    /// <summary>Completes when <see cref="State"/> changes. Read it before the state.</summary>
-    public Task Next => _next.Task;
-
-    /// <summary>What the node's status says about ports that are not protected; null if all is well.</summary>
-    public string? Warning => _warning?.Invoke();
-
-    public void WarnWith(Func<string?> warning) => _warning = warning;
 
     /// <summary>Only the node actor calls this.</summary>
     public void Follow(MetaState state)
@@ -33,7 +24,9 @@ internal sealed class KnownAccess
     public async Task<bool> WaitForAsync(long version, TimeSpan wait)
     {
         using var timeout = new CancellationTokenSource(wait);
-        for (var next = Next; !(State?.Access.Version >= version); next = Next)
+
+        // The signal is read before the state, so that no change between the two is missed.
+        for (var next = _next.Task; !(State?.Access.Version >= version); next = _next.Task)
         {
             if (timeout.IsCancellationRequested)
             {

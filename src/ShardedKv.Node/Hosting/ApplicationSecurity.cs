@@ -9,6 +9,7 @@ using Microsoft.Extensions.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.Extensions.Options;
 using ShardedKv.Actors;
+using ShardedKv.Actors.Security;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Security;
 
@@ -41,17 +42,24 @@ internal static partial class ApplicationSecurity
         {
             var addresses = services.GetService<IServer>()?.Features.Get<IServerAddressesFeature>()?.Addresses ?? [];
             var exposed = addresses.Select(BindingAddress.Parse)
-                .Where(address => !address.IsUnixPipe && !address.IsNamedPipe && !Exposure.IsLoopback(address.Host))
+                .Where(one => !one.IsUnixPipe && !one.IsNamedPipe && !PortWarnings.IsLoopback(one.Host))
                 .ToArray();
-            var system = services.GetService<ActorSystem>();
-            var node = system?.HasExtension<ShardedKvExtension>() == true ? ShardedKvExtension.Get(system) : null;
-            var hasOpenLinks = node?.Settings.Links is { Tls: null } links && !Exposure.IsLoopback(links.Host);
-            var exposure = new Exposure(exposed.Length > 0, exposed.All(one => one.Scheme == "https"), hasOpenLinks);
-            if (exposure.Warning(hasPolicies || RequiresAuthorization(services, marker)) is { } warning)
+            var warning = exposed.Length == 0 ? null : PortWarnings.OfHttp(
+                exposed.All(one => one.Scheme == "https"), hasPolicies || RequiresAuthorization(services, marker));
+            if (warning is null)
+            {
+                return;
+            }
+
+            // A client of the store has no status that could show the warning.
+            if (services.GetService<ActorSystem>() is { } system && system.HasExtension<ShardedKvExtension>())
+            {
+                ShardedKvExtension.Get(system).Ports.WatchHttp(() => warning);
+            }
+            else
             {
                 var log = services.GetRequiredService<ILoggerFactory>().CreateLogger("ShardedKv.Security");
                 LogWarning(log, warning);
-                node?.Access.Known.WarnWith(() => warning);
             }
         });
 

@@ -106,7 +106,11 @@ public sealed class NodeHost
         }
         catch
         {
-            await (security?.DisposeAsync() ?? default).ConfigureAwait(false);
+            if (security is not null)
+            {
+                await security.DisposeAsync().ConfigureAwait(false);
+            }
+
             door?.Dispose();
             await system.Terminate().ConfigureAwait(false);
             telemetry?.Dispose();

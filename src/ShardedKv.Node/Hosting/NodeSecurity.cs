@@ -2,6 +2,7 @@ using System.Net;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors;
+using ShardedKv.Actors.Security;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Security;
 using ShardedKv.Node.Settings;
@@ -22,14 +23,16 @@ internal sealed class NodeSecurity : IAsyncDisposable
         var audit = new AuditLog(_file is null ? line => log.Info("audit {0}", line) : _file.Write, TimeProvider.System);
         Access = new ClusterAccessControl(node, store, security, audit, Warn);
 
-        var links = node.Settings.Links;
-        var exposure = new Exposure(
-            IsHttpExposed: !IPAddress.IsLoopback(settings.Http.EndPoint.Address),
-            HasOnlyTls: false,
-            HasOpenLinks: links.Tls is null
-                && !(Exposure.IsLoopback(links.Host) && Exposure.IsLoopback(settings.RemotingHost)));
-        node.Access.Known.WarnWith(() => exposure.Warning(Access.Identities.Current.IsLoginRequired));
-        _ = LogWarningsAsync(node, Warn);
+        if (!node.Settings.Links.IsMutualTlsRequired)
+        {
+            node.Ports.NotePortWithoutTls(settings.RemotingHost);
+        }
+
+        if (!IPAddress.IsLoopback(settings.Http.EndPoint.Address))
+        {
+            var requiresTls = settings.Http.Tls is { AllowsPlaintext: false };
+            node.Ports.WatchHttp(() => PortWarnings.OfHttp(requiresTls, Access.Identities.Current.IsLoginRequired));
+        }
 
         void Warn(string text) => log.Warning("{0}", text);
     }
@@ -39,7 +42,10 @@ internal sealed class NodeSecurity : IAsyncDisposable
     public async ValueTask DisposeAsync()
     {
         Access.Dispose();
-        await (_file?.DisposeAsync() ?? default).ConfigureAwait(false);
+        if (_file is not null)
+        {
+            await _file.DisposeAsync().ConfigureAwait(false);
+        }
     }
 
     private static AuditFile Open(string path, Action<string> warn)
@@ -52,24 +58,6 @@ internal sealed class NodeSecurity : IAsyncDisposable
         {
             throw new NodeSettingsException(
                 $"{SecuritySettings.Section}.audit-file: cannot be written: {failure.Message}", failure);
-        }
-    }
-
-    /// <summary>Warns when the node has found its cluster, and again whenever the warning changes.</summary>
-    private static async Task LogWarningsAsync(ShardedKvExtension node, Action<string> warn)
-    {
-        string? logged = null;
-        while (!node.Ended.IsCompleted)
-        {
-            var next = node.Access.Known.Next;
-            var warning = node.Access.Current is null ? null : node.Access.Known.Warning;
-            if (warning is not null && warning != logged)
-            {
-                warn(warning);
-            }
-
-            logged = warning;
-            await Task.WhenAny(next, node.Ended).ConfigureAwait(false);
         }
     }
 }

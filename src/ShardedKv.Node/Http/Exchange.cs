@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.IO.Pipelines;
 using System.Net;
+using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
@@ -43,8 +44,8 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
     /// <summary>For the audit log: what an administrator asks for, as JSON without secrets.</summary>
     public byte[]? AuditedChange { get; set; }
 
-    /// <summary>Null if the connection has no TLS.</summary>
-    public ITlsConnectionFeature? Tls => features.Get<ITlsConnectionFeature>();
+    /// <summary>Null unless the client has presented one, and the server has verified it.</summary>
+    public X509Certificate2? ClientCertificate => features.Get<ITlsConnectionFeature>()?.ClientCertificate;
 
     public IPAddress? ClientAddress => features.Get<IHttpConnectionFeature>()?.RemoteIpAddress switch
     {
@@ -124,7 +125,7 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
 
     /// <summary>A node's announced address, with the scheme and prefix that this request's client uses.</summary>
     public string AddressOf(string announced) =>
-        mount?.AddressOf(announced) ?? (IsTls ? ShardedKv.Node.Http.Tls.HttpsAddress.Of(announced) : announced);
+        mount?.AddressOf(announced) ?? (IsTls ? Tls.HttpsAddress.Of(announced) : announced);
     /// <summary>Forgets what the connection's previous request has left.</summary>
     public void Reset() =>
         (Store, Caller, Problem, ClaimedUser, AuditedChange) = (null!, Caller.Unrestricted, null, null, null);

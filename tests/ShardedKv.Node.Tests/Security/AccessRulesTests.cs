@@ -71,20 +71,6 @@ public sealed class AccessRulesTests
         Assert.True(directory.Refresh(caller, Now.AddSeconds(1)).Rights.IsEmpty);
     }
 
-    [Theory]
-    [InlineData(false, false, false, false, null)]
-    [InlineData(true, true, false, true, null)]
-    [InlineData(true, false, false, false, "without TLS and without a login")]
-    [InlineData(true, true, false, false, "API without a login")]
-    [InlineData(true, false, false, true, "unencrypted")]
-    [InlineData(true, true, true, true, "between nodes")]
-    public void A_node_warns_of_what_other_machines_can_reach(bool http, bool tls, bool links, bool login, string? words)
-    {
-        var warning = new Exposure(http, tls, links).Warning(login);
-
-        Assert.Contains(words ?? "(none)", warning ?? "(none)", StringComparison.Ordinal);
-    }
-
     [Fact]
     public async Task The_audit_file_keeps_four_older_files()
     {

@@ -29,13 +29,14 @@ internal sealed class LoginEndpoint(ClusterAccessControl access)
                 + $"{LoginCookie.TokenCharactersMax} characters.");
         }
 
-        var caller = exchange.Caller = await (login switch
+        var caller = exchange.Caller = login switch
         {
             { User: { } name, Password: { } password, Token: null } =>
-                access.Authenticator.ByPasswordAsync(name, password, exchange),
-            { User: null, Password: null, Token: { } given } => access.Authenticator.ByTokenAsync(given),
+                await access.Authenticator.ByPasswordAsync(name, password, exchange).ConfigureAwait(false),
+            { User: null, Password: null, Token: { } given } =>
+                await access.Authenticator.ByTokenAsync(given).ConfigureAwait(false),
             _ => throw RefusalException.Malformed("Give either `user` and `password`, or `token`."),
-        }).ConfigureAwait(false);
+        };
         if (caller is not { Credential: { } credential, Directory: { } directory })
         {
             throw new RefusalException(login.Token is null ? WrongPassword : WrongToken);

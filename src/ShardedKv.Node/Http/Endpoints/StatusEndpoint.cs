@@ -53,7 +53,7 @@ internal sealed class StatusEndpoint(IStoreDoor door)
 
     public Task AddressesAsync(Exchange exchange)
     {
-        var addresses = (door as IKnowsAddresses)?.HttpAddresses.Select(one => exchange.Mount?.AddressOf(one) ?? one);
+        var addresses = (door as IKnowsAddresses)?.HttpAddresses.Select(exchange.AddressOf);
         var document = new NodeAddressesDocument { Addresses = [.. addresses ?? []] };
         var json = ContractJson.Line(document, ContractJson.Types.NodeAddressesDocument);
         return exchange.ContentAsync(json, "application/json").AsTask();

@@ -63,7 +63,7 @@ internal sealed class Authenticator
 
         return LoginCookie.Read(exchange) is { } token
             ? ByTokenAsync(token)
-            : new(ByCertificate(exchange.Tls?.ClientCertificate));
+            : new(ByCertificate(exchange.ClientCertificate));
     }
 
     /// <inheritdoc cref="IdentifyAsync" path="/exception"/>

@@ -31,7 +31,7 @@ internal static class LoginCookie
         }
 
         var cookie = cookies.FirstOrDefault(one => one.Name == SecureName)
-            ?? cookies.FirstOrDefault(one => one.Name == PlainName && exchange.Tls is null);
+            ?? cookies.FirstOrDefault(one => one.Name == PlainName && !exchange.IsTls);
         return cookie?.Value.Value;
     }
 
@@ -40,7 +40,7 @@ internal static class LoginCookie
     public static void Set(Exchange exchange, string token, TimeSpan lifetime)
     {
         // Behind a proxy that ends TLS, only the page's origin shows that the browser uses https.
-        var isSecure = exchange.Tls is not null
+        var isSecure = exchange.IsTls
             || exchange.RequestHeaders.Origin.ToString().StartsWith("https://", StringComparison.Ordinal);
         exchange.SetCookie(new SetCookieHeaderValue(isSecure ? SecureName : PlainName, token)
         {
