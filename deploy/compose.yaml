@@ -15,7 +15,7 @@ x-node: &node
     timeout: 5s
     start_period: 5m
 
-# The HTTP API has no authentication or encryption, so its ports are published on loopback only.
+# These nodes have no TLS or login, so their HTTP ports are published on loopback only.
 services:
   n1:
     <<: *node
