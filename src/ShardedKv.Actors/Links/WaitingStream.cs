@@ -17,6 +17,12 @@ internal sealed class WaitingStream(Socket socket) : NetworkStream(socket)
             return base.ReadAsync(buffer, cancellationToken);
         }
 
+        // SslStream reads zero bytes before each record, to wait without a buffer. That would double the system calls.
+        if (buffer.IsEmpty)
+        {
+            return new(0);
+        }
+
         try
         {
             // A read by itself would hand the wait to others.

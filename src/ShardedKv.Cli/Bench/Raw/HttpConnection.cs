@@ -34,7 +34,7 @@ internal sealed class HttpConnection : IDisposable
             await socket.ConnectAsync(address.DnsSafeHost, address.Port, cancellation).ConfigureAwait(false);
             if (address.Scheme == Uri.UriSchemeHttps)
             {
-                connection._tls = new SslStream(new NetworkStream(socket));
+                connection._tls = new SslStream(new DirectStream(socket));
                 var options = new SslClientAuthenticationOptions
                 {
                     TargetHost = address.IdnHost,
@@ -191,5 +191,13 @@ internal sealed class HttpConnection : IDisposable
         }
 
         Array.Resize(ref _buffer, _buffer.Length * 2);
+    }
+
+    /// <summary>SslStream reads zero bytes before each record, to wait without a buffer. This saves that system call.
+    /// </summary>
+    private sealed class DirectStream(Socket socket) : NetworkStream(socket)
+    {
+        public override ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken cancellationToken = default) =>
+            buffer.IsEmpty ? new(0) : base.ReadAsync(buffer, cancellationToken);
     }
 }
