@@ -57,6 +57,13 @@ switch (args)
             return 0;
         }
 
+    case ["security", .. var rest] when Count(rest, otherwise: 5, max: 100) is { } rounds:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await SecurityMeasurement.RunAsync(rounds, folder, Console.Out, Console.Error);
+            return 0;
+        }
+
     case ["doors"]:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
@@ -195,7 +202,7 @@ switch (args)
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage,
             IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, JournalComparison.Usage,
-            CutsMeasurement.Usage, BackupsMeasurement.Usage));
+            CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage));
         return 1;
 }
 
