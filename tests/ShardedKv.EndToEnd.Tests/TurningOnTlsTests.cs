@@ -10,7 +10,7 @@ using ShardedKv.Testing.Certificates;
 
 namespace ShardedKv.EndToEnd.Tests;
 
-/// <summary>Follows the manual's steps from a cluster without TLS to one that speaks nothing else.</summary>
+/// <summary>Follows the manual's steps from a cluster without TLS to one that requires TLS and a login.</summary>
 public sealed class TurningOnTlsTests : IDisposable
 {
     /// <summary>Nobody can guess the links' ports, so the nodes' first contact goes through Akka.Remote.</summary>
@@ -31,7 +31,7 @@ public sealed class TurningOnTlsTests : IDisposable
     public void Dispose() => _folder.Dispose();
 
     [Fact]
-    public async Task A_cluster_under_load_turns_on_TLS_one_node_at_a_time_without_a_failed_request()
+    public async Task A_cluster_under_load_turns_on_TLS_and_then_login_without_a_failed_request()
     {
         using var trust = TlsClient.Handler(File.ReadAllText(Certificates.CreateAuthority().Certificate));
         using var http = new HttpClient(trust);
@@ -47,9 +47,19 @@ public sealed class TurningOnTlsTests : IDisposable
         var forSecure = await CaughtUpAsync(nodes[0], http);
         await RestartUnderLoadAsync(
             nodes, secure, http, _ => "links.tls.mode = require, http.tls.allow-plaintext = off");
+        var token = await UnderLoadAsync(secure, AddUsersAsync(nodes[0]));
+        using var user = new KvClient(
+            new([.. nodes.All.Select(HttpsOf)]) { Handler = trust, Credentials = KvCredentials.FromToken(token) });
+        await using (var held = await user.LockAsync(Key.FromText("counter"), TimeSpan.FromMinutes(5)))
+        {
+            await UnderLoadAsync(user, SkvAsync(nodes[1], "auth", "enable", "--token-file", _folder.Sub("admin")));
+            _replies.Enqueue(await user.Store.AskAsync(new Increment(held.Token.Lock) { Holding = held.Token }));
+        }
 
+        var anonymous = Assert.IsType<Rejected>(await secure.Store.AskAsync(new Get(Key.FromText("counter"))));
+        Assert.Equal(RejectReason.Unauthenticated, anonymous.Reason);
         Assert.All(_replies, reply => Assert.IsType<Counted>(reply));
-        var counter = Assert.IsType<Found>(await secure.Store.AskAsync(new Get(Key.FromText("counter"))));
+        var counter = Assert.IsType<Found>(await user.Store.AskAsync(new Get(Key.FromText("counter"))));
         Assert.Equal($"{_replies.Count}", Encoding.UTF8.GetString(counter.Value.Span));
         Assert.All(forPlain.Nodes, node => Assert.StartsWith("127.0.0.1:", node.HttpAddress));
         Assert.All(forSecure.Nodes, node => Assert.StartsWith("https://127.0.0.1:", node.HttpAddress));
@@ -95,8 +105,7 @@ public sealed class TurningOnTlsTests : IDisposable
     private async Task RestartUnderLoadAsync(
         TestNodes nodes, KvClient client, HttpClient http, Func<TestNode, string> settings)
     {
-        var restarts = RestartAsync();
-        await Task.WhenAll(Enumerable.Range(0, Writers).Select(_ => WriteAsync()).Prepend(restarts));
+        await WriteUntilAsync(client, RestartAsync());
 
         async Task RestartAsync()
         {
@@ -109,10 +118,39 @@ public sealed class TurningOnTlsTests : IDisposable
                 await CaughtUpAsync(node, http);
             }
         }
+    }
+
+    /// <returns>The token of a user who may use only the counter.</returns>
+    private async Task<string> AddUsersAsync(TestNode node)
+    {
+        await SkvAsync(node, "user", "add", "admin", "--role", "admin", "--no-password");
+        await File.WriteAllTextAsync(_folder.Sub("admin"), await SkvAsync(node, "token", "create", "--user", "admin"));
+        await SkvAsync(node, "role", "add", "count", "--read", "counter", "--write", "counter", "--lock", "counter");
+        await SkvAsync(node, "user", "add", "app", "--role", "count", "--no-password");
+        return await SkvAsync(node, "token", "create", "--user", "app");
+    }
+
+    private async Task<string> SkvAsync(TestNode node, params string[] arguments)
+    {
+        var (code, output, error) = await SkvProcess.RunAsync(
+            [.. arguments, "--address", $"{HttpsOf(node)}", "--cacert", Certificates.Authority.Certificate]);
+        Assert.True(code == 0, error);
+        return output.Trim();
+    }
+
+    private async Task<string> UnderLoadAsync(KvClient client, Task<string> step)
+    {
+        await WriteUntilAsync(client, step);
+        return await step;
+    }
+
+    private Task WriteUntilAsync(KvClient client, Task step)
+    {
+        return Task.WhenAll(Enumerable.Range(0, Writers).Select(_ => WriteAsync()).Prepend(step));
 
         async Task WriteAsync()
         {
-            while (!restarts.IsCompleted)
+            while (!step.IsCompleted)
             {
                 _replies.Enqueue(await client.Store.AskAsync(new Increment(Key.FromText("counter"), 1)));
                 await Task.Delay(Pause);
