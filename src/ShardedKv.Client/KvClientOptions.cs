@@ -60,6 +60,9 @@ public sealed record KvClientOptions(IReadOnlyList<Uri> Nodes)
     /// <summary>Given the status 401 or 403 from a node, returns a sentence to add to the node's explanation.</summary>
     internal Func<int, string>? AccessAdvice { get; init; }
 
+    /// <summary>A sentence to add when a TLS handshake is refused and no authorities were given.</summary>
+    internal string? TlsAdvice { get; init; }
+
     /// <summary>The client wants to know which node leads each shard, and not only where the nodes are.</summary>
     internal bool LearnsLeaders { get; init; }
 

@@ -3,6 +3,7 @@ using System.Text.Json.Nodes;
 using ShardedKv.Cli.Verbs;
 using ShardedKv.Core.Http;
 using ShardedKv.Node.Security;
+using ShardedKv.Storage;
 
 namespace ShardedKv.Cli.Access;
 
@@ -112,7 +113,12 @@ internal static class AuthVerbs
     {
         try
         {
-            return RecoveryToken.Create(directory);
+            return DataDirectory.NodeIn(directory) is not null
+                ? RecoveryToken.Create(directory)
+                : throw new UsageException(
+                    $"'{directory}' is not a node's data directory, or this user cannot read it. "
+                    + "Give the directory that the setting sharded-kv.node.data-directory names.",
+                    ExitCode.DataDirectory);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or ArgumentException)
         {

@@ -18,7 +18,7 @@ internal sealed class RightsOptions
     [
         new("--monitor") { Description = "See the cluster's status and metrics." },
         new("--operate") { Description = "Move shards, change groups, drain nodes and recover the cluster." },
-        new("--backup") { Description = "Back up if the role reads all keys, and restore if it writes all keys." },
+        new("--backup") { Description = "Back up and restore. This also needs rights on all keys." },
         new("--administer") { Description = "Manage users, roles and tokens." },
     ];
 

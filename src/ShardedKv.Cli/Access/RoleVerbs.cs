@@ -33,7 +33,16 @@ internal sealed class RoleVerbs
     }
 
     private Command WithRights(string verb, string description, Func<AccessCall, Task> run) =>
-        AccessCall.Define(_rights.AddTo(new Command(verb, description) { _name, _rateLimit }), run);
+        AccessCall.Define(_rights.AddTo(new Command(verb, description) { _name, _rateLimit }), async call =>
+        {
+            await run(call).ConfigureAwait(false);
+
+            // An unset shell variable gives an empty prefix, too.
+            if (_rights.Grants(call).Any(grant => grant.Prefix64!.Bytes.IsEmpty))
+            {
+                await ErrorOutput.LineAsync("The empty prefix stands for all keys.").ConfigureAwait(false);
+            }
+        });
 
     private Task AddAsync(AccessCall call) =>
         call.ChangeAsync(AuthRoutes.AddRole, Granted(call), $"Added the role {call.Value(_name)}.");

@@ -53,11 +53,13 @@ internal sealed class SecureStart(IReadOnlyList<NodePlan> plans, SecureFiles fil
     public string Instructions()
     {
         var addresses = string.Join(',', plans.Select(plan => plan.HttpAddress.ToString().TrimEnd('/')));
-        var password = File.Exists(files.Password) ? $" --password-stdin < {Quoted(files.Password)}" : "";
+        var (user, password) = File.Exists(files.Password)
+            ? (Administrator, $" --password-stdin < {Quoted(files.Password)}")
+            : ("USER", "");
         return MessageText.Report($"""
             The cluster uses TLS and requires a login. In another terminal, run:
               export {ConnectionOptions.Variable}={Quoted(addresses)}
-              skv login {Administrator} --cacert {Quoted(files.Certificates.Authority.Certificate)}{password}
+              skv login {user} --cacert {Quoted(files.Certificates.Authority.Certificate)}{password}
               skv put greeting hello
             The console is at {plans[0].HttpAddress}console/
             """);

@@ -66,6 +66,7 @@ internal sealed class ConnectionOptions(bool withProxy = true)
     private KvClientOptions Plain(ParseResult arguments) => new(Addresses(arguments))
     {
         Headers = Credentials.Headers(arguments),
+        TlsAdvice = "If the cluster has its own certificate authority, name it with --cacert.",
 
         // A mistyped address should not cost the default timeout; one that was typed is a wish to wait.
         WaitsForFirstConnection = arguments.CommandResult.Children

@@ -29,6 +29,7 @@ internal sealed class NodeHttp : IDisposable
     private readonly HttpClient _http;
     private readonly ITokenSource? _tokens;
     private readonly Func<int, string>? _accessAdvice;
+    private readonly string? _tlsAdvice;
 
     /// <param name="options">Null: directly, and without extra headers.</param>
     /// <exception cref="ArgumentException">A header or the handler cannot be used.</exception>
@@ -38,6 +39,7 @@ internal sealed class NodeHttp : IDisposable
         _http.Timeout = Timeout.InfiniteTimeSpan;
         _http.MaxResponseContentBufferSize = AnswerBytesMax;
         _accessAdvice = options?.AccessAdvice;
+        _tlsAdvice = options?.TrustedAuthorities is null ? options?.TlsAdvice : null;
         _tokens = options?.Credentials?.Open(
             (node, login) => SendOnceAsync(node, login, token: null, AnswerTimeMax, CancellationToken.None));
     }
@@ -113,7 +115,10 @@ internal sealed class NodeHttp : IDisposable
         }
         catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.SecureConnectionError)
         {
-            return Untrusted(node, failure);
+            var untrusted = Untrusted(node, failure);
+            return untrusted.IsLasting && _tlsAdvice is not null
+                ? untrusted with { Reason = $"{untrusted.Reason.TrimEnd('.')}. {_tlsAdvice}" }
+                : untrusted;
         }
         catch (Exception failure) when (IsOfNode(failure, cancellation))
         {

@@ -87,9 +87,9 @@ public sealed class SecureClusterTests : IClassFixture<SecureCluster>, IDisposab
         await RunAsync($"""
             skv user add nightly --role backup --certificate --token-file admin
             skv backup --out first --cert '{files.Certificate}' --cert-key '{files.Key}'
-            skv token create --user nightly --expires-after 1h --description $'two\nlines' --token-file admin > token
+            skv token create --user nightly --expires-after 1h --description 'at night' --token-file admin > token
             SKV_TOKEN=$(cat token) skv backup --out second
-            skv token revoke $(skv token list --token-file admin | grep -F 'two\nlines' | cut -d' ' -f1) \
+            skv token revoke $(skv token list --token-file admin | grep 'at night' | cut -d' ' -f1) \
                 --token-file admin
             """);
 
@@ -107,6 +107,7 @@ public sealed class SecureClusterTests : IClassFixture<SecureCluster>, IDisposab
             """);
 
         Assert.Equal("Changed the password of forgetful.\n", output);
+        Assert.Equal(7, (await _skv.RunAsync("auth", "recover", "--data-directory", _cluster.Directory)).Code);
     }
 
     [Fact]

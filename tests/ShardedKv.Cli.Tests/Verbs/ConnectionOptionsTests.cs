@@ -42,6 +42,7 @@ public sealed class ConnectionOptionsTests : IClassFixture<GuardedApplications>,
 
         Assert.Equal((4, 3, 2, 2), (untrusted.Code, unknown.Code, header.Code, file.Code));
         Assert.Contains("certificate", untrusted.Error, StringComparison.Ordinal);
+        Assert.Contains("--cacert", untrusted.Error, StringComparison.Ordinal);
         Assert.Contains("credentials", unknown.Error, StringComparison.Ordinal);
         Assert.DoesNotContain("secret", header.Error, StringComparison.Ordinal);
     }
