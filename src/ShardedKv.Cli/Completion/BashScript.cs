@@ -7,6 +7,8 @@ internal static class BashScript
 {
     public static string Of(CompletionTree tree)
     {
+        var first = string.Join(' ', tree.First.Select(verb => verb.Name));
+        var withPaths = string.Join('|', tree.Verbs.Where(verb => verb.TakesPath).Select(verb => $"*:'{verb.Name}'"));
         var text = new StringBuilder();
         text.Append($$"""
             # Completes skv's command lines; made by 'skv completion bash'.
@@ -14,7 +16,7 @@ internal static class BashScript
               local word=${COMP_WORDS[COMP_CWORD]} before=${COMP_WORDS[COMP_CWORD-1]} verb=${COMP_WORDS[1]} words= options=
               COMPREPLY=()
               if [ "$COMP_CWORD" -eq 1 ]; then
-                COMPREPLY=($(compgen -W "{{string.Join(' ', tree.First.Select(verb => verb.Name))}} --help --version" -- "$word"))
+                COMPREPLY=($(compgen -W "{{first}} --help --version" -- "$word"))
                 return
               fi
               local at
@@ -41,14 +43,15 @@ internal static class BashScript
         text.Append("  esac\n  case \"$verb\" in\n");
         foreach (var verb in tree.Verbs)
         {
-            text.Append($"    '{verb.Name}') words=\"{string.Join(' ', verb.Words)}\" options=\"{string.Join(' ', verb.Options.SelectMany(option => option.Names))}\" ;;\n");
+            var options = string.Join(' ', verb.Options.SelectMany(option => option.Names));
+            text.Append($"    '{verb.Name}') words=\"{string.Join(' ', verb.Words)}\" options=\"{options}\" ;;\n");
         }
 
         text.Append($$"""
               esac
               case "$word:$verb" in
                 -*) COMPREPLY=($(compgen -W "$options" -- "$word")) ;;
-                {{string.Join('|', tree.Verbs.Where(verb => verb.TakesPath).Select(verb => $"*:'{verb.Name}'"))}}) COMPREPLY=($(compgen -d -- "$word")) ;;
+                {{withPaths}}) COMPREPLY=($(compgen -d -- "$word")) ;;
                 *) COMPREPLY=($(compgen -W "$words" -- "$word")) ;;
               esac
             }

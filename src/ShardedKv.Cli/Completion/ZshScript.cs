@@ -14,8 +14,10 @@ internal static class ZshScript
             text.Append($"    \"{verb.Name}:{verb.Description}\"\n");
         }
 
-        text.Append("  )\n  if (( CURRENT == 2 )); then\n    _describe verb verbs\n    return\n  fi\n  local verb=$words[2]\n  shift words; (( CURRENT-- ))\n");
+        text.Append("  )\n  if (( CURRENT == 2 )); then\n    _describe verb verbs\n    return\n  fi\n");
         text.Append($"""
+              local verb=$words[2]
+              shift words; (( CURRENT-- ))
               while (( CURRENT > 2 )); do
                 case "$verb $words[2]" in
                   {string.Join('|', tree.Nested)}) verb="$verb $words[2]"; shift words; (( CURRENT-- )) ;;

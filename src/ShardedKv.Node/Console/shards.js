@@ -66,7 +66,8 @@ export function showShards(target, query) {
         h('td', { class: 'number' }, shard.load ? duration(shard.load.meanMs) : unknown),
         h('td', null, stateOf(status, shard)),
         h('td', { class: 'wide' }, may('operate') && h('button',
-          { type: 'button', 'aria-label': `Move s${shard.shard}`, onclick: () => askToMove(shard.shard) }, 'Move…'))))))),
+          { type: 'button', 'aria-label': `Move s${shard.shard}`, onclick: () => askToMove(shard.shard) },
+          'Move…'))))))),
     shown.length < rows.length && h('p', { key: 'more' }, `${shown.length} of ${counted(rows.length, 'shard')}. `, h('a', { href: link({ rows: 4 * rowsMax }) }, 'Show more')));
 
   // Once somebody has chosen, the attribute counts no more, and the browser's "Back" changes only that.

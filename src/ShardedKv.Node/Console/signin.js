@@ -35,7 +35,8 @@ function drawForm(page, usesToken, refresh) {
   const form = h('form', { method: 'post' },
     h('h1', null, 'Sign in to ShardedKv'),
     caller.user && h('p', { class: 'news' }, 'Your session has ended. Sign in to continue.'),
-    !isSecureContext && h('p', { class: 'caution' }, 'This connection is not encrypted. Others can read what you send.'),
+    !isSecureContext && h('p', { class: 'caution' },
+      'This connection is not encrypted. Others can read what you send.'),
     usesToken ? field('Token', 'token', { type: 'password', autocomplete: 'off' }) : [
       field('User', 'user', { autocomplete: 'username', spellcheck: 'false', value: caller.user }),
       field('Password', 'password', { type: 'password', autocomplete: 'current-password' }),

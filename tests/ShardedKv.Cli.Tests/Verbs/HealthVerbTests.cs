@@ -26,6 +26,17 @@ public class HealthVerbTests
             (ExitCode.Unavailable, "unavailable: 0 of 0 shards are served, 0 of 0 nodes are ready\n"), HealthVerb.Verdict(ClusterStatus.Unknown, [], 0));
     }
 
+    [Fact]
+    public void A_security_warning_is_printed_once_for_all_its_nodes_and_does_not_change_the_verdict()
+    {
+        var exposed = Statuses.Settled.Nodes[0] with { SecurityWarning = "It has no TLS." };
+        var status = Statuses.Settled with { Nodes = [exposed, exposed with { Name = "n2" }] };
+
+        var verdict = HealthVerb.Verdict(status, [], 2);
+
+        Assert.Equal((ExitCode.Ok, "warning: n1, n2: It has no TLS."), (verdict.Code, verdict.Text.Split('\n')[1]));
+    }
+
     /// <summary>Who empties the next disk by then loses what only two replicas had.</summary>
     [Fact]
     public void While_a_replaced_disk_is_filled_the_cluster_is_degraded_and_while_a_replica_moves_it_is_not()
