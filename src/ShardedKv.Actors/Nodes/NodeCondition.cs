@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Security;
 
 namespace ShardedKv.Actors.Nodes;
 
@@ -9,6 +10,8 @@ internal sealed class NodeCondition
     private volatile string? _restartReason;
     private volatile bool _refusesWrites;
     private volatile bool _leadsMetaGroup;
+
+    public KnownAccess Access { get; } = new();
 
     /// <summary>Why only a restart of the process can help; null: nothing calls for one.</summary>
     public string? RestartReason

@@ -45,6 +45,7 @@ public static class NodeSettingsReader
             config = config.WithText(announced, HttpsAddress.Of(config.GetString(announced)));
         }
 
+        _ = Security.SecuritySettings.Read(config);
         config = KeepLinksOff(config, http.EndPoint.Port);
         foreach (var path in (string[])["akka.loglevel", "akka.stdout-loglevel"])
         {
