@@ -3,8 +3,8 @@ using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Cli.Hosting;
 using ShardedKv.Node.Hosting;
-using ShardedKv.Node.Http.Tls;
 using ShardedKv.Node.Settings;
+using ShardedKv.Node.Tls;
 
 namespace ShardedKv.Cli.Verbs;
 

@@ -9,9 +9,9 @@ using ShardedKv.Actors.Links;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
-using ShardedKv.Node.Http.Tls;
 using ShardedKv.Node.Settings;
 using ShardedKv.Node.Telemetry;
+using ShardedKv.Node.Tls;
 
 namespace ShardedKv.Node.Hosting;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using ShardedKv.Node.Admission;
-using ShardedKv.Node.Http.Tls;
+using ShardedKv.Node.Tls;
 
 namespace ShardedKv.Node.Http;
 

@@ -10,7 +10,7 @@ using Microsoft.Extensions.Options;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http.Framing;
-using ShardedKv.Node.Http.Tls;
+using ShardedKv.Node.Tls;
 
 namespace ShardedKv.Node.Http;
 

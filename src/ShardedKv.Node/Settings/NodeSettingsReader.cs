@@ -5,7 +5,7 @@ using ShardedKv.Actors;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Node.Http;
-using ShardedKv.Node.Http.Tls;
+using ShardedKv.Node.Tls;
 
 namespace ShardedKv.Node.Settings;
 

@@ -7,7 +7,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardedKv.Actors.Links;
 using ShardedKv.Node.Http;
-using ShardedKv.Node.Http.Tls;
+using ShardedKv.Node.Tls;
 using ShardedKv.Testing.Certificates;
 using ShardedKv.Testing.Processes;
 

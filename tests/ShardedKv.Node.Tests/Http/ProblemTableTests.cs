@@ -52,7 +52,10 @@ public sealed class ProblemTableTests
         var listed = Routes.All.SelectMany(route => route.Responses()).SelectMany(response => response.Problems);
 
         Assert.Equal(
-            ["method-not-allowed", "not-a-node", "other-site", "unknown-host"],
+            [
+                "forbidden", "method-not-allowed", "not-a-node", "other-site", "rate-limited", "unauthenticated",
+                "unknown-host",
+            ],
             ProblemTypes.All.Except(listed).Select(type => type.Name).Order());
     }
 

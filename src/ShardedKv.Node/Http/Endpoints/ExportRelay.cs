@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using ShardedKv.Core.Http;
-using ShardedKv.Node.Http.Tls;
+using ShardedKv.Node.Tls;
 
 namespace ShardedKv.Node.Http.Endpoints;
 

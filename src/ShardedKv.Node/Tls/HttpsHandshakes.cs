@@ -3,7 +3,7 @@ using System.Security.Authentication;
 using Akka.Event;
 using ShardedKv.Actors.Links;
 
-namespace ShardedKv.Node.Http.Tls;
+namespace ShardedKv.Node.Tls;
 
 /// <summary>Decides what a node presents in HTTPS handshakes and whom it trusts, by the current files.</summary>
 /// <exception cref="Actors.Settings.SettingsException">The files cannot be used.</exception>

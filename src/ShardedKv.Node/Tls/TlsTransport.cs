@@ -8,7 +8,7 @@ using Microsoft.AspNetCore.Server.Kestrel.Core.Features;
 using ShardedKv.Actors.Links;
 using ShardedKv.Node.Admission;
 
-namespace ShardedKv.Node.Http.Tls;
+namespace ShardedKv.Node.Tls;
 
 /// <summary>The connection middleware that tells TLS from plain HTTP and carries out the handshake.</summary>
 /// <remarks>Kestrel's own middleware needs a host's services, and serves no plain HTTP on its port.</remarks>

@@ -2,7 +2,7 @@ using Akka.Configuration;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 
-namespace ShardedKv.Node.Http.Tls;
+namespace ShardedKv.Node.Tls;
 
 /// <summary>The settings section <c>sharded-kv.http.tls</c>.</summary>
 /// <param name="AllowsPlaintext">Whether the port also serves HTTP without TLS.</param>

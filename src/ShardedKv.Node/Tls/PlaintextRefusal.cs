@@ -1,7 +1,7 @@
 using System.IO.Pipelines;
 using System.Text;
 
-namespace ShardedKv.Node.Http.Tls;
+namespace ShardedKv.Node.Tls;
 
 /// <summary>Answers plain HTTP on a port that serves only HTTPS. The request is not parsed.</summary>
 /// <remarks>A redirect would let a client go on sending its secrets in the clear without anybody noticing.</remarks>

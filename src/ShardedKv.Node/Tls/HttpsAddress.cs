@@ -1,4 +1,4 @@
-namespace ShardedKv.Node.Http.Tls;
+namespace ShardedKv.Node.Tls;
 
 /// <summary>Turns the address that a node announces into the one for clients that use TLS.</summary>
 /// <remarks>

@@ -3,7 +3,7 @@ using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
 using ShardedKv.Node.Admission;
 
-namespace ShardedKv.Node.Http.Tls;
+namespace ShardedKv.Node.Tls;
 
 /// <summary>A connection's pipes as the stream that <see cref="System.Net.Security.SslStream"/> needs.</summary>
 /// <param name="client">Is told when the node waits for bytes, so that a stalled handshake counts as idle.</param>

@@ -4,11 +4,11 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Links;
-using ShardedKv.Node.Http.Tls;
 using ShardedKv.Node.Tests.Fakes;
+using ShardedKv.Node.Tls;
 using ShardedKv.Testing.Certificates;
 
-namespace ShardedKv.Node.Tests.Http.Tls;
+namespace ShardedKv.Node.Tests.Tls;
 
 public sealed class HttpsTests
 {

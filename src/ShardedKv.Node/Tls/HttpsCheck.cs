@@ -1,7 +1,7 @@
 using Akka.Event;
 using ShardedKv.Actors.Links;
 
-namespace ShardedKv.Node.Http.Tls;
+namespace ShardedKv.Node.Tls;
 
 /// <summary>Finds what an operator should know about an HTTPS set-up with which the node can start.</summary>
 internal static class HttpsCheck
