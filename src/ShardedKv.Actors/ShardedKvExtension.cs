@@ -76,9 +76,9 @@ public sealed class ShardedKvExtension : IExtension
             RemotingGuard.Install(system);
             var opened = door = LinkDoor.Open(system, settings, () => clock.Now.Milliseconds);
             ReportExpiryOf(door?.Links.Certificates);
-            if (door?.Links is TcpLinks && !settings.Links.IsMutualTlsRequired)
+            if (door?.Links is TcpLinks)
             {
-                Ports.NotePortWithoutTls(settings.Links.Host);
+                Ports.NoteNodePorts(system, settings.Links);
             }
 
             var end = new NodeEnd(CoordinatedShutdown.Get(system));

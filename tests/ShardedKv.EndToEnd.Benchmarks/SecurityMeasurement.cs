@@ -11,7 +11,7 @@ internal sealed class SecurityMeasurement(RunningCluster secured, string token)
 {
     public const string Usage = """
         security [ROUNDS]
-        64 clients put and get at three clusters in turn: an open one, one with HTTPS and a token that has a prefix grant,
+        64 clients put and get at three clusters in turn: an open one, one with HTTPS and a token for one prefix,
         and one that also has TLS between its nodes. The last is then measured while 64 more clients guess passwords.
         """;
 
@@ -88,7 +88,8 @@ internal sealed class SecurityMeasurement(RunningCluster secured, string token)
     {
         var (header, tls) = ($"Authorization: Bearer {token}", TlsClient.Options(_authority));
         var run = new BenchRun(
-            settings, (address, value) => new HttpBenchConnection(address, new SkvForm(address, value, header), tls), null);
+            settings, (address, value) =>
+                new HttpBenchConnection(address, new SkvForm(address, value, header), tls), null);
         return run.RunAsync(CancellationToken.None);
     }
 
@@ -107,7 +108,8 @@ internal sealed class SecurityMeasurement(RunningCluster secured, string token)
             {
                 var login = new { user = $"{Guid.NewGuid():n}", password = "wrong" };
                 using var answer = await http.PostAsJsonAsync("/v1/auth/login", login);
-                Interlocked.Increment(ref answer.StatusCode == HttpStatusCode.Unauthorized ? ref _checked : ref _turnedAway);
+                Interlocked.Increment(
+                    ref answer.StatusCode == HttpStatusCode.Unauthorized ? ref _checked : ref _turnedAway);
             }
         }
     }

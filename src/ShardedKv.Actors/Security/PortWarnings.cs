@@ -1,4 +1,6 @@
 using System.Net;
+using Akka.Actor;
+using ShardedKv.Actors.Links;
 
 namespace ShardedKv.Actors.Security;
 
@@ -6,7 +8,8 @@ namespace ShardedKv.Actors.Security;
 internal sealed class PortWarnings
 {
     private const string OfLinks =
-        "The ports between nodes do not require TLS, so whoever reaches them can read and change all keys.";
+        "A port between nodes (links or Akka.Remote) does not require TLS, "
+        + "so whoever reaches it can read and change all keys.";
 
     private volatile Func<string?>? _http;
     private volatile bool _hasOpenLinks;
@@ -31,6 +34,22 @@ internal sealed class PortWarnings
     };
 
     public void WatchHttp(Func<string?> warning) => _http = warning;
+
+    /// <summary>Akka.Remote counts as well as the links, because the region takes requests from any actor.</summary>
+    public void NoteNodePorts(ExtendedActorSystem system, LinkSettings links)
+    {
+        if (!links.IsMutualTlsRequired)
+        {
+            NotePortWithoutTls(links.Host);
+        }
+
+        if (system.Provider.DefaultAddress is { Host: { } announced, Protocol: var protocol }
+            && (!protocol.Contains(".ssl.", StringComparison.Ordinal) || links.Tls?.Mode == TlsMode.Prefer))
+        {
+            var bound = system.Settings.Config.GetString("akka.remote.dot-netty.tcp.hostname");
+            NotePortWithoutTls(string.IsNullOrEmpty(bound) ? announced : bound);
+        }
+    }
 
     /// <summary>The node accepts other nodes without a certificate at this address.</summary>
     public void NotePortWithoutTls(string host) => _hasOpenLinks |= !IsLoopback(host);

@@ -22,7 +22,8 @@ internal static partial class ApplicationSecurity
     /// <exception cref="InvalidOperationException">A policy does not exist.</exception>
     public static void CheckPolicies(IServiceProvider services, ShardedKvPolicies policies)
     {
-        foreach (var name in new[] { policies.Read, policies.Write, policies.Operate, policies.Health ?? policies.Read })
+        string[] names = [policies.Read, policies.Write, policies.Operate, policies.Health ?? policies.Read];
+        foreach (var name in names)
         {
             ArgumentException.ThrowIfNullOrEmpty(name, nameof(policies));
             ApplicationAccessControl.PolicyAsync(services, name).GetAwaiter().GetResult();

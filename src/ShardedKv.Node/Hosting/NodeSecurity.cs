@@ -20,13 +20,9 @@ internal sealed class NodeSecurity : IAsyncDisposable
         var security = SecuritySettings.Read(settings.Akka);
         var log = Logging.GetLogger(system, "security");
         _file = security.AuditFile is { } path ? Open(path, Warn) : null;
-        var audit = new AuditLog(_file is null ? line => log.Info("audit {0}", line) : _file.Write, TimeProvider.System);
+        var audit = new AuditLog(
+            _file is null ? line => log.Info("audit {0}", line) : _file.Write, TimeProvider.System);
         Access = new ClusterAccessControl(node, store, security, audit, Warn);
-
-        if (!node.Settings.Links.IsMutualTlsRequired)
-        {
-            node.Ports.NotePortWithoutTls(settings.RemotingHost);
-        }
 
         if (!IPAddress.IsLoopback(settings.Http.EndPoint.Address))
         {

@@ -34,7 +34,9 @@ internal abstract class AccessControl(IKvStore store, AuditLog audit) : IDisposa
             else
             {
                 exchange.Store = new AuthorizedStore(store, this, caller);
-                using var export = target.Resource == Resource.Export ? BeginExport(exchange, target.Route) : null;
+                using var open = target.Route.Rule is RouteRule.Export or RouteRule.Operate
+                    ? AbortOnceRefused(exchange, target.Route)
+                    : null;
                 await handle(exchange, target).ConfigureAwait(false);
             }
 
@@ -64,8 +66,9 @@ internal abstract class AccessControl(IKvStore store, AuditLog audit) : IDisposa
     protected virtual Task RefuseAsync(Exchange exchange, HttpRoute route, Problem problem) =>
         exchange.ProblemAsync(problem).AsTask();
 
-    /// <summary>An export can last for long, and does not pass the <see cref="AuthorizedStore"/>.</summary>
-    protected virtual IDisposable BeginExport(Exchange exchange, HttpRoute route) =>
+    /// <summary>An export, or a cluster change whose body arrives slowly, can last for long, and neither passes the
+    /// <see cref="AuthorizedStore"/>.</summary>
+    private IDisposable AbortOnceRefused(Exchange exchange, HttpRoute route) =>
         Open.Add(() => RouteRules.Refusal(Refresh(exchange.Caller), route) is null, exchange.Abort);
 
     private Problem? RefusalOf(Caller caller, Exchange exchange, in RequestTarget target)

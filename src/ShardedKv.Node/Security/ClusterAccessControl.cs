@@ -68,22 +68,25 @@ internal sealed class ClusterAccessControl : AccessControl
             Interlocked.Increment(ref _anonymous);
         }
 
+        if (target.Resource == Resource.Export)
+        {
+            PrepareRelay(exchange, caller);
+        }
+
         return caller;
     }
 
     /// <summary>The node that has the shard checks the caller again, by the <c>Authorization</c> header that this node
     /// passes on. A certificate or a cookie would not reach it.</summary>
-    protected override IDisposable BeginExport(Exchange exchange, HttpRoute route)
+    private void PrepareRelay(Exchange exchange, Caller caller)
     {
         if (exchange.RequestHeaders.Authorization.Count == 0
-            && exchange.Caller is { Credential: { } credential, Directory: { } directory })
+            && caller is { Credential: { } credential, Directory: { } directory })
         {
             var expires = TimeProvider.System.GetUtcNow() + Settings.SessionLifetime;
             var token = LoginCookie.Read(exchange)
                 ?? LoginTokens.Issue(directory.State, directory.FindUser(credential.User)!, expires);
             exchange.RequestHeaders.Authorization = $"Bearer {token}";
         }
-
-        return base.BeginExport(exchange, route);
     }
 }

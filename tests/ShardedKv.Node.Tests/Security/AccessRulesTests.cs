@@ -19,7 +19,8 @@ public sealed class AccessRulesTests
     public void A_granted_range_has_only_granted_keys()
     {
         byte[] letters = [0, 1, 254, 255];
-        byte[][] prefixes = [.. letters.SelectMany(first => letters.Select(last => new[] { first, last }).Append([first]))];
+        byte[][] prefixes =
+            [.. letters.SelectMany(first => letters.Select(last => new[] { first, last }).Append([first]))];
         Key[] keys = [.. prefixes.SelectMany(start => new[] { Key.Of(start), Key.Of((byte[])[.. start, 7]) })];
         Key?[] bounds = [null, .. keys];
         foreach (var prefix in prefixes)
@@ -29,7 +30,8 @@ public sealed class AccessRulesTests
 
             Assert.True(Allows(KeyRange.Prefix(Key.Of(prefix))));
             Assert.False(Allows(ReservedKeys.Range));
-            Assert.DoesNotContain(granted, range => keys.Any(key => range.Contains(key) && !key.Span.StartsWith(prefix)));
+            Assert.DoesNotContain(
+                granted, range => keys.Any(key => range.Contains(key) && !key.Span.StartsWith(prefix)));
 
             bool Allows(KeyRange range) => rights.Missing(Touch.OfRange(range, Access.Read)) == KeyRights.None;
         }

@@ -25,7 +25,8 @@ public sealed class ApplicationPolicyTests
         builder.Services.AddSingleton(cluster[0].System);
         await using var app = builder.Build();
         app.MapShardedKv(new() { Read = "read", Write = "write", Operate = "operate" });
-        app.MapGroup("/strict").MapShardedKv(new() { Read = "read", Write = "write", Operate = "operate", Health = "health" });
+        app.MapGroup("/strict")
+            .MapShardedKv(new() { Read = "read", Write = "write", Operate = "operate", Health = "health" });
         await app.StartAsync();
         using var http = new HttpClient { BaseAddress = new Uri(app.Urls.Single()) };
 
@@ -86,9 +87,11 @@ public sealed class ApplicationPolicyTests
         protected override Task<AuthenticateResult> HandleAuthenticateAsync()
         {
             var roles = Request.Headers["Roles"].ToString();
-            var identity = new ClaimsIdentity(roles.Split(',').Select(role => new Claim(ClaimTypes.Role, role)), "header");
+            var identity =
+                new ClaimsIdentity(roles.Split(',').Select(role => new Claim(ClaimTypes.Role, role)), "header");
             return Task.FromResult(
-                roles.Length == 0 ? AuthenticateResult.NoResult() : AuthenticateResult.Success(new(new(identity), "header")));
+                roles.Length == 0 ? AuthenticateResult.NoResult()
+                    : AuthenticateResult.Success(new(new(identity), "header")));
         }
     }
 }

@@ -60,8 +60,10 @@ public sealed class IsolationTests(SecuredNodes nodes)
         using var annElsewhere = nodes.Client(token, node: 1);
         using var bob = nodes.Client(await nodes.UserAsync("locker2", "locker"));
         var (name, holder) = (Key.FromText("job"), LockHolder.FromText("same"));
-        var held = Assert.IsType<LockHeld>(await ann.Store.AskAsync(new AcquireLock(name, holder, TimeSpan.FromHours(1))));
-        Put[] puts = [.. "abcdefgh".Select(key => new Put(Key.FromText($"job/{key}"), default) { Holding = held.Token })];
+        var held = Assert.IsType<LockHeld>(
+            await ann.Store.AskAsync(new AcquireLock(name, holder, TimeSpan.FromHours(1))));
+        Put[] puts =
+            [.. "abcdefgh".Select(key => new Put(Key.FromText($"job/{key}"), default) { Holding = held.Token })];
 
         Assert.All(await SendAllAsync(annElsewhere), reply => Assert.IsType<Done>(reply));
         Assert.All(await SendAllAsync(bob), reply => IsRejected(RejectReason.Forbidden, reply));
@@ -127,7 +129,8 @@ public sealed class IsolationTests(SecuredNodes nodes)
         var token = await nodes.GrantedAsync("neighbour", "own/", "read", "write");
         using var other = nodes.Client(token);
         await admin.PutObjectAsync(Key.FromText("theirs"), new MemoryStream(Large));
-        var head = ObjectHead.Of(Assert.IsType<Found>(await admin.Store.AskAsync(new Get(Key.FromText("theirs")))).Value)!;
+        var head = ObjectHead.Of(
+            Assert.IsType<Found>(await admin.Store.AskAsync(new Get(Key.FromText("theirs")))).Value)!;
         var (own, part, record) = (Key.FromText("own/k"), ObjectKeys.Part(head.Id, 0), ObjectKeys.Record(head.Id));
         KvRequest[] requests =
         [
@@ -137,7 +140,8 @@ public sealed class IsolationTests(SecuredNodes nodes)
             new CompareAndSet(ObjectKeys.Part(head.Id, 99), new IfAbsent(), default),
             new CompareAndSet(ObjectKeys.Part(Guid.NewGuid(), 0), new IfAbsent(), default),
             new CompareAndSet(
-                ObjectKeys.Record(Guid.NewGuid()), new IfAbsent(), new ObjectRecord(Key.FromText("theirs"), false).Encode()),
+                ObjectKeys.Record(Guid.NewGuid()), new IfAbsent(),
+                    new ObjectRecord(Key.FromText("theirs"), false).Encode()),
         ];
 
         var replies = await Task.WhenAll(requests.Select(request => other.Store.AskAsync(request)));
@@ -146,7 +150,8 @@ public sealed class IsolationTests(SecuredNodes nodes)
         await other.Store.AskAsync(new Put(own, head.Encode().AsMemory(0, 4)));
         await other.Store.AskAsync(new Append(own, head.Encode().AsMemory(4)));
         Assert.All(replies, reply => IsRejected(RejectReason.Forbidden, reply));
-        Assert.DoesNotContain("xxxx", (await nodes.SendAsync(token, "GET /v1/kv/own/k")).Body, StringComparison.Ordinal);
+        Assert.DoesNotContain(
+            "xxxx", (await nodes.SendAsync(token, "GET /v1/kv/own/k")).Body, StringComparison.Ordinal);
     }
 
     [Fact]

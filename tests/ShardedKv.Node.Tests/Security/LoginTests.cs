@@ -146,7 +146,8 @@ public sealed class LoginTests(SecuredNodes nodes)
 
         var entries = lines.Where(line => line.Contains("fay", StringComparison.Ordinal))
             .Select(line => JsonNode.Parse(line)!)
-            .Select(entry => $"{entry["event"]} {entry["user"]} {entry["client"]} {entry["request"]} {entry["status"]}");
+            .Select(entry =>
+                $"{entry["event"]} {entry["user"]} {entry["client"]} {entry["request"]} {entry["status"]}");
         Assert.Equal(
             [
                 "administration root 127.0.0.1 POST /v1/auth/tokens/create 200",

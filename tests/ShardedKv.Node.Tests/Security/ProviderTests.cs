@@ -30,7 +30,8 @@ public sealed class ProviderTests(SecuredNodes nodes) : IAsyncLifetime
         });
         await _provider.StartAsync();
         var groups = new[] { new { group = "sre", role = "monitor" } };
-        await nodes.AdministerAsync("provider/set", new { Issuer, audience = "skv", groupsClaim = "realm.roles", groups });
+        await nodes.AdministerAsync(
+            "provider/set", new { Issuer, audience = "skv", groupsClaim = "realm.roles", groups });
     }
 
     public async Task DisposeAsync()
@@ -67,7 +68,8 @@ public sealed class ProviderTests(SecuredNodes nodes) : IAsyncLifetime
 
         await nodes.AdministerAsync("provider/remove");
 
-        Assert.Equal("""root provider ["monitor"]""", $"{caller["user"]} {caller["method"]} {caller["roles"]!.ToJsonString()}");
+        Assert.Equal(
+            """root provider ["monitor"]""", $"{caller["user"]} {caller["method"]} {caller["roles"]!.ToJsonString()}");
         Assert.Equal(401, await StatusAsync(token));
     }
 

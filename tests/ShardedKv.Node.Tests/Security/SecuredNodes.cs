@@ -128,7 +128,8 @@ public sealed class SecuredNodes : IAsyncLifetime
         var parts = line.Split(' ');
         using var request = new HttpRequestMessage(new HttpMethod(parts[0]), new Uri(Address(node), parts[1]))
         {
-            Content = body is byte[] bytes ? new ByteArrayContent(bytes) : body is null ? null : JsonContent.Create(body),
+            Content = body is byte[] bytes ? new ByteArrayContent(bytes)
+                : body is null ? null : JsonContent.Create(body),
         };
         foreach (var (name, value) in token is null ? headers : [.. headers, ("Authorization", $"Bearer {token}")])
         {
