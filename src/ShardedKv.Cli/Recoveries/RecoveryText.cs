@@ -8,6 +8,9 @@ namespace ShardedKv.Cli.Recoveries;
 /// <summary>A recovery's plan and result, for the person who has to decide.</summary>
 internal static class RecoveryText
 {
+    private const string OfLogins =
+        "Changes to users, roles and tokens that no survivor has received are lost, so revoked access can return.";
+
     public static string Plan(RecoveryPlan plan)
     {
         var text = new StringBuilder()
@@ -24,7 +27,8 @@ internal static class RecoveryText
 
         text.AppendLine()
             .AppendLine($"Shards that may lose acknowledged writes: {Ranges(plan.ShardsAtRisk)}")
-            .AppendLine($"Of those, shards that lose all their keys: {Ranges(plan.EmptyShards)}");
+            .AppendLine($"Of those, shards that lose all their keys: {Ranges(plan.EmptyShards)}")
+            .AppendLine(OfLogins);
         if (!plan.LostNodes.IsEmpty)
         {
             text.AppendLine()
@@ -39,7 +43,8 @@ internal static class RecoveryText
     {
         var text = new StringBuilder()
             .AppendLine($"Recovered. The cluster serves again on {List(done.Survivors)}.")
-            .AppendLine($"Shards that may have lost writes: {Ranges(done.ShardsAtRisk)}");
+            .AppendLine($"Shards that may have lost writes: {Ranges(done.ShardsAtRisk)}")
+            .AppendLine("If you use logins, check 'skv auth status', and repeat recent changes to users and tokens.");
         if (!done.EmptyShards.IsEmpty)
         {
             text.AppendLine(

@@ -141,6 +141,12 @@ internal sealed class CredentialOptions
 
         if (saved?.Token is not null && (given.Certificate is null || given.Certificate == saved.Tls.Certificate))
         {
+            // A script whose token is missing must not go on with the rights of the person who runs it.
+            if (Array.Find([TokenVariable, TokenFileVariable], IsSetButEmpty) is { } empty)
+            {
+                throw new UsageException($"{empty} is set but empty. Unset it to use your saved login.");
+            }
+
             token = SecretInput.Token("The saved login", saved.Token);
             var state = saved.Expires <= DateTimeOffset.UtcNow ? "has expired" : "is no longer valid";
             return (WithToken(given.Or(saved.Tls).AddTo(plain), token), $"Your login {state}. Run 'skv login' again.");
@@ -173,6 +179,8 @@ internal sealed class CredentialOptions
 
     private static string TokenOfFile(string source, string path) =>
         SecretInput.Token($"The file of {source}", SecretInput.FromFile($"The file of {source}", path));
+
+    private static bool IsSetButEmpty(string variable) => Environment.GetEnvironmentVariable(variable) is "";
 
     private static string? FromEnvironment(string? variable) =>
         variable is not null && Environment.GetEnvironmentVariable(variable) is { Length: > 0 } text ? text : null;

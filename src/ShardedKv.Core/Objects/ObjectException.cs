@@ -19,7 +19,9 @@ public sealed class ObjectException(string message, KvReply? reply = null) : IOE
     {
         var known = reply is OutcomeUnknown ? new Unavailable("a shard did not answer in time") : reply;
         var why = (known as Rejected)?.Detail ?? (known as Unavailable)?.Reason ?? (known as ReadOnly)?.Reason;
-        return new(
-            $"{what}: {why ?? known.ToString()}. The key is unchanged; the same upload can be resumed later.", known);
+        var advice = known is Rejected { Reason: RejectReason.Forbidden }
+            ? ""
+            : "; the same upload can be resumed later";
+        return new($"{what}: {why?.TrimEnd('.') ?? known.ToString()}. The key is unchanged{advice}.", known);
     }
 }

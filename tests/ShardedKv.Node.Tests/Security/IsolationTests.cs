@@ -120,6 +120,9 @@ public sealed class IsolationTests(SecuredNodes nodes)
         using var content = new MemoryStream();
         await (await downloads.OpenObjectAsync(Key.FromText("files/a")))!.CopyToAsync(content);
         Assert.Equal(Large, content.ToArray());
+        var outside = await Assert.ThrowsAsync<ObjectException>(
+            () => uploads.PutObjectAsync(Key.FromText("other"), new MemoryStream(Large)));
+        Assert.EndsWith("may not write the key 'other'. The key is unchanged.", outside.Message);
     }
 
     [Fact]

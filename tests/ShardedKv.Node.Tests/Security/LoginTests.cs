@@ -124,6 +124,7 @@ public sealed class LoginTests(SecuredNodes nodes)
     [InlineData("roles/add", """{"name":"x","addPermissions":["all"]}""", "monitor, operate, backup and administer")]
     [InlineData("roles/delete", """{"name":"admin"}""", "built in")]
     [InlineData("tokens/create", """{"user":"root","expiresAfterMs":9000000000000000000}""", "ten years")]
+    [InlineData("tokens/revoke", """{"id":"skv_0123456789abcdef_hunter"}""", "Give the token's id")]
     [InlineData("provider/set", """{"issuer":"ftp://localhost","audience":"a","groups":[]}""", "https")]
     public async Task A_wrong_change_is_explained_without_its_password(string path, string body, string explanation)
     {

@@ -44,9 +44,15 @@ internal sealed class AdministrationEndpoint(ClusterAccessControl access)
     public async Task RevokeTokenAsync(Exchange exchange)
     {
         var token = await AuthJson.ReadAsync<ApiTokenIdDocument>(exchange).ConfigureAwait(false);
+        if (token.Id.Length != Secrets.IdCharacters)
+        {
+            // The text may be the token itself, so neither the message nor the audit log repeats it.
+            throw RefusalException.Malformed(
+                $"Nothing was revoked. Give the token's id: the {Secrets.IdCharacters} characters after "
+                + $"'{ApiTokens.Prefix}', as 'skv token list' shows them.");
+        }
 
-        // Anything else may be the token's secret.
-        exchange.AuditedChange = token.Id.Length == Secrets.IdCharacters ? AuthJson.Write(token) : null;
+        exchange.AuditedChange = AuthJson.Write(token);
         await ChangeAsync(exchange, state => UserChanges.RevokeToken(state, token.Id)).ConfigureAwait(false);
     }
 

@@ -62,7 +62,7 @@ internal sealed class AuthorizedStore(IKvStore store, AccessControl access, Call
         var (owner, failure) = await access.Owners.OfObjectAsync(id, deadline, cancellation).ConfigureAwait(false);
         if (failure is not null || !PartRules.Allow(now.Rights, request, owner))
         {
-            return failure ?? Refusals.OfLargeValue(now);
+            return failure ?? Refusals.OfLargeValue(now, request);
         }
 
         var reply = await SendAsync(request, deadline, cancellation).ConfigureAwait(false);

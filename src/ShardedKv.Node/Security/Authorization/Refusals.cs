@@ -1,4 +1,5 @@
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Node.Security;
@@ -31,8 +32,19 @@ internal static class Refusals
         });
     }
 
-    public static Rejected OfLargeValue(Caller caller) =>
-        Forbidden(caller, "may not use this part of a large value, or the value no longer exists");
+    /// <param name="request">One for a reserved key of a large value. Only a new record names the value's key.</param>
+    public static Rejected OfLargeValue(Caller caller, KvRequest request)
+    {
+        if (ObjectKeys.IsRecord(request.Key) && ObjectRecord.Decode(request.Operands.Value) is { } record
+            && Of(caller, Touch.OfKey(record.Owner, Access.Write)) is { } refusal)
+        {
+            return refusal;
+        }
+
+        return Forbidden(caller, ObjectKeys.IsPart(request.Key) && !request.IsWrite
+            ? "may not read the key of this large value, or the value no longer exists"
+            : "may not write the key of this large value");
+    }
 
     public static Rejected OfLockToken(Caller caller, LockToken token) =>
         Forbidden(caller, $"may not use this token, because somebody else holds the lock {Quoted(token.Lock)}");

@@ -60,7 +60,6 @@ internal static class UserChanges
     public static AccessState AddToken(AccessState state, ApiToken token) =>
         state with { Tokens = state.Tokens.Add(token with { User = Existing(state, token.User).Name }) };
 
-    /// <remarks>The message does not repeat the id, because people paste the token itself by mistake.</remarks>
     public static AccessState RevokeToken(AccessState state, string id) => state.Tokens.Any(token => token.Id == id)
         ? state with { Tokens = state.Tokens.RemoveAll(token => token.Id == id) }
         : throw RefusalException.Conflict("No token has this id. It may have expired, or may be revoked already.");
