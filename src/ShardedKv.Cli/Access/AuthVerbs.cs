@@ -104,7 +104,8 @@ internal static class AuthVerbs
             await Output.LineAsync(CreateRecoveryToken(arguments.GetValue(directory)!)).ConfigureAwait(false);
             await ErrorOutput.LineAsync(
                 "This node accepts the token for ten minutes. Put it into SKV_TOKEN, "
-                + "and run 'skv user passwd NAME' with this node's --address.").ConfigureAwait(false);
+                + "and run 'skv user passwd NAME' or 'skv user add NAME --role admin' with this node's --address.")
+                .ConfigureAwait(false);
         });
         return command;
     }

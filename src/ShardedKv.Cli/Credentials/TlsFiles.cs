@@ -32,6 +32,10 @@ internal sealed record TlsFiles(string? Authority = null, string? Certificate = 
         try
         {
             var certificate = X509Certificate2.CreateFromPemFile(Certificate!, Key);
+            if (certificate.NotAfter.ToUniversalTime() is var expiry && expiry < DateTime.UtcNow)
+            {
+                throw new UsageException($"The client certificate '{Certificate}' expired at {expiry:u}.");
+            }
 
             // Windows cannot use a key for TLS that exists only in memory.
             return OperatingSystem.IsWindows()

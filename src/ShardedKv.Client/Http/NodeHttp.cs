@@ -125,6 +125,13 @@ internal sealed class NodeHttp : IDisposable
             var isConnecting = failure is SocketException or HttpRequestException { HttpRequestError: HttpRequestError.ConnectionError or HttpRequestError.NameResolutionError }
                 || failure.InnerException is TimeoutException;
             var reason = Words(node, failure, isConnecting ? NodeHandlers.ConnectTimeMax : Stopwatch.GetElapsedTime(began));
+
+            // In TLS 1.3 the client's handshake ends before the node has checked its certificate.
+            if (!isConnecting && node.Scheme == Uri.UriSchemeHttps && failure is HttpRequestException)
+            {
+                reason += " A node also closes the connection if a client certificate is missing or not trusted.";
+            }
+
             return (request.IsRead ? isConnecting : !content.WasSent) ? new NodeAnswer.Unreachable(reason) : new NodeAnswer.Lost(reason);
         }
     }

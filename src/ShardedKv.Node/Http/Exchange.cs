@@ -41,6 +41,9 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
     /// <summary>For the audit log: the user whose password was tried; null if none was.</summary>
     public string? ClaimedUser { get; set; }
 
+    /// <summary>For the audit log: why a JWT was refused; null if none was.</summary>
+    public string? TokenFault { get; set; }
+
     /// <summary>For the audit log: what an administrator asks for, as JSON without secrets.</summary>
     public byte[]? AuditedChange { get; set; }
 
@@ -127,8 +130,11 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
     public string AddressOf(string announced) =>
         mount?.AddressOf(announced) ?? (IsTls ? Tls.HttpsAddress.Of(announced) : announced);
     /// <summary>Forgets what the connection's previous request has left.</summary>
-    public void Reset() =>
-        (Store, Caller, Problem, ClaimedUser, AuditedChange) = (null!, Caller.Unrestricted, null, null, null);
+    public void Reset()
+    {
+        (Store, Caller, Problem) = (null!, Caller.Unrestricted, null);
+        (ClaimedUser, TokenFault, AuditedChange) = (null, null, null);
+    }
 
     public void SetCookie(string cookie) => _response.Headers.SetCookie = cookie;
 

@@ -45,6 +45,8 @@ public sealed class SecureClusterTests : IClassFixture<SecureCluster>, IDisposab
         Assert.DoesNotContain(_cluster.Password, printed, StringComparison.Ordinal);
         await RefusedAsync("skv health", "Run 'skv login' with");
         await RefusedAsync("SKV_CREDENTIALS=copy.json skv get greeting", "Your login is no longer valid.");
+        var (_, _, error) = await _skv.BashAsync("SKV_TOKEN= SKV_CREDENTIALS=copy.json skv get greeting");
+        Assert.Contains("SKV_TOKEN is set but empty", error, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -58,6 +58,8 @@ public sealed class ProviderTests(SecuredNodes nodes) : IAsyncLifetime
 
         Assert.Equal(200, await StatusAsync(Token()));
         Assert.All(await Task.WhenAll(invalid.Select(StatusAsync)), status => Assert.Equal(401, status));
+        await nodes.SendAsync(invalid[0], "GET /metrics", node: 2);
+        await nodes.AuditAsync(2, "The JWT is for another audience.");
     }
 
     [Fact]

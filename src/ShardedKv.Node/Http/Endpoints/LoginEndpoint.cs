@@ -34,7 +34,7 @@ internal sealed class LoginEndpoint(ClusterAccessControl access)
             { User: { } name, Password: { } password, Token: null } =>
                 await access.Authenticator.ByPasswordAsync(name, password, exchange).ConfigureAwait(false),
             { User: null, Password: null, Token: { } given } =>
-                await access.Authenticator.ByTokenAsync(given).ConfigureAwait(false),
+                await access.Authenticator.ByTokenAsync(given, exchange).ConfigureAwait(false),
             _ => throw RefusalException.Malformed("Give either `user` and `password`, or `token`."),
         };
         if (caller is not { Credential: { } credential, Directory: { } directory })

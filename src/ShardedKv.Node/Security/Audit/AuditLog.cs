@@ -127,7 +127,7 @@ internal sealed class AuditLog : IDisposable
         Add("status", isAnswered ? exchange.Status : null);
 
         // Other problems can quote the body.
-        Add("reason", exchange.Problem?.Status == StatusCodes.Status403Forbidden ? exchange.Problem.Detail : null);
+        Add("reason", exchange.Problem is { Status: 403 } forbidden ? forbidden.Detail : exchange.TokenFault);
         return line.ToJsonString();
 
         void Add(string name, JsonNode? value)

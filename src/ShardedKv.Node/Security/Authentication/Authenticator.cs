@@ -53,7 +53,7 @@ internal sealed class Authenticator
         var header = exchange.RequestHeaders.Authorization.ToString();
         if (header.StartsWith(Bearer, StringComparison.OrdinalIgnoreCase))
         {
-            return ByBearerAsync(header);
+            return ByBearerAsync(header, exchange);
         }
 
         if (header.StartsWith(Basic, StringComparison.OrdinalIgnoreCase))
@@ -62,12 +62,12 @@ internal sealed class Authenticator
         }
 
         return LoginCookie.Read(exchange) is { } token
-            ? ByTokenAsync(token)
+            ? ByTokenAsync(token, exchange)
             : new(ByCertificate(exchange.ClientCertificate));
     }
 
     /// <inheritdoc cref="IdentifyAsync" path="/exception"/>
-    public ValueTask<Caller> ByTokenAsync(string token) => ByBearerAsync(Bearer + token);
+    public ValueTask<Caller> ByTokenAsync(string token, Exchange exchange) => ByBearerAsync(Bearer + token, exchange);
 
     /// <inheritdoc cref="IdentifyAsync" path="/exception"/>
     public async ValueTask<Caller> ByPasswordAsync(string name, string password, Exchange exchange)
@@ -128,14 +128,15 @@ internal sealed class Authenticator
             ? new Credential(LoginMethod.Certificate, name, certificate.NotAfter.ToUniversalTime())
             : null;
 
-    private async ValueTask<Caller> ByBearerAsync(string header)
+    private async ValueTask<Caller> ByBearerAsync(string header, Exchange exchange)
     {
         var directory = _identities.Current;
         var known = _byHeader.Find(header);
         var caller = known is null ? directory.Anonymous : directory.Refresh(known, Now);
         if (caller.Credential is null && header.Length <= TokenCharactersMax)
         {
-            var credential = await CheckAsync(header[Bearer.Length..].Trim(), directory).ConfigureAwait(false);
+            var token = header[Bearer.Length..].Trim();
+            var credential = await CheckAsync(token, directory, exchange).ConfigureAwait(false);
             caller = _identities.Current.Resolve(credential, Now);
         }
 
@@ -148,7 +149,7 @@ internal sealed class Authenticator
         return caller;
     }
 
-    private Task<Credential?> CheckAsync(string token, AccessDirectory directory) => token switch
+    private Task<Credential?> CheckAsync(string token, AccessDirectory directory, Exchange exchange) => token switch
     {
         _ when token.StartsWith(ApiTokens.Prefix, StringComparison.Ordinal) =>
             Task.FromResult(ApiTokens.Check(token, directory)),
@@ -158,7 +159,8 @@ internal sealed class Authenticator
         // The caller may be one of the server's I/O threads, which must not wait for a disk.
         _ when token.StartsWith(RecoveryToken.Prefix, StringComparison.Ordinal) =>
             Task.Run(() => RecoveryToken.Check(token, _dataDirectory)),
-        _ when directory.State.Provider is { } provider => TokensOf(provider).CheckAsync(token),
+        _ when directory.State.Provider is { } provider =>
+            TokensOf(provider).CheckAsync(token, fault => exchange.TokenFault = fault),
         _ => Task.FromResult<Credential?>(null),
     };
 

@@ -51,9 +51,10 @@ internal sealed class ProviderTokens(IdentityProvider provider, Action<string> w
 
     public string Stamp => provider.Stamp;
 
+    /// <param name="explain">Is told why a JWT is refused.</param>
     /// <returns>Null if the token is not valid.</returns>
     /// <exception cref="RefusalException">The provider's keys cannot be fetched.</exception>
-    public async Task<Credential?> CheckAsync(string token)
+    public async Task<Credential?> CheckAsync(string token, Action<string> explain)
     {
         if (!Handler.CanReadToken(token))
         {
@@ -75,8 +76,27 @@ internal sealed class ProviderTokens(IdentityProvider provider, Action<string> w
             _keys.RequestRefresh();
         }
 
-        return result is { IsValid: true, SecurityToken: JsonWebToken { Subject.Length: > 0 } jwt } ? Read(jwt) : null;
+        if (result is { IsValid: true, SecurityToken: JsonWebToken { Subject.Length: > 0 } jwt }
+            && jwt.ValidTo > TimeProvider.System.GetUtcNow())
+        {
+            return Read(jwt);
+        }
+
+        explain(FaultOf(result));
+        return null;
     }
+
+    /// <summary>The library's own messages can quote the token.</summary>
+    private static string FaultOf(TokenValidationResult result) => result.Exception switch
+    {
+        null when result.SecurityToken is JsonWebToken { Subject.Length: 0 } => "The JWT has no subject.",
+        null or SecurityTokenExpiredException => "The JWT has expired.",
+        SecurityTokenNoExpirationException => "The JWT has no expiry.",
+        SecurityTokenNotYetValidException => "The JWT is not valid yet.",
+        SecurityTokenInvalidAudienceException => "The JWT is for another audience.",
+        SecurityTokenInvalidIssuerException => "The JWT is from another issuer.",
+        _ => "The JWT is malformed, or is not signed with a known key of the provider.",
+    };
 
     /// <summary>A claim's own name can have dots, as a URL does, so the whole name is tried first.</summary>
     private static IEnumerable<string> TextsOf(JsonElement claims, string name)
