@@ -7,7 +7,7 @@ using ShardedKv.Testing.Certificates;
 namespace ShardedKv.EndToEnd.Benchmarks;
 
 /// <summary>What TLS and tokens cost, and what wrong passwords take from other clients.</summary>
-internal sealed class SecurityMeasurement(RunningCluster secured, string token)
+internal sealed class SecurityMeasurement(KeptConnections clients, HttpClient guessers)
 {
     public const string Usage = """
         security [ROUNDS]
@@ -20,7 +20,6 @@ internal sealed class SecurityMeasurement(RunningCluster secured, string token)
     private static readonly TimeSpan Warmup = TimeSpan.FromSeconds(30);
     private static readonly TimeSpan Round = TimeSpan.FromSeconds(3);
 
-    private readonly string _authority = File.ReadAllText(AuthorityOf(secured));
     private long _checked;
     private long _turnedAway;
 
@@ -30,16 +29,19 @@ internal sealed class SecurityMeasurement(RunningCluster secured, string token)
         await using var secured = await RunningCluster.StartAsync(folder.Sub("tls"), FreePorts.Blocks(3), "--secure");
         await using var https = await RunningCluster.StartAsync(
             folder.Sub("https"), FreePorts.Blocks(3), "--secure", "--set", "sharded-kv.links.tls.mode=accept");
-        var run = new SecurityMeasurement(secured, await CreateTokenAsync(secured));
-        var onlyClients = new SecurityMeasurement(https, await CreateTokenAsync(https));
+        using var plain = new KeptConnections((node, value) => new HttpBenchConnection(node, new SkvForm(node, value)));
+        using var onlyClients = await ConnectAsync(https);
+        using var all = await ConnectAsync(secured);
+        using var guessers = new HttpClient(TlsClient.Handler(File.ReadAllText(AuthorityOf(secured))));
+        var run = new SecurityMeasurement(all, guessers);
         var options = new EtcdOptions([], [], [Clients], rounds, Round, WarmupMax: Round);
         foreach (var operation in (BenchOperation[])[BenchOperation.Put, BenchOperation.Get])
         {
             Contest.Contender[] clusters =
             [
-                new("open", SettingsOf(open, operation), EtcdComparison.RunOursAsync),
-                new("clients secured", SettingsOf(https, operation), onlyClients.LoadAsync),
-                new("all secured", SettingsOf(secured, operation), run.LoadAsync),
+                new("open", SettingsOf(open, operation), plain.RunAsync),
+                new("clients secured", SettingsOf(https, operation), onlyClients.RunAsync),
+                new("all secured", SettingsOf(secured, operation), all.RunAsync),
             ];
 
             // All get the same time: the contest's own warm-up can end early for one whose rate rises slowly.
@@ -54,7 +56,7 @@ internal sealed class SecurityMeasurement(RunningCluster secured, string token)
         var puts = SettingsOf(secured, BenchOperation.Put) with { KeysAreThere = true };
         await Contest.RunAsync(
             "Put",
-            [new("with guessers", puts, run.LoadWithGuessersAsync), new("without", puts, run.LoadAsync)],
+            [new("with guessers", puts, run.LoadWithGuessersAsync), new("without", puts, all.RunAsync)],
             options with { Rounds = Math.Min(rounds, 3) },
             output,
             progress);
@@ -84,20 +86,17 @@ internal sealed class SecurityMeasurement(RunningCluster secured, string token)
         return code == 0 ? output.Trim() : throw new InvalidOperationException(error);
     }
 
-    private Task<BenchResult> LoadAsync(BenchSettings settings)
+    private static async Task<KeptConnections> ConnectAsync(RunningCluster cluster)
     {
-        var (header, tls) = ($"Authorization: Bearer {token}", TlsClient.Options(_authority));
-        var run = new BenchRun(
-            settings, (address, value) =>
-                new HttpBenchConnection(address, new SkvForm(address, value, header), tls), null);
-        return run.RunAsync(CancellationToken.None);
+        var header = $"Authorization: Bearer {await CreateTokenAsync(cluster)}";
+        var tls = TlsClient.Options(File.ReadAllText(AuthorityOf(cluster)));
+        return new((node, value) => new HttpBenchConnection(node, new SkvForm(node, value, header), tls));
     }
 
     /// <summary>It ends only when every guess is answered, so that none is hashed during the next run.</summary>
     private async Task<BenchResult> LoadWithGuessersAsync(BenchSettings settings)
     {
-        using var http = new HttpClient(TlsClient.Handler(_authority)) { BaseAddress = secured.Addresses[0] };
-        var load = LoadAsync(settings);
+        var load = clients.RunAsync(settings);
         await Task.WhenAll(Enumerable.Range(0, Clients).Select(_ => GuessAsync()));
         return await load;
 
@@ -107,7 +106,7 @@ internal sealed class SecurityMeasurement(RunningCluster secured, string token)
             while (!load.IsCompleted)
             {
                 var login = new { user = $"{Guid.NewGuid():n}", password = "wrong" };
-                using var answer = await http.PostAsJsonAsync("/v1/auth/login", login);
+                using var answer = await guessers.PostAsJsonAsync($"{settings.Addresses[0]}v1/auth/login", login);
                 Interlocked.Increment(
                     ref answer.StatusCode == HttpStatusCode.Unauthorized ? ref _checked : ref _turnedAway);
             }
