@@ -6,6 +6,8 @@ namespace ShardedKv.EndToEnd.Tests;
 /// <summary>One request of each kind that came after the first program that later ones run beside.</summary>
 internal static class LaterRequests
 {
+    private const int LoginsLevel = 42;
+
     private static readonly (int Level, string Method, string Target, string? Body)[] All =
     [
         (FeatureLevels.Scans, "GET", "/v1/kv?prefix=later-", null),
@@ -17,6 +19,7 @@ internal static class LaterRequests
         (FeatureLevels.ManyReads, "POST", "/v1/get-many", """["later-many"]"""),
         (FeatureLevels.Transactions, "POST", "/v1/transaction", """{"then":[{"op":"put","key":"later-a","value":"v"},{"op":"put","key":"later-b","value":"v"}]}"""),
         (FeatureLevels.Locks, "POST", "/v1/lock", """{"op":"acquire","lock":"later","holder":"the test"}"""),
+        (LoginsLevel, "POST", "/v1/auth/disable", null),
     ];
 
     /// <summary>Those above the cluster's level are answered "not yet", and the others are done.</summary>
