@@ -15,7 +15,7 @@ public sealed class HandOffDriver
 {
     private readonly HandOffOptions options;
     private readonly RateLimit limit;
-    private readonly RestLimit rest;
+    private readonly RestLimit rest = new();
     private readonly SortedDictionary<(ConfigNumber Number, ShardId Shard), ShardCopy> copies = [];
     private readonly SortedDictionary<(ConfigNumber Number, ShardId Shard), (CollectDuty Duty, Attempt Attempt)> duties = [];
     private readonly Dictionary<GroupId, AskedGroup> groups = [];
@@ -26,7 +26,6 @@ public sealed class HandOffDriver
         options.Check();
         this.options = options;
         limit = new RateLimit(options.AnnouncedBytesPerSecond);
-        rest = new RestLimit(options.AnnouncedRest);
     }
 
     /// <summary>Clients use the group: what is fetched ahead leaves room for them. Whether they use a source, its answers say.</summary>
@@ -54,13 +53,13 @@ public sealed class HandOffDriver
         {
             if (!copies.TryGetValue(key, out var copy))
             {
-                copy = new ShardCopy(options, key.Shard, key.Number, from, Asked(from));
+                copy = new ShardCopy(options, key.Shard, key.Number, from, Asked(from), now);
                 copies.Add(key, copy);
             }
 
             if (copy.Follow(key.Number > view.Configuration.Number, cursor, now) is { } piece && (IsBesideClients || copy.IsSourceInUse))
             {
-                rest.Worked(piece, now);
+                rest.Worked(piece, copy.Pace.RestAt(now), now);
             }
         }
 

@@ -36,6 +36,9 @@ public sealed record HandOffOptions
     /// <summary>Entries of the source that a copy may lack and be close all the same.</summary>
     public long CloseEntriesMax { get; init; } = 256;
 
+    /// <summary>The controller makes a move take effect after this time, however little has been copied.</summary>
+    internal TimeSpan AnnouncedTimeMax { get; init; } = TimeSpan.FromMinutes(10);
+
     internal void Check()
     {
         Positive(CopiesMax, nameof(CopiesMax));

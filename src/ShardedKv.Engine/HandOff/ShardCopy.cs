@@ -7,7 +7,8 @@ namespace ShardedKv.Core.HandOff;
 
 /// <summary>One shard on its way to this group: what to ask or propose next, and what an answer means. How far it has come is the replicated
 /// cursor, so that another leader goes on from there.</summary>
-internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNumber number, GroupId from, AskedGroup asked)
+internal sealed class ShardCopy(
+    HandOffOptions options, ShardId shard, ConfigNumber number, GroupId from, AskedGroup asked, MonotonicTime begunAt)
 {
     private const int BulkRetriesMax = 4;
 
@@ -34,6 +35,8 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
     public GroupId From => from;
 
     public Attempt Attempt { get; } = new(options, asked);
+
+    public CopyPace Pace { get; } = new(options, begunAt);
 
     /// <summary>The configuration is not in force in this group yet.</summary>
     public bool IsAnnounced { get; private set; } = true;
@@ -73,6 +76,10 @@ internal sealed class ShardCopy(HandOffOptions options, ShardId shard, ConfigNum
         if (stored is null)
         {
             lag = null;
+            if (moved)
+            {
+                Pace.StartedOver();
+            }
         }
 
         cursor = stored;

@@ -187,7 +187,8 @@ public sealed class CopyTests
     private sealed class Story
     {
         private readonly RandomCommands commands;
-        private readonly ShardCopy copy = new(new HandOffOptions(), Shard, Two, new GroupId(1), new AskedGroup());
+        private readonly ShardCopy copy =
+            new(new HandOffOptions(), Shard, Two, new GroupId(1), new AskedGroup(), default);
         private long restored;
 
         public Story(ulong seed)

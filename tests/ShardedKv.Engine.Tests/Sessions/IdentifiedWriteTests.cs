@@ -189,7 +189,8 @@ public sealed class IdentifiedWriteTests
         var before = source.Apply(Identified(1, new Append(key, Text("a"))));
         source.At(MovingGroup.Configuration(2, 2, 1));
         target.At(MovingGroup.Configuration(2, 2, 1));
-        var copy = new ShardCopy(new HandOffOptions(), new ShardId(0), new ConfigNumber(2), new GroupId(1), new AskedGroup());
+        var copy = new ShardCopy(
+            new HandOffOptions(), new ShardId(0), new ConfigNumber(2), new GroupId(1), new AskedGroup(), default);
         while (target.Machine.HandOffs.Staging.FirstOrDefault() is { } staging)
         {
             copy.Follow(false, staging.Copy, default);
