@@ -18,7 +18,8 @@ internal sealed record GrowthOptions(
 
         bulk [the options of growth]
 
-        Times only the loading of the same clusters, and a backup and a restore of those with RocksDB.
+        Times only the loading of the same clusters, and a backup and a restore of those with RocksDB. For
+        comparison it also times a plain copy of the backup's files for each replica.
         """;
 
     /// <returns>Null if the arguments are not these options.</returns>
