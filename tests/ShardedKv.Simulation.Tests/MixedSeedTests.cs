@@ -30,6 +30,7 @@ public sealed class MixedSeedTests(ITestOutputHelper output)
     [InlineData(93009840, "an aborted attempt was refused for an operation of the branch that did not apply")]
     [InlineData(16, "a key that a transaction had prepared expired before it was applied")]
     [InlineData(8594187100834550631, "the judge tried every order of range deletes that had deleted nothing")]
+    [InlineData(1074, "the judge tried every order in which range deletes could pass over absent keys")]
     public void A_seed_that_found_something_is_clean(long seed, string found)
     {
         var result = SeedRun.Run((ulong)seed, worlds: WorldKind.Mixed);

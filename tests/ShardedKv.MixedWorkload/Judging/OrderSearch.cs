@@ -92,11 +92,7 @@ internal sealed class OrderSearch
             {
                 if (_steps[number].PartOf is { } range)
                 {
-                    // Once a range has deleted all that it reported, its other steps can only pass over their keys.
-                    if (position.Ranges[range.Number] is var (_, deleted) && deleted == range.Deleted)
-                    {
-                        position = DeleteInRange(position, number, range).FirstOrDefault(position);
-                    }
+                    position = PassInRange(position, number, range);
                 }
                 else if (ReferenceEquals(Apply(_steps[number], position.Keys), position.Keys))
                 {
@@ -114,7 +110,7 @@ internal sealed class OrderSearch
         {
             if (_steps[number].PartOf is { } range)
             {
-                foreach (var next in DeleteInRange(position, number, range))
+                if (DeleteInRange(position, number, range) is { } next)
                 {
                     yield return next;
                 }
@@ -134,22 +130,31 @@ internal sealed class OrderSearch
         }
     }
 
-    /// <summary>The step either deletes its key or passes over it, as far as the request's count allows.</summary>
-    private IEnumerable<Position> DeleteInRange(Position position, int number, RangeCount range)
+    /// <returns>The position after the step has deleted its key; null if the key or the count does not allow it.
+    /// </returns>
+    private Position? DeleteInRange(Position position, int number, RangeCount range)
     {
-        var step = _steps[number];
-        var (taken, deleted) = position.Ranges[range.Number];
-        if (deleted < range.Deleted && range.Deleted - deleted <= range.Keys - taken
-            && Apply(step with { Reply = null }, position.Keys) is { } keys)
+        var progress = position.Ranges[range.Number];
+        return progress.Deleted < range.Deleted && Apply(_steps[number] with { Reply = null }, position.Keys) is { } keys
+            ? position.After(number, keys).With(range, progress with { Deleted = progress.Deleted + 1 })
+            : null;
+    }
+
+    /// <summary>Notes when the step could pass over its key, and takes it once the range has deleted all that it
+    /// reported. Until then it may still delete the key, so passing over it is never a choice.</summary>
+    private Position PassInRange(Position position, int number, RangeCount range)
+    {
+        var (progress, place) = (position.Ranges[range.Number], _log.PlaceOf(_steps[number].Request.Key));
+        var key = 1UL << place;
+        if ((position.Keys[place].Value is null || !range.IsComplete) && (progress.Passed & key) == 0)
         {
-            yield return position.After(number, keys).With(range, new(taken + 1, deleted + 1));
+            progress = progress with { Passed = progress.Passed | key };
+            position = position.With(range, progress);
         }
 
-        var isAbsent = position.Keys[_log.PlaceOf(step.Request.Key)].Value is null;
-        if ((isAbsent || !range.IsComplete) && range.Deleted - deleted < range.Keys - taken)
-        {
-            yield return position.After(number, position.Keys).With(range, new(taken + 1, deleted));
-        }
+        return progress.Deleted == range.Deleted && (progress.Passed & key) != 0
+            ? position.After(number, position.Keys)
+            : position;
     }
 
     /// <returns>The state after the step; null: the step does not fit here.</returns>
@@ -187,8 +192,10 @@ internal sealed class OrderSearch
         return text.ToString();
     }
 
-    /// <summary>How many steps of a range delete are taken, and how many of them have deleted a key.</summary>
-    private readonly record struct RangeProgress(int Taken, int Deleted);
+    /// <param name="Passed">A bit for each key that a range delete could have passed over by now. A round has
+    /// only a few keys.</param>
+    /// <param name="Deleted">How many keys it has deleted.</param>
+    private readonly record struct RangeProgress(ulong Passed, int Deleted);
 
     /// <summary>The state of the keys, and which steps have led to it.</summary>
     private sealed class Position(KeyState[] keys, bool[] taken, RangeProgress[] ranges) : IEquatable<Position>

@@ -17,7 +17,6 @@ internal sealed record Step(Exchange Source, KvRequest Request, TimeSpan Sent, K
 
 /// <summary>What the steps of one range delete must add up to.</summary>
 /// <param name="Number">Distinguishes it from the history's other range deletes, counting from 0.</param>
-/// <param name="Keys">How many steps it has.</param>
-/// <param name="Deleted">How many of them delete a key.</param>
+/// <param name="Deleted">How many of its steps delete a key.</param>
 /// <param name="IsComplete">If false, a step may also leave its key in place.</param>
-internal sealed record RangeCount(int Number, int Keys, long Deleted, bool IsComplete);
+internal sealed record RangeCount(int Number, long Deleted, bool IsComplete);

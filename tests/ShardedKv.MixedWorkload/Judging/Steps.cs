@@ -115,9 +115,9 @@ internal sealed class Steps
         var count = write.Reply switch
         {
             null => null,
-            RangeDeleted all => new RangeCount(_ranges++, keys.Count, all.Count, IsComplete: true),
+            RangeDeleted all => new RangeCount(_ranges++, all.Count, IsComplete: true),
             RangePartlyDeleted { Count: > 0, Why.Reason: RejectReason.LockLost } some when range.Holding is not null =>
-                new RangeCount(_ranges++, keys.Count, some.Count, IsComplete: false),
+                new RangeCount(_ranges++, some.Count, IsComplete: false),
             _ => throw new ViolationException("A range delete got a reply of the wrong kind.", write.Source),
         };
         Ordered.AddRange(keys.Select(key =>
