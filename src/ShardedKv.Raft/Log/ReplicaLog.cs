@@ -9,14 +9,19 @@ namespace ShardedKv.Raft;
 /// </remarks>
 internal sealed class ReplicaLog
 {
+    private const int CapacityMin = 16;
+
+    // The log is _entries[_first .. _first + _count]. Compaction only moves _first: while a shard's copy holds the log
+    // it can have a million entries, and to copy them for each compaction would hold up the group's clients.
     private Entry[] _entries;
+    private int _first;
     private int _count;
     private ImmutableArray<Entry> _lastSlice = [];
 
     public ReplicaLog(LogPosition start, IReadOnlyList<Entry> entries)
     {
         Start = start;
-        _entries = new Entry[Math.Max(16, entries.Count)];
+        _entries = new Entry[Math.Max(CapacityMin, entries.Count)];
         foreach (var entry in entries)
         {
             Append(entry);
@@ -26,7 +31,7 @@ internal sealed class ReplicaLog
     /// <summary>The position before the first entry; it is committed.</summary>
     public LogPosition Start { get; private set; }
 
-    public LogPosition Last => _count == 0 ? Start : _entries[_count - 1].Position;
+    public LogPosition Last => _count == 0 ? Start : _entries[_first + _count - 1].Position;
 
     public LogIndex LastIndex => new(Start.Index.Value + _count);
 
@@ -49,20 +54,20 @@ internal sealed class ReplicaLog
     {
         Invariant.Holds(entry.Index == LastIndex.Next(), "entries are appended without gap");
         Invariant.Holds(entry.Term >= Last.Term, "terms never fall along the log");
-        if (_count == _entries.Length)
+        if (_first + _count == _entries.Length)
         {
-            Array.Resize(ref _entries, _count * 2);
+            Reallocate();
         }
 
-        _entries[_count++] = entry;
+        _entries[_first + _count++] = entry;
     }
 
     /// <summary>Drops the entry at <paramref name="first"/> and all after it.</summary>
     public void TruncateFrom(LogIndex first)
     {
         var offset = Offset(first);
-        Array.Clear(_entries, offset, _count - offset);
-        _count = offset;
+        Array.Clear(_entries, offset, _first + _count - offset);
+        _count = offset - _first;
         _lastSlice = [];
     }
 
@@ -70,20 +75,23 @@ internal sealed class ReplicaLog
     public void CompactTo(LogIndex last)
     {
         var start = this[last].Position;
-        var dropped = Offset(last) + 1;
-        var kept = new Entry[Math.Max(16, _count - dropped)];
-        Array.Copy(_entries, dropped, kept, 0, _count - dropped);
-        _entries = kept;
+        var dropped = Offset(last) + 1 - _first;
+        Array.Clear(_entries, _first, dropped);
+        _first += dropped;
         _count -= dropped;
         Start = start;
         _lastSlice = [];
+        if (_count < _entries.Length / 4)
+        {
+            Reallocate();
+        }
     }
 
     /// <summary>Drops all; the log then starts after <paramref name="start"/>.</summary>
     public void Reset(LogPosition start)
     {
-        _entries = new Entry[16];
-        _count = 0;
+        _entries = new Entry[CapacityMin];
+        (_first, _count) = (0, 0);
         Start = start;
         _lastSlice = [];
     }
@@ -135,7 +143,7 @@ internal sealed class ReplicaLog
         long bytes = 0;
         for (var offset = (int)(index.Value - Start.Index.Value); offset < _count; offset++)
         {
-            bytes += _entries[offset].Payload.Length;
+            bytes += _entries[_first + offset].Payload.Length;
         }
 
         return bytes;
@@ -148,7 +156,7 @@ internal sealed class ReplicaLog
         while (low < high)
         {
             var middle = (low + high) >>> 1;
-            if (_entries[middle].Term < term)
+            if (_entries[_first + middle].Term < term)
             {
                 low = middle + 1;
             }
@@ -161,10 +169,18 @@ internal sealed class ReplicaLog
         return new LogIndex(Start.Index.Value + 1 + low);
     }
 
+    private void Reallocate()
+    {
+        var moved = new Entry[Math.Max(CapacityMin, 2 * _count)];
+        Array.Copy(_entries, _first, moved, 0, _count);
+        (_entries, _first) = (moved, 0);
+    }
+
+    /// <returns>The entry's place in the array.</returns>
     private int Offset(LogIndex index)
     {
         var offset = index.Value - Start.Index.Value - 1;
         Invariant.Holds(offset >= 0 && offset < _count, "an index is within the log");
-        return (int)offset;
+        return _first + (int)offset;
     }
 }

@@ -46,6 +46,17 @@ public sealed class ReplicaLogTests
         Assert.Equal(new Term(2), log.Slice(new LogIndex(1), new LogIndex(3))[2].Term);
     }
 
+    [Fact]
+    public void Compacting_a_little_of_a_long_log_does_not_copy_the_rest()
+    {
+        var log = Logs.OfTerms([.. Enumerable.Repeat(1, 100_000)]);
+
+        var before = GC.GetAllocatedBytesForCurrentThread();
+        log.CompactTo(new LogIndex(1_000));
+
+        Assert.InRange(GC.GetAllocatedBytesForCurrentThread() - before, 0, 10_000);
+    }
+
     [Theory]
     [InlineData(1), InlineData(2), InlineData(3), InlineData(4)]
     public void Random_use_equals_a_plain_list(int seed)
@@ -69,6 +80,13 @@ public sealed class ReplicaLogTests
                 list.RemoveRange(keep, list.Count - keep);
                 log.TruncateFrom(new LogIndex(start.Index.Value + keep + 1));
             }
+            else if (random.Chance(15))
+            {
+                var dropped = 1 + random.Next(list.Count);
+                start = list[dropped - 1].Position;
+                list.RemoveRange(0, dropped);
+                log.CompactTo(start.Index);
+            }
 
             var first = random.Next(list.Count + 1);
             var entriesMax = 1 + random.Next(5);
@@ -84,6 +102,9 @@ public sealed class ReplicaLogTests
             Assert.Equal(expected.Sum(entry => entry.Payload.Length), bytes);
             Assert.Equal(list.Skip(first).Sum(entry => (long)entry.Payload.Length), log.PayloadBytesAfter(from.Before()));
             Assert.Equal(list.Count, log.LastIndex.Value - start.Index.Value);
+            Assert.Equal(list.Count == 0 ? start : list[^1].Position, log.Last);
+            var newest = list.Find(entry => entry.Term == log.Last.Term);
+            Assert.Equal(newest?.Index ?? start.Index.Next(), log.FirstIndexFrom(log.Last.Term));
         }
     }
 }
