@@ -22,6 +22,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
     private readonly CallGate gate = new();
     private readonly HashSet<nint> snapshots = [];
     private readonly nint handle;
+    private readonly DeletionPace deletions;
     private int disposed;
 
     private RocksDatabase(string path, StoreMemory memory, bool creates, bool isReadOnly, bool cutsAtShards = false)
@@ -33,6 +34,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
         {
             Options = RocksOptions.Create(path, cache, creates, cutsAtShards, isForFlushes: false);
             FlushOptions = RocksOptions.Create(path, cache, creates, cutsAtShards: false, isForFlushes: true);
+            deletions = new DeletionPace(Options);
             var error = nint.Zero;
             handle = isReadOnly
                 ? rocksdb_open_for_read_only(Options, path, 0, ref error)
@@ -152,6 +154,13 @@ internal sealed unsafe class RocksDatabase : IDisposable
 
         Check(error);
         return (long)bytes;
+    }
+
+    /// <inheritdoc cref="DeletionPace.Adapt"/>
+    public bool PaceDeletions(Func<long> freeBytes)
+    {
+        using var call = Enter();
+        return deletions.Adapt(FileBytes, freeBytes);
     }
 
     public void SetOptions(params (string Name, long Value)[] options)
@@ -286,6 +295,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
             rocksdb_options_destroy(options);
         }
 
+        deletions?.Dispose();
         memory.LeaveBlockCache();
     }
 

@@ -9,6 +9,31 @@ internal static unsafe partial class RocksNative
 {
     public const string Name = "rocksdb";
 
+    // Deleting files
+    [LibraryImport(Name)]
+    public static partial nint rocksdb_create_default_env();
+
+    [LibraryImport(Name)]
+    public static partial void rocksdb_env_destroy(nint environment);
+
+    [LibraryImport(Name)]
+    public static partial nint rocksdb_sst_file_manager_create(nint environment);
+
+    [LibraryImport(Name)]
+    public static partial void rocksdb_sst_file_manager_destroy(nint manager);
+
+    [LibraryImport(Name)]
+    public static partial void rocksdb_sst_file_manager_set_max_trash_db_ratio(nint manager, double ratio);
+
+    [LibraryImport(Name)]
+    public static partial ulong rocksdb_sst_file_manager_get_total_trash_size(nint manager);
+
+    [LibraryImport(Name)]
+    public static partial void rocksdb_sst_file_manager_set_delete_rate_bytes_per_second(nint manager, long rate);
+
+    [LibraryImport(Name)]
+    public static partial void rocksdb_options_set_sst_file_manager(nint options, nint manager);
+
     // Options
     [LibraryImport(Name)]
     public static partial nint rocksdb_options_create();

@@ -17,6 +17,7 @@ internal sealed class RocksBase : IStoreBase
     private const long FileBytesMin = 4L << 20;
 
     private static readonly TimeSpan CompactionPoll = TimeSpan.FromMilliseconds(10);
+    private static readonly TimeSpan DeletionPoll = TimeSpan.FromMilliseconds(500);
 
     private readonly OrderedStoreOptions options;
     private readonly Action<StoreException> fail;
@@ -101,7 +102,9 @@ internal sealed class RocksBase : IStoreBase
             FitFirstLevel(savesSpace: true);
         }
 
-        return reclaimer.Step(state.Sizes.Bytes, queue.SavesSpace, () => options.FreeBytes(Path));
+        var isDeleting = database.PaceDeletions(() => queue.SavesSpace ? 0 : options.FreeBytes(Path));
+        var pause = reclaimer.Step(state.Sizes.Bytes, queue.SavesSpace, () => options.FreeBytes(Path));
+        return isDeleting && (pause == Timeout.InfiniteTimeSpan || pause > DeletionPoll) ? DeletionPoll : pause;
     }
 
     /// <summary>Nothing: a file that the disk refused is deleted, and the database has not changed.</summary>

@@ -1,23 +1,25 @@
 namespace ShardedKv.Storage.Logs.Disk;
 
-/// <summary>Keeps deleted files open for a moment, and closes them one by one on another thread.</summary>
-/// <remarks>A file's space is freed when it is closed. That takes about 40 ms for a segment, and on a file system that
-/// discards freed blocks it holds up every sync meanwhile. The pause before each file is random, because the nodes of a
-/// group delete their segments at the same moment, and may share a disk.</remarks>
-/// <param name="pauseMax">The longest pause before a file is closed.</param>
-internal sealed class DeletedFiles(TimeSpan pauseMax)
+/// <summary>Keeps deleted files open for a moment, and frees their space in small steps on another thread.</summary>
+/// <remarks>A file system that discards freed blocks holds up every sync meanwhile. For a whole segment that can take
+/// over 100 ms, and for one step a few.</remarks>
+/// <param name="pause">The time between two steps.</param>
+internal sealed class DeletedFiles(TimeSpan pause)
 {
     /// <summary>A further file is closed at once.</summary>
     public const int OpenMax = 4;
 
-    private readonly Queue<IDisposable> open = [];
-    private bool isClosing;
+    public const int StepBytes = 4 << 20;
 
-    public void Add(IDisposable file)
+    private readonly Queue<ILogFile> open = [];
+    private bool isFreeing;
+
+    /// <param name="file">Writable, and without a name.</param>
+    public void Add(ILogFile file)
     {
         lock (open)
         {
-            if (open.Count < OpenMax && (isClosing || TryStartClosing()))
+            if (open.Count < OpenMax && (isFreeing || TryStartFreeing()))
             {
                 open.Enqueue(file);
                 return;
@@ -30,45 +32,69 @@ internal sealed class DeletedFiles(TimeSpan pauseMax)
     /// <summary>Frees their space now, on the caller's thread.</summary>
     public void CloseAll()
     {
-        while (Take(endsIfEmpty: false) is { } file)
+        lock (open)
         {
-            file.Dispose();
+            while (open.TryDequeue(out var file))
+            {
+                file.Dispose();
+            }
         }
     }
 
-    private bool TryStartClosing()
+    private static bool TryShorten(ILogFile file)
     {
         try
         {
-            new Thread(CloseOneByOne) { IsBackground = true, Name = "log-deleter" }.Start();
-            isClosing = true;
+            var rest = file.Length - StepBytes;
+            if (rest > 0)
+            {
+                file.SetLength(rest);
+            }
+
+            return rest > 0;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // Closing the file frees its space all the same.
+            return false;
+        }
+    }
+
+    private bool TryStartFreeing()
+    {
+        try
+        {
+            new Thread(FreeStepByStep) { IsBackground = true, Name = "log-deleter" }.Start();
+            isFreeing = true;
         }
         catch (OutOfMemoryException)
         {
             // That is how the runtime reports that it cannot start a thread.
         }
 
-        return isClosing;
+        return isFreeing;
     }
 
-    private void CloseOneByOne()
+    private void FreeStepByStep()
     {
-        IDisposable? file;
         do
         {
-            Thread.Sleep(pauseMax * (0.1 + (0.9 * Random.Shared.NextDouble())));
-            file = Take(endsIfEmpty: true);
-            file?.Dispose();
+            Thread.Sleep(pause);
         }
-        while (file is not null);
+        while (Step());
     }
 
-    private IDisposable? Take(bool endsIfEmpty)
+    /// <returns>False if nothing is left.</returns>
+    private bool Step()
     {
         lock (open)
         {
-            isClosing &= open.Count > 0 || !endsIfEmpty;
-            return open.TryDequeue(out var file) ? file : null;
+            if (open.TryPeek(out var file) && !TryShorten(file))
+            {
+                open.Dequeue().Dispose();
+            }
+
+            return isFreeing = open.Count > 0;
         }
     }
 }

@@ -7,7 +7,7 @@ internal sealed class DiskLogFiles(string directory) : ILogFiles
 {
     private const FileShare Shared = FileShare.ReadWrite | FileShare.Delete;
 
-    private readonly DeletedFiles deleted = new(TimeSpan.FromSeconds(1));
+    private readonly DeletedFiles deleted = new(TimeSpan.FromMilliseconds(10));
 
     public string PathOf(string name) => Path.Combine(directory, name);
 
@@ -30,8 +30,7 @@ internal sealed class DiskLogFiles(string directory) : ILogFiles
         }
     }
 
-    public ILogFile Open(string name, bool writable) => new DiskLogFile(
-        File.OpenHandle(PathOf(name), FileMode.Open, writable ? FileAccess.ReadWrite : FileAccess.Read, Shared));
+    public ILogFile Open(string name, bool writable) => OpenFile(name, writable);
 
     public void Rename(string from, string to) => File.Move(PathOf(from), PathOf(to), overwrite: true);
 
@@ -44,12 +43,20 @@ internal sealed class DiskLogFiles(string directory) : ILogFiles
         {
             Delete(name);
         }
-        finally
+        catch
         {
-            if (file is not null)
-            {
-                deleted.Add(file);
-            }
+            file?.Dispose();
+            throw;
+        }
+
+        // If it has another name, such as in a copy made of hard links, it must not be shortened, and no space is freed.
+        if (file is { HasNoName: true })
+        {
+            deleted.Add(file);
+        }
+        else
+        {
+            file?.Dispose();
         }
     }
 
@@ -57,14 +64,18 @@ internal sealed class DiskLogFiles(string directory) : ILogFiles
 
     public void SyncDirectory() => Durably.SyncDirectory(directory);
 
-    /// <returns>Null if it cannot be opened, or if the system may keep the name of an open file.</returns>
-    private ILogFile? TryOpen(string name)
+    private DiskLogFile OpenFile(string name, bool writable) => new(
+        File.OpenHandle(PathOf(name), FileMode.Open, writable ? FileAccess.ReadWrite : FileAccess.Read, Shared));
+
+    /// <returns>Null if it cannot be opened, or on a system where <see cref="DiskLogFile.HasNoName"/> is not known.
+    /// </returns>
+    private DiskLogFile? TryOpen(string name)
     {
         try
         {
-            return OperatingSystem.IsWindows() ? null : Open(name, writable: false);
+            return OperatingSystem.IsLinux() ? OpenFile(name, writable: true) : null;
         }
-        catch (IOException)
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             return null;
         }

@@ -71,6 +71,12 @@ internal sealed class LogReplay(ILogFiles files, StreamIndex index) : IDisposabl
             throw LogException.Of(failure, path);
         }
 
+        // A deleted segment is shortened step by step, also while it is open here.
+        if (read < bytes && !index.HasSegment(segment))
+        {
+            return false;
+        }
+
         for (var i = 0; i < count; i++)
         {
             var at = page[given];
