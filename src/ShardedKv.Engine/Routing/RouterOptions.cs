@@ -8,6 +8,7 @@ namespace ShardedKv.Core.Routing;
 public sealed record RouterOptions
 {
     private const int DoublingsMax = 4;
+    private const int EagerAttemptsMax = 8;
 
     /// <summary>Requests that may wait at once; the next one is answered Busy.</summary>
     public int RequestsMax { get; init; } = 65_536;
@@ -41,12 +42,20 @@ public sealed record RouterOptions
 
     public TimeSpan RetryPauseMax { get; init; } = TimeSpan.FromMilliseconds(200);
 
-    /// <summary>Nobody serves a shard that moves for some tens of milliseconds, and a transaction locks its keys for as long; a pause beyond them only adds to it.</summary>
-    internal TimeSpan PauseMaxAfter(KvReply reply) =>
-        (reply is WrongShard or KeyLocked || (reply is Busy busy && busy.RetryAfter <= RetryPause))
-        && RetryPause * 4 < RetryPauseMax
-            ? RetryPause * 4
-            : RetryPauseMax;
+    /// <summary>The last step of a shard's move takes some tens of milliseconds, and a transaction locks its keys for
+    /// about as long. A longer pause would only add to the wait.</summary>
+    /// <param name="attempts">So far.</param>
+    internal TimeSpan PauseMaxAfter(KvReply reply, int attempts)
+    {
+        var pause = reply switch
+        {
+            WrongShard when attempts <= EagerAttemptsMax => RetryPause,
+            WrongShard or KeyLocked => RetryPause * 4,
+            Busy busy when busy.RetryAfter <= RetryPause => RetryPause * 4,
+            _ => RetryPauseMax,
+        };
+        return pause < RetryPauseMax ? pause : RetryPauseMax;
+    }
 
     /// <summary>Shards remember for a limited time that they have given a transaction up, so none goes on for longer than a session lives.</summary>
     internal TimeSpan DeadlineOf(KvRequest request, TimeSpan wanted) =>

@@ -95,7 +95,7 @@ internal sealed class ShardCaller<TClient>(
                 outbox.Complete(request, answer, now);
                 break;
             default:
-                request.Pause(now, options.RetryPause, options.PauseMaxAfter(reply));
+                request.Pause(now, options.RetryPause, options.PauseMaxAfter(reply, request.Attempts));
                 break;
         }
     }

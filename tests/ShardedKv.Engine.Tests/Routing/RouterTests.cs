@@ -348,7 +348,7 @@ public sealed class RouterTests
     }
 
     [Theory]
-    [InlineData(true, new long[] { 20, 60, 100, 140, 180, 220, 260, 300, 340, 380, 420, 460 })]
+    [InlineData(true, new long[] { 10, 20, 30, 40, 50, 60, 70, 80, 120, 160, 200, 240, 280, 320, 360, 400, 440, 480 })]
     [InlineData(false, new long[] { 20, 60, 140, 300 })]
     public void While_a_shard_moves_it_is_asked_for_often_and_who_is_busy_seldom(bool moves, long[] times)
     {
