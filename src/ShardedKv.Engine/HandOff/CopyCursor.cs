@@ -6,8 +6,8 @@ using ShardedKv.Raft;
 namespace ShardedKv.Core.HandOff;
 
 /// <summary>How far the copy of a shard has come, in its target's store. Indexes are of the source's log.</summary>
-/// <param name="Since">Rows: the first of them was read there. Changes: all that was changed up to there is copied. What was changed after it
-/// comes again, whatever was read since.</param>
+/// <param name="Since">The copied rows have all changes up to there. What was changed after it is fetched again, even
+/// if a row was read later.</param>
 /// <param name="Until">Of a round of changes that came in part: it brings those up to there. Zero otherwise.</param>
 /// <param name="After">The last row of the part that is copied, as <see cref="StagedRow.Key"/>; empty: none is of this round.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

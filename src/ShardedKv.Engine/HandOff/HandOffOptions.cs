@@ -36,6 +36,10 @@ public sealed record HandOffOptions
     /// <summary>Entries of the source that a copy may lack and be close all the same.</summary>
     public long CloseEntriesMax { get; init; } = 256;
 
+    /// <summary>Entries that the source may log while rows are being copied, before their changes are fetched.
+    /// </summary>
+    internal long RowsLagMax { get; init; } = HandOffBounds.RoundEntriesMax / 2;
+
     /// <summary>The controller makes a move take effect after this time, however little has been copied.</summary>
     internal TimeSpan AnnouncedTimeMax { get; init; } = TimeSpan.FromMinutes(10);
 

@@ -112,6 +112,13 @@ internal static class HandOffSource
         return Changes(pull, until, chunk, record, snapshot);
     }
 
+    /// <summary>The part of the log that one answer looks through. A round that has begun keeps its end, which a leader
+    /// of an earlier version may have chosen.</summary>
+    public static ImmutableArray<Entry> RoundOf(PullChanges pull, ImmutableArray<Entry> log) =>
+        pull.Until == LogIndex.Zero && log.Length > HandOffBounds.RoundEntriesMax
+            ? log[..HandOffBounds.RoundEntriesMax]
+            : log;
+
     private static PulledChanges Changes(PullChanges pull, LogIndex until, Chunk chunk, ShardRecord record, IStoreSnapshot snapshot)
     {
         var isWhole = record.State == ShardState.Frozen && until >= record.FrozenAt && chunk.IsEnd;

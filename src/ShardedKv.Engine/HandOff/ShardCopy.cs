@@ -12,6 +12,13 @@ internal sealed class ShardCopy(
 {
     private const int BulkRetriesMax = 4;
 
+    /// <summary>Both groups log a move at the same moment, so the source is rarely more than a few round trips late
+    /// with freezing the shard. A pause would last until the next tick, and the shard's clients would wait for it.
+    /// </summary>
+    private const int EagerQuestionsMax = 8;
+
+    private readonly EarlyChanges earlyChanges = new(shard, number, options.RowsLagMax);
+
     // What the source said of the frozen shard, and the cursor at which that is true.
     private (HandOffManifest Manifest, CopyCursor At)? whole;
     private CopyCursor? cursor;
@@ -21,6 +28,7 @@ internal sealed class ShardCopy(
     private MonotonicTime askedAt;
     private LogIndex sourceAt;
     private int retries;
+    private int eagerQuestions;
 
     // The rows behind those that are being logged: asked for already, and their answer if it has come.
     private (CopyCursor At, PullRows Question, PulledRows? Answer)? ahead;
@@ -64,15 +72,23 @@ internal sealed class ShardCopy(
 
     private bool IsRoundEnded => cursor is { Phase: CopyPhase.Changes } && cursor.Until == LogIndex.Zero;
 
-    /// <summary>Between two looks at what a source changes that serves the shard yet.</summary>
-    private TimeSpan Pause => IsAnnounced ? options.ChangesPause : options.RetryPause;
-
     /// <summary>As the group's store has it.</summary>
     /// <returns>How long it took to fetch a piece of rows ahead that is there now; null: none came.</returns>
     public TimeSpan? Follow(bool isAnnounced, CopyCursor? stored, MonotonicTime now)
     {
         var moved = !Equals(stored, cursor);
-        TimeSpan? piece = moved && IsOfRows && isAnnounced && Attempt.IsUnderWay ? TimeSpan.FromMilliseconds(now.Milliseconds - askedAt.Milliseconds) : null;
+        TimeSpan? piece = moved && IsOfRows && isAnnounced && Attempt.IsUnderWay && !earlyChanges.IsUnderWay
+            ? TimeSpan.FromMilliseconds(now.Milliseconds - askedAt.Milliseconds)
+            : null;
+        if (!isAnnounced)
+        {
+            earlyChanges.End();
+        }
+        else if (moved)
+        {
+            earlyChanges.CursorMoved();
+        }
+
         if (stored is null)
         {
             lag = null;
@@ -93,7 +109,7 @@ internal sealed class ShardCopy(
         {
             var isNew = IsAnnounced != isAnnounced;
             IsAnnounced = isAnnounced;
-            Attempt.Succeed(now, isNew || whole is not null || !IsRoundEnded || !IsClose ? default : Pause);
+            Attempt.Succeed(now, isNew || whole is not null || !IsRoundEnded || !IsClose ? default : TakePause());
         }
 
         return piece;
@@ -136,6 +152,7 @@ internal sealed class ShardCopy(
         return Attempt.Ask(from, cursor switch
         {
             null => new PullRows(shard, number, LogIndex.Zero, default),
+            { Phase: CopyPhase.Rows } when earlyChanges.Next(cursor, sourceAt) is { } changes => changes,
             { Phase: CopyPhase.Rows } => new PullRows(shard, number, cursor.Since, cursor.After) { IsBulk = IsBulk },
             _ => new PullChanges(shard, number, cursor.Since, cursor.Until, cursor.After) { Changed = cursor.Changed },
         }, now);
@@ -202,6 +219,9 @@ internal sealed class ShardCopy(
         {
             case PulledRows pulled when Asked(pulled):
                 return StageRows(pulled, cursor);
+            case PulledChanges pulled when earlyChanges.HasAsked(pulled):
+                Count(pulled.Rows);
+                return earlyChanges.Take(pulled, cursor!) ?? GoOn(now);
             case PulledChanges pulled when Asked(pulled):
                 Count(pulled.Rows);
                 return Take(pulled, now);
@@ -228,9 +248,10 @@ internal sealed class ShardCopy(
         if (reply is not HandOffDone)
         {
             Attempt.Fail(now);
+            return null;
         }
 
-        return null;
+        return earlyChanges.GoesOnAfter(command) ? GoOn(now) : null;
     }
 
     /// <param name="at">Where the copy is, or will be, before these rows.</param>
@@ -273,8 +294,26 @@ internal sealed class ShardCopy(
     /// <summary>The source serves on, and there is nothing new.</summary>
     private HandOffCommand? Wait(MonotonicTime now)
     {
-        Attempt.Succeed(now, Pause);
+        Attempt.Succeed(now, TakePause());
         return null;
+    }
+
+    /// <summary>Ends an attempt that has not moved the cursor, and lets the next one begin at once.</summary>
+    private HandOffCommand? GoOn(MonotonicTime now)
+    {
+        Attempt.Succeed(now);
+        return null;
+    }
+
+    /// <summary>The time between two looks at the changes of a source that still serves the shard.</summary>
+    private TimeSpan TakePause()
+    {
+        if (IsAnnounced)
+        {
+            return options.ChangesPause;
+        }
+
+        return ++eagerQuestions <= EagerQuestionsMax ? TimeSpan.Zero : options.RetryPause;
     }
 
     /// <summary>With the last change for watchers that is copied once these rows are.</summary>

@@ -265,7 +265,9 @@ public sealed class ReplicaLife
     /// <returns>Without gap; null: the log begins later.</returns>
     public IReadOnlyList<Entry>? LogFor(HandOffMessage pull) => pull switch
     {
-        PullChanges changes => replica.AppliedAfter(changes.Since, HandOffBounds.LogBytesMax) is { } entries ? entries : null,
+        PullChanges changes => replica.AppliedAfter(changes.Since, HandOffBounds.LogBytesMax) is { } entries
+            ? HandOffSource.RoundOf(changes, entries)
+            : null,
         PullRows rows => rows.Since == LogIndex.Zero || rows.Since >= Status.LogStart.Index ? [] : null,
         _ => throw new ArgumentException("only rows and changes can be pulled", nameof(pull)),
     };

@@ -88,6 +88,33 @@ public sealed class HandOffDriverTests
     }
 
     [Fact]
+    public void A_source_that_has_not_frozen_the_shard_yet_is_asked_again_at_once_a_few_times()
+    {
+        var driver = Asking(Whole);
+        for (var again = 0; again < 8; again++)
+        {
+            driver.Answered(Changes(5, 5, at: 5), default);
+            Assert.IsType<PullChanges>(Question(driver));
+        }
+
+        driver.Answered(Changes(5, 5, at: 5), default);
+        driver.Tick(new MonotonicTime(19));
+        AssertIdle(driver);
+        driver.Tick(new MonotonicTime(20));
+        Assert.IsType<PullChanges>(Question(driver));
+    }
+
+    [Theory]
+    [InlineData(0, HandOffBounds.RoundEntriesMax), InlineData(5_000, 5_000)]
+    public void A_new_round_of_changes_has_few_entries_and_one_that_has_begun_keeps_its_end(long until, int entries)
+    {
+        var log = Enumerable.Range(1, 5_000).Select(n => new Entry(new(n), new Term(1), EntryKind.Normal, default));
+        var pull = new PullChanges(Shard, Two, default, new LogIndex(until), default);
+
+        Assert.Equal(entries, HandOffSource.RoundOf(pull, [.. log])[^1].Index.Value);
+    }
+
+    [Fact]
     public void What_is_announced_no_more_is_left_alone()
     {
         var driver = new HandOffDriver(new HandOffOptions());

@@ -68,9 +68,20 @@ internal static class MixedWorlds
         {
             < 12 => Calm(world),
             < 27 => Upgraded(world, random),
+            >= 85 => SmallPieces(world),
             _ => world,
         };
     }
+
+    /// <summary>Shards are copied in the background in many pieces, so that clients change the rows meanwhile.
+    /// </summary>
+    private static Scenario SmallPieces(Scenario world) => world with
+    {
+        Kind = "mixed, small pieces",
+        Moves = new MoveProfile(TimeSpan.FromMilliseconds(500), 100, TimeSpan.FromSeconds(2), ChunkBytes: 60),
+        HandOffs = world.HandOffs with { RowsLagMax = 0, AnnouncedRest = 0 },
+        Mixed = world.Mixed! with { ThinkMax = TimeSpan.FromMilliseconds(150), LargePercent = 0 },
+    };
 
     private static Scenario Calm(Scenario world) => world with
     {
