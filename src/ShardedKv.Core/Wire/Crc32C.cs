@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace ShardedKv.Core.Formats;
 
@@ -27,6 +28,8 @@ internal static class Crc32C
         return ~crc;
     }
 
+    // A node that has just started would otherwise pass its first hundreds of MiB through unoptimized code.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static uint Add(uint crc, ReadOnlySpan<byte> bytes)
     {
         while (bytes.Length >= sizeof(ulong))

@@ -1,5 +1,6 @@
 using System.Buffers.Binary;
 using System.Numerics;
+using System.Runtime.CompilerServices;
 
 namespace ShardedKv.Core.Integrity;
 
@@ -10,6 +11,8 @@ internal static class RowHash
     public static ulong Of(ReadOnlySpan<byte> key, ReadOnlySpan<byte> row) =>
         Mix(Mix(Fold(key)) ^ BitOperations.RotateLeft(Fold(row), 17));
 
+    // Optimized from its first call, for the same reason as the loop of Crc32C.
+    [MethodImpl(MethodImplOptions.AggressiveOptimization)]
     private static ulong Fold(ReadOnlySpan<byte> bytes)
     {
         var hash = 0x9E3779B97F4A7C15UL ^ (ulong)bytes.Length;
