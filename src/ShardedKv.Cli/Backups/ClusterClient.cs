@@ -165,13 +165,16 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         return isThere ? result! : await absent().ConfigureAwait(false);
     }
 
-    /// <returns>How many rows of the restore are in its shard.</returns>
+    /// <returns>How many rows of the restore are in its shard. Null if the part is larger than nodes of every version
+    /// take, and has failed: send its rows in smaller parts.</returns>
     /// <exception cref="TransferException">It is refused, or no node takes it for longer than the patience lasts.</exception>
-    public Task<long> RestoreAsync(Restore part, CancellationToken cancellation)
+    public Task<long?> RestoreAsync(Restore part, CancellationToken cancellation)
     {
         var target = ClusterRoutes.Restore.PathWith(part.Shard.Value.ToString(CultureInfo.InvariantCulture));
-        var request = new NodeRequest(HttpMethod.Post, target, RestoreCodec.Encode(part));
-        return AskAsync<long>(
+        var body = RestoreCodec.Encode(part);
+        var isLarge = part.Rows.Length > 1 && body.Length > Restore.BytesMax;
+        var request = new NodeRequest(HttpMethod.Post, target, body);
+        return AskAsync<long?>(
             $"shard {part.Shard.Value}",
             part.Shard.Value,
             async attempt =>
@@ -179,11 +182,14 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
                 var answer = await _cluster.Http.SendAsync(attempt.Node, request, NodeHttp.AnswerTimeMax, cancellation).ConfigureAwait(false);
                 if (answer is not NodeAnswer.Answered { IsSuccess: true } taken)
                 {
-                    return Refused<long>(answer, target);
+                    // A node that refuses a body for its size may close the connection before the body is sent.
+                    var mayBeTooLarge = answer is NodeAnswer.Answered { Status: 400 or 408 or 413 } or NodeAnswer.Lost
+                        or { Foreign.Status: 400 or 408 or 413 };
+                    return isLarge && mayBeTooLarge ? new Verdict<long?>.Settled(null) : Refused<long?>(answer, target);
                 }
 
                 var progress = JsonSerializer.Deserialize(taken.Body.Span, ContractJson.Types.RestoredDocument);
-                return new Verdict<long>.Settled(progress!.Rows);
+                return new Verdict<long?>.Settled(progress!.Rows);
             },
             cancellation);
     }

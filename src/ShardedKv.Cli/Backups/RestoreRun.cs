@@ -15,7 +15,7 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
     /// <summary>Looked at, or read back, at once; a node gives as many.</summary>
     private const int ExportsAtOnce = 4;
 
-    /// <summary>Written to at once, one part under way in each.</summary>
+    /// <summary>Written to at once, one request under way in each.</summary>
     private const int ShardsAtOnce = 16;
 
     public TimeProvider Time { get; init; } = TimeProvider.System;
@@ -64,7 +64,8 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         await using var paused = mayBeCleaned
             ? await cluster.PauseCleaningAsync(cancellation).ConfigureAwait(false)
             : null;
-        var sums = await LoadAsync(backup, plans, id, overwrite, recordsLast, cancellation).ConfigureAwait(false);
+        var size = new RestoreRequestSize(mayGrow: written.Count == 0 && Shards is null);
+        var sums = await LoadAsync(backup, plans, id, overwrite, recordsLast, size, cancellation).ConfigureAwait(false);
         return await CompareAsync(backup.Source, plans, sums, written, cancellation).ConfigureAwait(false);
     }
 
@@ -128,14 +129,14 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
 
     private async Task<IReadOnlyDictionary<int, BackupSum>> LoadAsync(
         VerifiedBackup backup, ImmutableArray<RestorePlan> plans, RestoreId id, bool overwrite, bool recordsLast,
-        CancellationToken cancellation)
+        RestoreRequestSize size, CancellationToken cancellation)
     {
         var sums = new ConcurrentDictionary<int, BackupSum>();
         await view.RunAsync("restoring", Shards is null ? backup.Survey.Rows : 0, "rows", async meter =>
         {
             var shards = plans.ToDictionary(
                 plan => plan.Target.Shard,
-                plan => new ShardRestorer(cluster, backup.Source, plan, id, overwrite, meter));
+                plan => new ShardRestorer(cluster, backup.Source, plan, id, overwrite, size, meter));
             await ForEachAsync(plans, ShardsAtOnce, async (plan, token) =>
                 sums[plan.Target.Shard] =
                     await shards[plan.Target.Shard].RunAsync(recordsLast, token).ConfigureAwait(false),

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Groups;
@@ -7,26 +8,26 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Backups;
 
-/// <summary>Brings one shard of the target to what the backup has for it: one part after the other, each sent until the shard has it. Holds
-/// one part.</summary>
+/// <summary>Gives one shard of the target the backup's rows for it, one request after another. It keeps the rows of one
+/// request in memory.</summary>
 internal sealed class ShardRestorer(
-    ClusterClient cluster, IBackupRows backup, RestorePlan plan, RestoreId id, bool overwrite, IMeter meter)
+    ClusterClient cluster, IBackupRows backup, RestorePlan plan, RestoreId id, bool overwrite, RestoreRequestSize size,
+    IMeter meter)
 {
-    /// <summary>Room for what a request has beside its rows.</summary>
-    private const int RowBytesMax = Restore.BytesMax - 128;
-
-    private readonly List<BackupRow> _part = [];
+    private readonly List<BackupRow> _rows = [];
     private readonly List<BackupRow> _records = [];
-    private int _partBytes;
+    private int _rowBytes;
     private long _there;
     private long _passed;
+
+    private int RowBytesMax => size.Bytes - RestoreCodec.HeadBytesMax;
 
     /// <param name="recordsLast">Leaves the records of large values to <see cref="FinishAsync"/>.</param>
     /// <returns>What the shard's rows add up to, were they the backup's alone.</returns>
     public async Task<BackupSum> RunAsync(bool recordsLast, CancellationToken cancellation)
     {
         var sum = default(BackupSum);
-        _there = await cluster.RestoreAsync(Part(0), cancellation).ConfigureAwait(false);
+        _there = (await cluster.RestoreAsync(Part(0, rows: 0), cancellation).ConfigureAwait(false))!.Value;
         foreach (var source in plan.Sources)
         {
             await foreach (var block in backup.ReadAsync(source, cancellation).ConfigureAwait(false))
@@ -47,7 +48,7 @@ internal sealed class ShardRestorer(
             }
         }
 
-        await SendAsync(cancellation).ConfigureAwait(false);
+        await SendAllAsync(cancellation).ConfigureAwait(false);
         return sum;
     }
 
@@ -60,7 +61,7 @@ internal sealed class ShardRestorer(
             await TakeAsync(record, cancellation).ConfigureAwait(false);
         }
 
-        await SendAsync(cancellation).ConfigureAwait(false);
+        await SendAllAsync(cancellation).ConfigureAwait(false);
     }
 
     private async ValueTask TakeAsync(BackupRow row, CancellationToken cancellation)
@@ -72,40 +73,51 @@ internal sealed class ShardRestorer(
             return;
         }
 
-        var bytes = RestoreCodec.SizeOf(row);
-        if (_partBytes + bytes > RowBytesMax)
+        _rows.Add(row);
+        _rowBytes += RestoreCodec.SizeOf(row);
+        while (_rowBytes > RowBytesMax)
         {
-            await SendAsync(cancellation).ConfigureAwait(false);
+            await SendSomeAsync(cancellation).ConfigureAwait(false);
         }
-
-        _part.Add(row);
-        _partBytes += bytes;
     }
 
-    private async Task SendAsync(CancellationToken cancellation)
+    private async Task SendAllAsync(CancellationToken cancellation)
     {
-        while (_part.Count > 0)
+        while (_rows.Count > 0)
         {
-            var before = _there;
-            var now = await cluster.RestoreAsync(Part(before), cancellation).ConfigureAwait(false);
-            if (now <= before)
-            {
-                throw new TransferException(
-                    ExitCode.Refused,
-                    $"shard {plan.Target.Shard} reports {now} rows of this restore after {before} were sent: "
-                    + "another restore has started on that shard.");
-            }
-
-            // A second run of the same restore may have come in between; then the shard has more than was sent here.
-            var done = (int)Math.Min(now - before, _part.Count);
-            meter.Add(done);
-            _there = before + done;
-            _part.RemoveRange(0, done);
+            await SendSomeAsync(cancellation).ConfigureAwait(false);
         }
-
-        _partBytes = 0;
     }
 
-    private Restore Part(long after) => new(
-        id, new ShardId(plan.Target.Shard), plan.Target.Range, plan.Restart, after, overwrite, [.. _part]);
+    /// <summary>Sends one request, with as many whole parts as fit.</summary>
+    private async Task SendSomeAsync(CancellationToken cancellation)
+    {
+        var (before, bytesMax, sentAt) = (_there, RowBytesMax, Stopwatch.GetTimestamp());
+        var (rows, bytes) = RestoreCodec.PartEnds(_rows)
+            .TakeWhile((end, place) => place == 0 || end.Bytes <= bytesMax).Last();
+        if (await cluster.RestoreAsync(Part(before, rows), cancellation).ConfigureAwait(false) is not { } now)
+        {
+            size.StaySmall();
+            return;
+        }
+
+        size.Answered(bytes, Stopwatch.GetElapsedTime(sentAt));
+        if (now <= before)
+        {
+            throw new TransferException(
+                ExitCode.Refused,
+                $"shard {plan.Target.Shard} reports {now} rows of this restore after {before} were sent: "
+                + "another restore has started on that shard.");
+        }
+
+        // A second run of the same restore may have come in between; then the shard has more than was sent here.
+        var done = (int)Math.Min(now - before, _rows.Count);
+        meter.Add(done);
+        _there = before + done;
+        _rowBytes -= _rows.Take(done).Sum(RestoreCodec.SizeOf);
+        _rows.RemoveRange(0, done);
+    }
+
+    private Restore Part(long after, int rows) => new(
+        id, new ShardId(plan.Target.Shard), plan.Target.Range, plan.Restart, after, overwrite, [.. _rows[..rows]]);
 }

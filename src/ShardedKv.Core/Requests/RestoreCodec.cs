@@ -13,6 +13,9 @@ public static class RestoreCodec
     /// <summary>The longest request: of one row that is as long as any can be.</summary>
     public const int BytesCeiling = Key.BytesMax + StoreLimits.ValueBytesCeiling + 256;
 
+    /// <summary>The most that a request has besides its rows.</summary>
+    internal const int HeadBytesMax = 128;
+
     private const int RowsField = 8;
 
     public static byte[] Encode(Restore restore)
@@ -28,7 +31,55 @@ public static class RestoreCodec
 
     /// <summary>Keys and values are slices of <paramref name="bytes"/>.</summary>
     /// <exception cref="CoreFormatException">No such request, or one beyond its bounds.</exception>
-    public static Restore Decode(ReadOnlyMemory<byte> bytes)
+    public static Restore Decode(ReadOnlyMemory<byte> bytes) => Decode(bytes, Restore.BytesMax);
+
+    /// <summary>Reads a message of up to <see cref="BytesCeiling"/>, as the HTTP API takes it.</summary>
+    /// <returns>Its rows as requests that each fit into the log, in their order. There is at least one.</returns>
+    /// <inheritdoc cref="Decode(ReadOnlyMemory{byte})" path="/exception"/>
+    internal static List<Restore> DecodeParts(ReadOnlyMemory<byte> bytes)
+    {
+        var whole = Decode(bytes, BytesCeiling);
+        if (bytes.Length <= Restore.BytesMax)
+        {
+            return [whole];
+        }
+
+        if (whole.After > long.MaxValue - whole.Rows.Length)
+        {
+            throw new CoreFormatException("the bytes are not a valid part of a restore");
+        }
+
+        var (parts, first) = (new List<Restore>(), 0);
+        foreach (var (end, _) in PartEnds(whole.Rows))
+        {
+            parts.Add(whole with { After = whole.After + first, Rows = whole.Rows[first..end] });
+            first = end;
+        }
+
+        return parts;
+    }
+
+    /// <summary>Divides rows into parts that each fit into the log.</summary>
+    /// <returns>For each part, the number and the size of all rows up to its end. There is at least one part.</returns>
+    internal static IEnumerable<(int Rows, int Bytes)> PartEnds(IEnumerable<BackupRow> rows)
+    {
+        var (count, bytes, bytesBeforePart) = (0, 0, 0);
+        foreach (var size in rows.Select(SizeOf))
+        {
+            if (bytes > bytesBeforePart && bytes - bytesBeforePart + size > Restore.BytesMax - HeadBytesMax)
+            {
+                yield return (count, bytes);
+                bytesBeforePart = bytes;
+            }
+
+            (count, bytes) = (count + 1, bytes + size);
+        }
+
+        yield return (count, bytes);
+    }
+
+    /// <param name="bytesMax">Of a message with more than one row.</param>
+    private static Restore Decode(ReadOnlyMemory<byte> bytes, int bytesMax)
     {
         Guid? id = null;
         var numbers = new long[RowsField];
@@ -60,7 +111,7 @@ public static class RestoreCodec
             throw new CoreFormatException("the bytes are not a valid part of a restore");
         }
 
-        if (bytes.Length > (rows.Count > 1 ? Restore.BytesMax : BytesCeiling))
+        if (bytes.Length > (rows.Count > 1 ? bytesMax : BytesCeiling))
         {
             throw new CoreFormatException($"a part of a restore is too large: {rows.Count} rows, {bytes.Length} bytes");
         }

@@ -15,6 +15,9 @@ internal sealed class BackupFolder : IDisposable
     /// <summary>How old a backup is when it is restored.</summary>
     public TimeSpan Age { get; set; }
 
+    /// <summary>Sends the requests of a restore; null for the usual handler.</summary>
+    public HttpMessageHandler? Handler { get; set; }
+
     public string Sub(string name) => Path.Combine(_path, name);
 
     public async Task<BackupManifest> BackUpAsync(StoreInProcess store, string name)
@@ -29,7 +32,7 @@ internal sealed class BackupFolder : IDisposable
         var view = new ProgressLines(TextWriter.Null, TimeProvider.System);
         var backup = await BackupVerification.RunAsync(
             BackupDirectory.Open(Sub(name)), view, default, prefix is null ? (Key?)null : Key.FromText(prefix));
-        using var cluster = new ClusterClient(new([store.Address]), Patience);
+        using var cluster = new ClusterClient(new([store.Address]) { Handler = Handler }, Patience);
         return await new RestoreRun(cluster, view) { Time = new StoppedClock(backup.Taken + Age) }
             .RunAsync(backup, overwrite, default);
     }

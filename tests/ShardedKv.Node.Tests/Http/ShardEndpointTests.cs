@@ -131,6 +131,25 @@ public abstract class ShardEndpointTests(Serving serving)
     }
 
     [Fact]
+    public async Task A_large_body_reaches_the_store_as_parts_that_each_fit_into_the_log()
+    {
+        await using var served = await ServedDoor.StartAsync(serving);
+        served.Door.Next = new Restored(15);
+        int[] lengths = [30_000, 30_000, 30_000, 100_000, 1];
+        var rows = lengths.Select((length, n) => new BackupRow(Key.FromText($"k{n}"), new Revision(7), new byte[length]));
+        var whole = Part(new ShardId(3)) with { After = 10, Rows = [.. rows] };
+
+        var answer = await PostAsync(served, "/v1/shards/3/restore", RestoreCodec.Encode(whole));
+        var endless = await PostAsync(
+            served, "/v1/shards/3/restore", RestoreCodec.Encode(whole with { After = long.MaxValue - 1 }));
+
+        Assert.Equal(((200, "{\"rows\":15}"), 400), (answer, endless.Status));
+        Assert.Equal(
+            [(10, 2), (12, 1), (13, 1), (14, 1)],
+            served.Door.Requests.Cast<Restore>().Select(part => ((int)part.After, part.Rows.Length)));
+    }
+
+    [Fact]
     public async Task A_body_that_is_no_part_of_that_shards_restore_never_reaches_the_store()
     {
         await using var served = await ServedDoor.StartAsync(serving);

@@ -92,12 +92,13 @@ internal static class ClusterRoutes
         Tag = RouteTags.Cluster,
         Rule = RouteRule.Restore,
         Summary = "Restore a part of a shard",
-        Description = "Stores rows of a backup with their revisions.",
+        Description = "Stores rows of a backup with their revisions. Of a body above 64 KiB, the node may store only "
+            + "the first rows; continue from the count in the answer.",
         Parameters = [Parameters.ShardInPath],
         Body = Content.Bytes with { Description = "A `RestoreMessage` in Protocol Buffers." },
         Responses = () =>
         [
-            new(200, "How many of the message's rows are in the shard.")
+            new(200, "How many rows of this restore are in the shard.")
             {
                 Contents = [new(typeof(RestoredDocument)) { Example = """{"rows":300}""" }],
             },

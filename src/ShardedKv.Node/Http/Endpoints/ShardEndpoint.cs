@@ -194,10 +194,10 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
             return;
         }
 
-        Restore restore;
+        List<Restore> parts;
         try
         {
-            restore = RestoreCodec.Decode(body);
+            parts = RestoreCodec.DecodeParts(body);
         }
         catch (CoreFormatException failure)
         {
@@ -207,22 +207,25 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
             return;
         }
 
-        if (restore.Shard != shard)
+        if (parts[0].Shard != shard)
         {
             await exchange.ProblemAsync(OtherShard).ConfigureAwait(false);
             return;
         }
 
-        var reply = await exchange.Store.AskAsync(restore, settings.Deadline).ConfigureAwait(false);
-        if (reply is Restored restored)
+        // Parts that are sent together share log entries and syncs. A part behind one that has failed, or that overtakes
+        // another, changes nothing, and the client continues from the count in the answer.
+        var replies = await Task.WhenAll(parts.Select(part => exchange.Store.AskAsync(part, settings.Deadline)))
+            .ConfigureAwait(false);
+        if (replies[0] is Restored)
         {
-            var progress = new RestoredDocument { Rows = restored.Rows };
+            var progress = new RestoredDocument { Rows = replies.OfType<Restored>().Max(restored => restored.Rows) };
             var json = ContractJson.Write(progress, ContractJson.Types.RestoredDocument);
             await exchange.ContentAsync(json, "application/json").ConfigureAwait(false);
         }
         else
         {
-            await exchange.ProblemAsync(ReplyProblems.Of(reply)).ConfigureAwait(false);
+            await exchange.ProblemAsync(ReplyProblems.Of(replies[0])).ConfigureAwait(false);
         }
     }
 }
