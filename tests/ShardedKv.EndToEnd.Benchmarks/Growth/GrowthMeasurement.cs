@@ -59,18 +59,21 @@ internal static class GrowthMeasurement
     {
         foreach (var keys in options.Keys)
         {
-            yield return new SkvStore(Ours, keys, options.Nodes, At(Ours), SkvProcess.Program, "");
+            yield return Skv(Ours, SkvProcess.Program, "");
             if (keys <= options.SqliteKeysMax)
             {
                 yield return options.Before is { } before
-                    ? new SkvStore("before", keys, options.Nodes, At("before"), before, "")
-                    : new SkvStore("SQLite", keys, options.Nodes, At("SQLite"), SkvProcess.Program, "store.engine = sqlite");
+                    ? Skv("before", before, "")
+                    : Skv("SQLite", SkvProcess.Program, "store.engine = sqlite");
             }
 
-            if (keys <= options.EtcdKeysMax)
+            if (keys <= options.EtcdKeysMax && options.ValueBytes == LoadedStore.DefaultValueBytes)
             {
                 yield return new EtcdStore(keys, options.Nodes, At("etcd"));
             }
+
+            SkvStore Skv(string name, string program, string settings) =>
+                new(name, keys, options.Nodes, At(name), program, settings) { ValueBytes = options.ValueBytes };
 
             string At(string name) => Path.Combine(folder, $"{name}-{keys}");
         }
@@ -126,7 +129,7 @@ internal static class GrowthMeasurement
 
     private static async Task LimitMemoryAsync(LoadedStore store, GrowthOptions options, TextWriter output)
     {
-        var bytes = (long)store.Keys * (BenchKey.Bytes + LoadedStore.ValueBytes) / 10;
+        var bytes = (long)store.Keys * (BenchKey.Bytes + store.ValueBytes) / 10;
         using var limit = bytes < MemoryBytesMin ? null : MemoryLimit.TryCreate(bytes);
         if (limit is null)
         {

@@ -10,17 +10,20 @@ internal sealed record GrowthOptions(
 {
     public const string Usage = """
         growth [--keys 200000,2000000,20000000] [--nodes 1] [--rounds 3] [--seconds 8] [--before PROGRAM]
-               [--sqlite-keys-max 2000000] [--etcd-keys-max 20000000]
+               [--sqlite-keys-max 2000000] [--etcd-keys-max 20000000] [--value 256]
 
         Loads one cluster for each number of keys, with RocksDB, with SQLite and with etcd, and then has 64 clients put
         and get at all of them in turn. It also times a restart after kill -9, and runs the largest store with a tenth
-        of its data as memory. It needs Linux and etcd, and root for the memory limit.
+        of its data as memory. It needs Linux and etcd, and root for the memory limit. With another size of
+        value, etcd is left out.
 
         bulk [the options of growth]
 
         Times only the loading of the same clusters, and a backup and a restore of those with RocksDB. For
         comparison it also times a plain copy of the backup's files for each replica.
         """;
+
+    public int ValueBytes { get; init; } = LoadedStore.DefaultValueBytes;
 
     /// <returns>Null if the arguments are not these options.</returns>
     public static GrowthOptions? Read(string[] arguments)
@@ -38,6 +41,8 @@ internal sealed record GrowthOptions(
                 (_, ["--rounds", var text]) when Number(text) is > 0 and var rounds => options with { Rounds = rounds },
                 (_, ["--seconds", var text]) when Number(text) is > 0 and var seconds =>
                     options with { Time = TimeSpan.FromSeconds(seconds) },
+                (_, ["--value", var text]) when Number(text) is > 0 and <= 1 << 20 and var bytes =>
+                    options with { ValueBytes = bytes },
                 (_, ["--before", var program]) => options with { Before = program },
                 (_, ["--sqlite-keys-max", var text]) when Number(text) is >= 0 and var max => options with { SqliteKeysMax = max },
                 (_, ["--etcd-keys-max", var text]) when Number(text) is >= 0 and var max => options with { EtcdKeysMax = max },

@@ -7,7 +7,7 @@ namespace ShardedKv.EndToEnd.Benchmarks.Growth;
 /// gains from compression.</summary>
 internal abstract class LoadedStore(string name, int keys, int nodes, string directory) : IDisposable
 {
-    public const int ValueBytes = 256;
+    public const int DefaultValueBytes = 256;
 
     /// <summary>etcd reads all of its keys when it starts.</summary>
     private static readonly TimeSpan StartMax = TimeSpan.FromMinutes(20);
@@ -17,6 +17,8 @@ internal abstract class LoadedStore(string name, int keys, int nodes, string dir
     public string Name => name;
 
     public int Keys => keys;
+
+    public int ValueBytes { get; init; } = DefaultValueBytes;
 
     public string Directory => directory;
 

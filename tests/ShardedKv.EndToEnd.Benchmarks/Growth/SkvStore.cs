@@ -44,7 +44,7 @@ internal sealed class SkvStore(string name, int keys, int nodes, string director
 
     public override Task<BenchResult> RunAsync(BenchOperation operation, TimeSpan time) => new BenchRun(
         SettingsOf(operation, time),
-        (address, value) => new HttpBenchConnection(address, new RandomValues(new SkvForm(address, value))),
+        (address, value) => new HttpBenchConnection(address, new RandomValues(new SkvForm(address, value), ValueBytes)),
         null).RunAsync(CancellationToken.None);
 
     protected override string[] CommandOf(int node, string folder)
@@ -93,12 +93,12 @@ internal sealed class SkvStore(string name, int keys, int nodes, string director
         }
     }
 
-    private sealed class RandomValues(SkvForm form) : IRequestForm
+    private sealed class RandomValues(SkvForm form, int valueBytes) : IRequestForm
     {
         public ReadOnlyMemory<byte> Put(int key)
         {
             var request = form.Put(key);
-            Random.Shared.NextBytes(MemoryMarshal.AsMemory(request).Span[^ValueBytes..]);
+            Random.Shared.NextBytes(MemoryMarshal.AsMemory(request).Span[^valueBytes..]);
             return request;
         }
 
