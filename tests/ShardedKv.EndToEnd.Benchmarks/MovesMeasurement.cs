@@ -55,6 +55,8 @@ internal static class MovesMeasurement
         LoadClient[] beside = [.. Enumerable.Range(0, options.Others).Select(
             number => new LoadClient(cluster.Addresses[number % cluster.Addresses.Count], otherKeys, small, TimeSpan.Zero))];
         var running = Task.WhenAll(writers.Concat(readers).Concat(beside).Select(client => Task.Run(() => client.RunAsync(end.Token))));
+        var disk = new DiskProbe(Path.Combine(cluster.Directory, "..", "probe"));
+        var probing = disk.RunAsync(end.Token);
         await Task.Delay(isFirst ? Warmup : Before / 2);
         var quiet = Stopwatch.GetTimestamp();
         await Task.Delay(Before);
@@ -67,14 +69,27 @@ internal static class MovesMeasurement
         await Task.Delay(Warmup);
         (long, long)[] withoutMoves = [(quiet, moving), (after, Stopwatch.GetTimestamp())];
         await end.CancelAsync();
-        await running;
+        await Task.WhenAll(running, probing);
 
         var (written, read, stayed) = (new Timeline(writers), new Timeline(readers), new Timeline(beside));
         var (before, during) = (stayed.Rate(withoutMoves), stayed.Rate(moves));
         return string.Create(
             CultureInfo.InvariantCulture,
             $"{size,5} {Gaps(written, moves),11} {Gaps(read, moves),10} {writers.Concat(readers).Concat(beside).Sum(client => client.Errors),7} "
-            + $"{moves.Average(move => Stopwatch.GetElapsedTime(move.From, move.To).TotalSeconds),7:f2} {before,9:f0} {during,9:f0} {during / before,6:p0}");
+            + $"{moves.Average(move => Stopwatch.GetElapsedTime(move.From, move.To).TotalSeconds),7:f2} {before,9:f0} {during,9:f0} {during / before,6:p0}")
+            + DiskStalls(disk, written, moves);
+    }
+
+    /// <returns>A further line, if the disk has stalled during a move.</returns>
+    private static string DiskStalls(DiskProbe disk, Timeline written, (long From, long To)[] moves)
+    {
+        var stalls = disk.Stalls.Where(stall => moves.Any(move => stall.To > move.From && stall.From < move.To))
+            .Select(stall => Stopwatch.GetElapsedTime(stall.From, stall.To).TotalMilliseconds).ToList();
+        var otherwise = moves.Max(move => written.LongestGap(move.From, move.To, disk.Stalls)).TotalMilliseconds;
+        return stalls.Count == 0 ? "" : string.Create(
+            CultureInfo.InvariantCulture,
+            $"\n      The disk stalled {stalls.Count} times, for up to {stalls.Max():f0} ms. "
+            + $"At other times writes waited up to {otherwise:f0} ms.");
     }
 
     private static string Gaps(Timeline answers, (long From, long To)[] moves)

@@ -16,7 +16,8 @@ internal sealed record MovesOptions(
 
         Starts node processes, fills a shard with so many MiB, moves it to and fro between two groups under writes and reads, and says for
         how long its clients got no answer. Beside it, the throughput of the shards that stay, during the moves and around them.
-        With --others 0 there are no clients at all.
+        With --others 0 there are no clients at all. Otherwise a separate file is synced all the time, to show
+        which waits are stalls of the disk.
         """;
 
     /// <returns>Null: the arguments are none of these.</returns>

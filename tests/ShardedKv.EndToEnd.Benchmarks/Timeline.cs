@@ -17,8 +17,11 @@ internal sealed class Timeline(IEnumerable<LoadClient> clients)
     }
 
     /// <summary>The longest time without an answer that ended within (<paramref name="from"/>, <paramref name="to"/>].</summary>
-    public TimeSpan LongestGap(long from, long to) => Enumerable.Range(1, Math.Max(0, _times.Length - 1))
+    /// <param name="except">Times that overlap one of these are left out.</param>
+    public TimeSpan LongestGap(long from, long to, IReadOnlyList<(long From, long To)>? except = null) => Enumerable
+        .Range(1, Math.Max(0, _times.Length - 1))
         .Where(at => _times[at] > from && _times[at] <= to)
+        .Where(at => except?.Any(span => span.From < _times[at] && span.To > _times[at - 1]) != true)
         .Select(at => Stopwatch.GetElapsedTime(_times[at - 1], _times[at]))
         .DefaultIfEmpty(Stopwatch.GetElapsedTime(from, to))
         .Max();
