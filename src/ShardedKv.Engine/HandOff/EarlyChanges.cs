@@ -43,7 +43,10 @@ internal sealed class EarlyChanges(ShardId shard, ConfigNumber number, long lagM
     {
         if (hasTurn && sourceAt.Value - cursor.Since.Value > lagMax)
         {
-            question ??= new PullChanges(shard, number, cursor.Since, LogIndex.Zero, default) { Changed = WithoutHistory };
+            question ??= new PullChanges(shard, number, cursor.Since, LogIndex.Zero, default)
+            {
+                Changed = WithoutHistory,
+            };
         }
 
         return question;

@@ -21,8 +21,8 @@ public static class HandOffBounds
     /// <summary>Payload bytes of the source's log that one answer looks through; one entry always.</summary>
     public const int LogBytesMax = 4 << 20;
 
-    /// <summary>Entries that a new round of changes looks through. The time that this takes grows with their number, and
-    /// the source's clients share the processor with it.</summary>
+    /// <summary>Entries that a new round of changes looks through. The time that this takes grows with their number,
+    /// and the source's clients share the processor with it.</summary>
     internal const int RoundEntriesMax = 2_048;
 
     /// <summary>Generations of one shard that a group has at a time: those whose data somebody still has to fetch or to be told to delete. With so many it takes no

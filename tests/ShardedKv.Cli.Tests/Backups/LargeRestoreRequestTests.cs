@@ -118,7 +118,8 @@ public sealed class LargeRestoreRequestTests : IDisposable
         /// <summary>What a node of an earlier version, or a proxy, answers.</summary>
         public HttpStatusCode? RefusalOfLarge { get; set; }
 
-        protected override Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellation)
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellation)
         {
             var size = request.Content?.Headers.ContentLength ?? 0;
             Sizes.Enqueue(size);

@@ -28,7 +28,7 @@ public sealed class EarlyChangesTests
 
     [Theory]
     [InlineData(1, 0), InlineData(2, 0), InlineData(3, 0), InlineData(4, 7), InlineData(5, 11), InlineData(6, 13)]
-    public void The_copy_is_equal_and_never_starts_over_though_the_source_keeps_little_log(int seed, int piecesPerLeader)
+    public void The_copy_is_equal_and_never_starts_over_with_little_log_at_the_source(int seed, int piecesPerLeader)
     {
         var random = new Random(seed);
         Array.ForEach(Keys, key => Put(key));
@@ -38,7 +38,7 @@ public sealed class EarlyChangesTests
         {
             driver = piecesPerLeader > 0 && pieces.Count % piecesPerLeader == 0 ? new HandOffDriver(Options) : driver;
             var piece = StageOne(driver, now = new MonotonicTime(now.Milliseconds + 10));
-            var hasNewRows = piece.Expected is not { } before || !piece.Next.After.Span.SequenceEqual(before.After.Span);
+            var hasNewRows = piece.Expected is not { } was || !piece.Next.After.Span.SequenceEqual(was.After.Span);
             for (var n = 0; hasNewRows && n < WritesBetweenPieces; n++)
             {
                 Put(Keys[random.Next(Rows)]);

@@ -135,7 +135,8 @@ internal sealed class OrderSearch
     private Position? DeleteInRange(Position position, int number, RangeCount range)
     {
         var progress = position.Ranges[range.Number];
-        return progress.Deleted < range.Deleted && Apply(_steps[number] with { Reply = null }, position.Keys) is { } keys
+        var delete = _steps[number] with { Reply = null };
+        return progress.Deleted < range.Deleted && Apply(delete, position.Keys) is { } keys
             ? position.After(number, keys).With(range, progress with { Deleted = progress.Deleted + 1 })
             : null;
     }

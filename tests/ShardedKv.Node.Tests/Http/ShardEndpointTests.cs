@@ -136,7 +136,7 @@ public abstract class ShardEndpointTests(Serving serving)
         await using var served = await ServedDoor.StartAsync(serving);
         served.Door.Next = new Restored(15);
         int[] lengths = [30_000, 30_000, 30_000, 100_000, 1];
-        var rows = lengths.Select((length, n) => new BackupRow(Key.FromText($"k{n}"), new Revision(7), new byte[length]));
+        var rows = lengths.Select((length, n) => new BackupRow(Key.FromText($"k{n}"), new(7), new byte[length]));
         var whole = Part(new ShardId(3)) with { After = 10, Rows = [.. rows] };
 
         var answer = await PostAsync(served, "/v1/shards/3/restore", RestoreCodec.Encode(whole));

@@ -129,11 +129,11 @@ public sealed class DeletedFilesTests : IDisposable
 
         public void SetLength(long bytes) => Lengths.Add(Refuses ? throw new IOException("refused") : bytes);
 
-        public int Read(long offset, Span<byte> into) => throw new InvalidOperationException("It is deleted.");
+        public int Read(long offset, Span<byte> into) => throw new InvalidOperationException("deleted");
 
-        public void Write(long offset, ReadOnlySpan<byte> bytes) => throw new InvalidOperationException("It is deleted.");
+        public void Write(long offset, ReadOnlySpan<byte> bytes) => throw new InvalidOperationException("deleted");
 
-        public void Sync() => throw new InvalidOperationException("It is deleted.");
+        public void Sync() => throw new InvalidOperationException("deleted");
 
         public void Dispose() => Closer.SetResult(Thread.CurrentThread.Name);
     }

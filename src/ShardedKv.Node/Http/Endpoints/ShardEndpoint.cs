@@ -213,8 +213,8 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
             return;
         }
 
-        // Parts that are sent together share log entries and syncs. A part behind one that has failed, or that overtakes
-        // another, changes nothing, and the client continues from the count in the answer.
+        // Parts that are sent together share log entries and syncs. A part behind one that has failed, or that
+        // overtakes another, changes nothing, and the client continues from the count in the answer.
         var replies = await Task.WhenAll(parts.Select(part => exchange.Store.AskAsync(part, settings.Deadline)))
             .ConfigureAwait(false);
         if (replies[0] is Restored)

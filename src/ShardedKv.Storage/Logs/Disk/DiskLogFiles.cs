@@ -49,7 +49,7 @@ internal sealed class DiskLogFiles(string directory) : ILogFiles
             throw;
         }
 
-        // If it has another name, such as in a copy made of hard links, it must not be shortened, and no space is freed.
+        // A file that has another name, such as in a copy made of hard links, must not be shortened.
         if (file is { HasNoName: true })
         {
             deleted.Add(file);
