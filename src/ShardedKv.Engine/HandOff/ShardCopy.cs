@@ -52,8 +52,10 @@ internal sealed class ShardCopy(
     /// <summary>Nothing was copied yet.</summary>
     public bool IsNew => cursor is null;
 
-    /// <summary>Rows are missing yet; what has changed since can wait less, for it grows.</summary>
-    public bool IsOfRows => cursor is not { Phase: CopyPhase.Changes };
+    /// <summary>Rows are still missing, so the copy may rest. Changes, and the history for watchers that comes after
+    /// the last row, grow with every write: a copy that rested between them might never catch up.</summary>
+    public bool IsOfRows =>
+        cursor is null || (cursor.Phase == CopyPhase.Rows && StoreKeys.ChangesOf(cursor.After.Span) is null);
 
     /// <summary>The source has logged something between the last two pieces of rows.</summary>
     public bool IsSourceInUse { get; private set; }

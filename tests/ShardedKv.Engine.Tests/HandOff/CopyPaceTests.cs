@@ -1,5 +1,6 @@
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.HandOff;
@@ -49,10 +50,21 @@ public sealed class CopyPaceTests
         Assert.Equal((0, 0), (CopyPiece(), CopyPiece()));
     }
 
-    /// <returns>The milliseconds between the end of the piece and the request for the next one.</returns>
-    private long CopyPiece()
+    [Fact]
+    public void The_history_for_watchers_is_copied_without_rests_because_it_grows_with_every_write()
     {
-        var row = new StagedRow(new byte[] { 2, ++rows }, new byte[] { 1 });
+        var history = StoreKeys.ChangesPrefix(KeyspaceId.Default, Shard, Move);
+        byte[] KeyOf(long revision) => StoreKeys.Changes(history, new(revision))[StoreKeys.ShardPrefixBytes..];
+
+        long[] rests = [CopyPiece(), CopyPiece(KeyOf(1)), CopyPiece(KeyOf(2)), CopyPiece(KeyOf(3))];
+
+        Assert.Equal([60, 0, 0, 0], rests);
+    }
+
+    /// <returns>The milliseconds between the end of the piece and the request for the next one.</returns>
+    private long CopyPiece(byte[]? key = null)
+    {
+        var row = new StagedRow(key ?? [2, ++rows], new byte[] { 1 });
         var ended = now = new MonotonicTime(now.Milliseconds + PieceMilliseconds);
         driver.Answered(new PulledRows(Shard, Move, question.Since, question.After, new(5), [row], false), now);
         question = QuestionAfter(Assert.IsType<Stage>(Proposal()).Next);
