@@ -182,16 +182,25 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
                 var answer = await _cluster.Http.SendAsync(attempt.Node, request, NodeHttp.AnswerTimeMax, cancellation).ConfigureAwait(false);
                 if (answer is not NodeAnswer.Answered { IsSuccess: true } taken)
                 {
-                    // A node that refuses a body for its size may close the connection before the body is sent.
-                    var mayBeTooLarge = answer is NodeAnswer.Answered { Status: 400 or 408 or 413 } or NodeAnswer.Lost
-                        or { Foreign.Status: 400 or 408 or 413 };
-                    return isLarge && mayBeTooLarge ? new Verdict<long?>.Settled(null) : Refused<long?>(answer, target);
+                    return NotTaken(answer);
                 }
 
                 var progress = JsonSerializer.Deserialize(taken.Body.Span, ContractJson.Types.RestoredDocument);
                 return new Verdict<long?>.Settled(progress!.Rows);
             },
             cancellation);
+
+        // A proxy that refuses a body for its size may close the connection before the body is sent.
+        Verdict<long?> NotTaken(NodeAnswer answer) => answer switch
+        {
+            NodeAnswer.Answered { Status: 400 or 408 or 413 } or { Foreign.Status: 400 or 408 or 413 }
+                or NodeAnswer.Lost when isLarge => new Verdict<long?>.Settled(null),
+            NodeAnswer.Answered { Status: 413 } or { Foreign.Status: 413 } => throw new TransferException(
+                ExitCode.Refused,
+                $"the restore is incomplete, because a request of {body.Length} bytes was refused as too large. "
+                + $"Allow {RestoreCodec.BytesCeiling} bytes, and run the same command again. {answer.Words}"),
+            _ => Refused<long?>(answer, target),
+        };
     }
 
     /// <returns>Null: the key is absent.</returns>

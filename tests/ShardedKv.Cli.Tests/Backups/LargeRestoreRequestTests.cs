@@ -50,6 +50,17 @@ public sealed class LargeRestoreRequestTests : IDisposable
     }
 
     [Fact]
+    public async Task A_value_that_is_too_large_for_a_proxy_is_reported_with_the_remedy()
+    {
+        await using var target = await StoreInProcess.StartAsync(1);
+        _requests.RefusalOfLarge = HttpStatusCode.RequestEntityTooLarge;
+
+        var failure = await Assert.ThrowsAsync<TransferException>(() => RestoreAsync(target, lastValueBytes: 100_000));
+
+        Assert.Matches(@"incomplete.* request of 100\d{3} bytes .* run the same command again", failure.Message);
+    }
+
+    [Fact]
     public async Task The_rows_from_a_part_that_the_store_was_too_busy_for_are_sent_again()
     {
         await using var target = await StoreInProcess.StartAsync(1);
@@ -97,12 +108,12 @@ public sealed class LargeRestoreRequestTests : IDisposable
         Assert.Equal(RestoreRequestSize.BytesMin, size.Bytes);
     }
 
-    private async Task RestoreAsync(StoreInProcess target, bool overwrite = false)
+    private async Task RestoreAsync(StoreInProcess target, bool overwrite = false, int lastValueBytes = 10_000)
     {
         await using var source = await StoreInProcess.StartAsync(1);
         for (var n = 0; n < Keys; n++)
         {
-            source.Put($"k{n:d3}", new string('v', 10_000));
+            source.Put($"k{n:d3}", new string('v', n == Keys - 1 ? lastValueBytes : 10_000));
         }
 
         await _folder.BackUpAsync(source, "b");
