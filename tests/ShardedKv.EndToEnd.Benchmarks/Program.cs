@@ -9,6 +9,7 @@ using ShardedKv.EndToEnd.Benchmarks.Gaps;
 using ShardedKv.EndToEnd.Benchmarks.Growth;
 using ShardedKv.EndToEnd.Benchmarks.Journals;
 using ShardedKv.EndToEnd.Benchmarks.Mixed;
+using ShardedKv.EndToEnd.Benchmarks.Peers;
 using ShardedKv.EndToEnd.Benchmarks.Shops;
 using ShardedKv.EndToEnd.Benchmarks.Starts;
 
@@ -25,6 +26,16 @@ switch (args)
         await EtcdComparison.RunAsync(options, Console.Out, Console.Error);
         return 0;
 
+    case ["peers", .. var rest] when PeersOptions.Read(rest) is { } options:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await new PeersComparison(options, folder, Console.Out, Console.Error).RunAsync();
+            return 0;
+        }
+
+    case [EmbeddedLoad.Command, .. var rest]:
+        await EmbeddedLoad.RunAsync(rest);
+        return 0;
     case ["builds", .. var rest] when EtcdOptions.Read(rest, 1, 64) is { } options:
         await BuildsComparison.RunAsync(options, Console.Out, Console.Error);
         return 0;
@@ -202,7 +213,7 @@ switch (args)
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage,
             IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, JournalComparison.Usage,
-            CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage));
+            CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage));
         return 1;
 }
 

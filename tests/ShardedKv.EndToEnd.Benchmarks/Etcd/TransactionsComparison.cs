@@ -35,9 +35,9 @@ internal static class TransactionsComparison
     /// <summary>A run that gets puts all keys there first.</summary>
     private static BenchSettings Settings(IReadOnlyList<Uri> addresses) => new(addresses, 1, BenchOperation.Get, ValueBytes, Pairs, default, default);
 
-    private static Task<BenchResult> RunOursAsync(BenchSettings settings, KeyPairs pairs) =>
+    public static Task<BenchResult> RunOursAsync(BenchSettings settings, KeyPairs pairs) =>
         new BenchRun(settings, (address, value) => new HttpBenchConnection(address, new SkvTransactionForm(address, pairs, Text(value))), null).RunAsync(CancellationToken.None);
 
     /// <summary>As long as the value, and nothing that JSON has to escape.</summary>
-    private static string Text(byte[] value) => Convert.ToHexString(value.AsSpan(0, value.Length / 2));
+    public static string Text(byte[] value) => Convert.ToHexString(value.AsSpan(0, value.Length / 2));
 }

@@ -31,7 +31,9 @@ internal abstract class LoadedStore(string name, int keys, int nodes, string dir
 
     protected (int Http, int Remote) Ports { get; } = FreePorts.Blocks(nodes);
 
-    protected Uri[] Addresses => [.. Enumerable.Range(0, nodes).Select(node => new Uri($"http://127.0.0.1:{Ports.Http + node}"))];
+    public IEnumerable<int> ProcessIds => _processes.Select(process => process.Id);
+
+    public Uri[] Addresses => [.. Enumerable.Range(0, nodes).Select(node => new Uri($"http://127.0.0.1:{Ports.Http + node}"))];
 
     /// <summary>Starts the nodes, and waits until they answer reads of all groups.</summary>
     /// <param name="cgroup">The directory of a control group for the first node.</param>

@@ -1,0 +1,83 @@
+using System.Diagnostics;
+using System.Text.Json;
+using ShardedKv.Cli.Bench;
+
+namespace ShardedKv.EndToEnd.Benchmarks.Peers;
+
+/// <summary>So many callers repeat an operation for so long. Each sends its next request when it has a reply.</summary>
+internal sealed record LoadOrder(string Operation, int Callers, TimeSpan Time);
+
+internal sealed record LoadResult(long Requests, double PerSecond, double P99Milliseconds, long Errors);
+
+/// <summary>Runs a load inside the process that embeds a store. The peer's program shares this file, so that both
+/// stores have the same callers.</summary>
+internal static class LoadOrders
+{
+    public const int Keys = 10_000;
+    public const int ValueBytes = 256;
+
+    /// <summary>The prefix of the lines that are for the parent process. Stores may print other lines.</summary>
+    public const string Prefix = "load: ";
+
+    public static string KeyOf(int number) => $"bench-{number:d10}";
+
+    /// <summary>A value that does not compress.</summary>
+    public static byte[] NewValue()
+    {
+        var value = new byte[ValueBytes];
+        new Random(1).NextBytes(value);
+        return value;
+    }
+
+    /// <summary>Says that the store is ready, and then carries out one order per line of the standard input.</summary>
+    public static async Task ServeAsync(Func<LoadOrder, Task<LoadResult>> run)
+    {
+        Console.WriteLine(Prefix + "ready");
+        while (await Task.Factory.StartNew(Console.ReadLine, TaskCreationOptions.LongRunning) is { } line)
+        {
+            var result = await run(JsonSerializer.Deserialize<LoadOrder>(line)!);
+            Console.WriteLine(Prefix + JsonSerializer.Serialize(result));
+        }
+    }
+
+    /// <param name="ask">Sends a request for the key with this number.</param>
+    public static async Task<LoadResult> RunAsync<TReply>(
+        LoadOrder order, Func<int, Task<TReply>> ask, Func<TReply, bool> isSuccess)
+    {
+        var (began, errors) = (Stopwatch.GetTimestamp(), 0L);
+        var end = began + (long)(order.Time.TotalSeconds * Stopwatch.Frequency);
+        using var latencies = new ThreadLocal<LatencyHistogram>(() => new(), trackAllValues: true);
+        await Task.WhenAll(Enumerable.Range(0, order.Callers).Select(caller => Task.Run(async () =>
+        {
+            for (var asked = Stopwatch.GetTimestamp(); asked < end;)
+            {
+                var reply = await ask(Random.Shared.Next(Keys));
+                var answered = Stopwatch.GetTimestamp();
+                if (isSuccess(reply))
+                {
+                    latencies.Value!.Record(Stopwatch.GetElapsedTime(asked, answered));
+                }
+                else
+                {
+                    Interlocked.Increment(ref errors);
+                }
+
+                asked = answered;
+            }
+        })));
+
+        var all = new LatencyHistogram();
+        latencies.Values.ToList().ForEach(all.Add);
+        var seconds = Stopwatch.GetElapsedTime(began).TotalSeconds;
+        return new LoadResult(all.Count, all.Count / seconds, all.Percentile(0.99).TotalMilliseconds, errors);
+    }
+
+    /// <summary>Writes every key once.</summary>
+    public static async Task<LoadResult> FillAsync<TReply>(Func<int, Task<TReply>> put, Func<TReply, bool> isSuccess)
+    {
+        var errors = 0L;
+        await Parallel.ForAsync(0, Keys, new ParallelOptions { MaxDegreeOfParallelism = 256 }, async (key, _) =>
+            Interlocked.Add(ref errors, isSuccess(await put(key)) ? 0 : 1));
+        return new LoadResult(Keys, 0, 0, errors);
+    }
+}

@@ -1,0 +1,56 @@
+using System.Diagnostics;
+using System.Globalization;
+
+namespace ShardedKv.EndToEnd.Benchmarks.Peers;
+
+/// <summary>How soon three embedded nodes are fast, and what they cost while nobody uses them.</summary>
+internal static class StartAndIdle
+{
+    private const int Windows = 24;
+    private const int IdleGroups = 1_000;
+
+    private static readonly TimeSpan Window = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(45);
+    private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(15);
+
+    private static readonly (string Name, string Value)[] Choices = [("DOTNET_TieredPGO", "1"), ("DOTNET_TieredPGO", "0")];
+
+    public static async Task MeasureStartAsync(TestFolder folder, TextWriter output)
+    {
+        foreach (var (place, choice) in Choices.Index())
+        {
+            var since = Stopwatch.StartNew();
+            using var nodes = await StartAsync(folder.Sub($"start-{place}"), "", choice);
+            var firstAnswer = since.Elapsed;
+            List<double> rates = [];
+            while (rates.Count < Windows)
+            {
+                rates.Add((await nodes.RunAsync(new LoadOrder("put", 256, Window))).PerSecond);
+            }
+
+            var full = rates.TakeLast(Windows / 4).Average();
+            var fastAfter = (rates.FindIndex(rate => rate >= 0.8 * full) + 1) * Window;
+            await output.WriteLineAsync(string.Create(
+                CultureInfo.InvariantCulture,
+                $"With {choice.Name}={choice.Value}, the first put is answered after {firstAnswer.TotalSeconds:0.0} s. "
+                + $"After {fastAfter.TotalSeconds:0} s of load the nodes reach 80 % of their final {full:n0} puts/s. "
+                + $"Puts/s in each {Window.TotalSeconds:0} s: {string.Join(' ', rates.Select(rate => $"{rate:0}"))}"));
+        }
+    }
+
+    public static async Task MeasureIdleAsync(TestFolder folder, TextWriter output)
+    {
+        using var nodes = await StartAsync(folder.Sub("idle"), $"sharded-kv {{ groups = {IdleGroups}, shards = 1024 }}");
+        await Task.Delay(SettlingTime);
+        var before = ProcessCosts.Of(nodes.Id);
+        await Task.Delay(IdleTime);
+        var after = ProcessCosts.Of(nodes.Id);
+        var share = (after.Microseconds - before.Microseconds) / IdleTime.TotalMicroseconds / 3;
+        await output.WriteLineAsync(string.Create(
+            CultureInfo.InvariantCulture,
+            $"With {IdleGroups:n0} idle groups, each node takes {100 * share:0.0} % of a core and {after.Resident / 3 >> 20} MiB."));
+    }
+
+    private static Task<LoadProcess> StartAsync(string folder, string settings, params (string, string)[] variables) =>
+        LoadProcess.StartAsync(Environment.ProcessPath!, [EmbeddedLoad.Command, "three-nodes", folder, settings], variables);
+}
