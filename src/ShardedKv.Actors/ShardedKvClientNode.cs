@@ -69,8 +69,11 @@ public sealed class ShardedKvClientNode : IExtension
         settings.Memory.Publish(Meter);
         CertificateInstruments.Create(Meter, links.Certificates);
         var requests = Requests = new RequestInstruments(Meter);
+        var direct = new DirectReads(gate, requests);
         var region = Region = system.SystemActorOf(
-            Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, requests, gate)).OnRequestThreads(), RegionActor.ActorName);
+            Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, requests, gate, direct))
+                .OnRequestThreads(),
+            RegionActor.ActorName);
         _client = system.SystemActorOf(Props.Create(() => new ClientActor(settings, unnamed, links, region, clock, fence, placement)), NodeActor.ActorName);
         if (options.Search is { } search)
         {
@@ -78,7 +81,7 @@ public sealed class ShardedKvClientNode : IExtension
             system.SystemActorOf(Props.Create(() => new ClientSearch(search, settings.Node, client)), GatheringActor.ActorName);
         }
 
-        Store = new RegionStore(region, system, settings.Region.Deadline);
+        Store = new RegionStore(region, direct, system, settings.Region.Deadline);
         _stopped = new Lazy<Task>(StopClientAsync);
         OrderlyEnd.Register(system, region, ("sharded-kv-client-downed", () => Task.CompletedTask), ("sharded-kv-client-stop", StopAsync));
     }

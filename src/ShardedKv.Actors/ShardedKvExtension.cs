@@ -45,6 +45,7 @@ public sealed class ShardedKvExtension : IExtension
 
     private readonly IActorRef _node;
     private readonly NodeGate _gate;
+    private readonly DirectReads _direct;
     private readonly SharedPlacement _placement = new();
     private readonly NodeCondition _condition = new();
     private readonly Lazy<Task> _stopped;
@@ -85,10 +86,13 @@ public sealed class ShardedKvExtension : IExtension
             var (placement, condition, calls) = (_placement, _condition, new NodeCalls(settings.Node));
             var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
             var gate = _gate = new NodeGate(fence);
+            var direct = _direct = new DirectReads(gate, meter.Requests);
             var region = system.SystemActorOf(
-                Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, meter.Requests, gate)).OnRequestThreads(), RegionActor.ActorName);
+                Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, meter.Requests, gate, direct))
+                    .OnRequestThreads(),
+                RegionActor.ActorName);
             Region = region;
-            Store = new RegionStore(region, system, settings.Region.Deadline);
+            Store = new RegionStore(region, direct, system, settings.Region.Deadline);
             Operator = new NodeOperator(
                 this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))));
             _node = DecidedSettings.GatheringOf(system) is { } gathering
@@ -200,7 +204,7 @@ public sealed class ShardedKvExtension : IExtension
     /// <returns>What goes on with it must not wait (<see cref="RegionAsk"/>).</returns>
     internal Task<Core.Requests.KvReply> AskAsync(
         Core.Requests.KvRequest request, TimeSpan deadline, RequestDoor door, CancellationToken cancellation) =>
-        new RegionAsk(request, deadline, door).SendAsync(Region, cancellation);
+        _direct.TryAsk(request, door) ?? new RegionAsk(request, deadline, door).SendAsync(Region, cancellation);
 
     /// <summary>Has the group led from where entities of the application are. Where that cannot be, or an operator keeps leaders in their places, nothing happens; <see cref="Placement"/>
     /// tells what came of it.</summary>

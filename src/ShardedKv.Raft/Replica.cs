@@ -52,6 +52,15 @@ public sealed class Replica
     /// <summary>The group is idle and asleep here: ticks may be left out, all of them or most, until an input wakes this replica.</summary>
     public bool IsAsleep => _state.Sleep.IsAsleep;
 
+    /// <summary>The commit index of a leader that has committed in its term, and why it may trust that index without a
+    /// round of confirmation. Null for any other replica.</summary>
+    public (LogIndex Commit, bool IsSoleVoter, MonotonicTime? LeaseEnd)? Authority =>
+        _state is { Leadership: { } leadership, HasCommittedInTerm: true }
+            ? (_state.Cursor.Commit, IsSoleVoter, leadership.Lease.Until)
+            : null;
+
+    private bool IsSoleVoter => _state.Members.Current is { IsJoint: false, Voters: [var only] } && only == _state.Self;
+
     // While a snapshot is being installed the store is not to be written by anyone else.
     private LogIndex NextHandOut =>
         _installing.Pending is null ? _state.Cursor.NextHandOut(_state.Disk.Persisted) : _state.Cursor.HandedOut;

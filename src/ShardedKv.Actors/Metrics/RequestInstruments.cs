@@ -44,9 +44,10 @@ internal sealed class RequestInstruments
     /// <summary>HTTP had no room for a request, so the store never saw it.</summary>
     public void Refused() => _load.Answered(Second, shard: null, isWrite: false, milliseconds: 0, hasFailed: true);
 
+    /// <param name="arrivedAt">As <see cref="Stopwatch"/> counts.</param>
     /// <param name="reply">What the client is told.</param>
     /// <param name="shard">Null: it was asked for keys of several shards, or none was asked.</param>
-    public void Answered(KvRequest request, in RegionClient client, KvReply reply, ShardId? shard)
+    public void Answered(KvRequest request, RequestDoor door, long arrivedAt, KvReply reply, ShardId? shard)
     {
         // A watch, or the wait for a lock, lasts until something happens: it has no time of its own.
         if (request.Type.Has(RequestTraits.Waits))
@@ -54,7 +55,7 @@ internal sealed class RequestInstruments
             return;
         }
 
-        var time = Stopwatch.GetElapsedTime(client.ArrivedAt);
+        var time = Stopwatch.GetElapsedTime(arrivedAt);
         var outcome = RequestWords.OutcomeOf(reply);
         _load.Answered(Second, shard, request.IsWrite, time.TotalMilliseconds, RequestWords.IsFailure(outcome));
         if (_duration.Enabled)
@@ -64,7 +65,7 @@ internal sealed class RequestInstruments
                 new TagList(_node)
                 {
                     { "kind", request.Type.Name },
-                    { "door", client.Door == RequestDoor.Http ? "http" : "actor" },
+                    { "door", door == RequestDoor.Http ? "http" : "actor" },
                     { "outcome", outcome },
                 });
         }

@@ -10,19 +10,21 @@ internal sealed class RequestLoad
     /// <summary>Shards that a report names: the busiest.</summary>
     private const int ShardsMax = 256;
 
-    private readonly Lock _gate = new();
+    private const int StripesMax = 32;
 
-    // One more than is told of: the second that runs is not complete.
-    private readonly Second[] _seconds = [.. Enumerable.Range(0, LoadReport.Seconds + 1).Select(_ => new Second())];
+    // Each processor counts by itself, so that reads on callers' threads do not wait for each other here.
+    private readonly Stripe[] _stripes =
+        [.. Enumerable.Range(0, Math.Min(Environment.ProcessorCount, StripesMax)).Select(_ => new Stripe())];
 
     /// <param name="second">Now, by any clock that only goes forward.</param>
     /// <param name="shard">Null: the request was none of one shard.</param>
     /// <param name="hasFailed">As in <see cref="RequestWords.IsFailure"/>.</param>
     public void Answered(long second, ShardId? shard, bool isWrite, double milliseconds, bool hasFailed = false)
     {
-        lock (_gate)
+        var stripe = _stripes[(uint)Thread.GetCurrentProcessorId() % _stripes.Length];
+        lock (stripe.Gate)
         {
-            var now = _seconds[second % _seconds.Length];
+            var now = stripe.Seconds[second % stripe.Seconds.Length];
             if (now.At != second)
             {
                 now.Begin(second);
@@ -41,34 +43,45 @@ internal sealed class RequestLoad
     /// <param name="second">Now, by the same clock.</param>
     public LoadReport Report(long second)
     {
-        lock (_gate)
+        var times = new int[LoadReport.TimesMax];
+        var (all, failures) = (default(Tally), 0L);
+        var shards = new Dictionary<int, Tally>();
+        foreach (var stripe in _stripes)
         {
-            var told = _seconds.Where(one => one.At < second && one.At >= second - LoadReport.Seconds).ToList();
-            var times = new int[LoadReport.TimesMax];
-            var all = default(Tally);
-            var shards = new Dictionary<int, Tally>();
-            foreach (var one in told)
+            lock (stripe.Gate)
             {
-                all.Add(one.All);
-                for (var place = 0; place < times.Length; place++)
+                foreach (var one in stripe.Seconds.Where(one => one.At < second && one.At >= second - LoadReport.Seconds))
                 {
-                    times[place] += one.Times[place];
-                }
+                    all.Add(one.All);
+                    failures += one.Failures;
+                    for (var place = 0; place < times.Length; place++)
+                    {
+                        times[place] += one.Times[place];
+                    }
 
-                foreach (var (shard, tally) in one.Shards)
-                {
-                    CollectionsMarshal.GetValueRefOrAddDefault(shards, shard, out _).Add(tally);
+                    foreach (var (shard, tally) in one.Shards)
+                    {
+                        CollectionsMarshal.GetValueRefOrAddDefault(shards, shard, out _).Add(tally);
+                    }
                 }
             }
-
-            return new LoadReport(
-                all.Requests, all.Writes, Math.Round(all.Milliseconds, 3), [.. times[..(Array.FindLastIndex(times, count => count > 0) + 1)]],
-                [.. shards.OrderByDescending(shard => shard.Value.Requests).Take(ShardsMax)
-                    .Select(shard => new ShardLoadRow(shard.Key, shard.Value.Requests, shard.Value.Writes, Math.Round(shard.Value.Milliseconds, 3)))])
-            {
-                Failures = told.Sum(one => one.Failures),
-            };
         }
+
+        return new LoadReport(
+            all.Requests, all.Writes, Math.Round(all.Milliseconds, 3), [.. times[..(Array.FindLastIndex(times, count => count > 0) + 1)]],
+            [.. shards.OrderByDescending(shard => shard.Value.Requests).Take(ShardsMax)
+                .Select(shard => new ShardLoadRow(shard.Key, shard.Value.Requests, shard.Value.Writes, Math.Round(shard.Value.Milliseconds, 3)))])
+        {
+            Failures = failures,
+        };
+    }
+
+    private sealed class Stripe
+    {
+        public Lock Gate { get; } = new();
+
+        // One more than is reported, because the current second is not complete.
+        public Second[] Seconds { get; } = [.. Enumerable.Range(0, LoadReport.Seconds + 1).Select(_ => new Second())];
     }
 
     private sealed class Second

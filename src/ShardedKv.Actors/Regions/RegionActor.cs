@@ -6,6 +6,7 @@ using ShardedKv.Actors.Memory;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Threads;
@@ -36,19 +37,23 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private readonly NodeClock _clock;
     private readonly RequestInstruments _instruments;
     private readonly NodeGate _gate;
+    private readonly DirectReads _direct;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Router<RegionClient> _router;
     private readonly RegionAdmission _admission;
     private IReadOnlyDictionary<NodeName, IActorRef> _links = new Dictionary<NodeName, IActorRef>();
     private HostedReplicas _hosted = new(System.Collections.Immutable.ImmutableSortedDictionary<GroupId, HostedReplicaRef>.Empty);
 
-    public RegionActor(RegionSettings settings, NodeName self, NodeClock clock, RequestInstruments instruments, NodeGate gate)
+    public RegionActor(
+        RegionSettings settings, NodeName self, NodeClock clock, RequestInstruments instruments, NodeGate gate,
+        DirectReads direct)
     {
         _settings = settings;
         _self = self;
         _clock = clock;
         _instruments = instruments;
         _gate = gate;
+        _direct = direct;
         _router = new Router<RegionClient>(settings.Router, static () => new SessionId(Guid.NewGuid()), self, Random.Shared.NextInt64(FirstNumberMax));
         _admission = new RegionAdmission(
             _router, settings.Router, settings.Memory, (request, in client, reply) => Answer(request, client, reply));
@@ -109,6 +114,10 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 break;
             case MetaState meta:
                 _router.Configure(meta, _clock.Now);
+                _direct.Follow(_router.Routes.Copy());
+                break;
+            case ReadPort port:
+                _direct.Add(port);
                 break;
             case HostedReplicas hosted:
                 _hosted = hosted;
@@ -152,6 +161,13 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     private void Accept(KvRequest request, TimeSpan deadline, in RegionClient client)
     {
+        if (request is Get && client.Ask is null && !_admission.HasRequestsOf(client.Actor)
+            && _direct.TryRead(request, client.Door) is { } read)
+        {
+            client.Answer(read);
+            return;
+        }
+
         var traced = client.Traced(request, client.Ask?.Parent);
         if (_gate.RefusalOf(CallKind.Request) is { } refusal)
         {
@@ -233,7 +249,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     /// <param name="way">Null: it was refused before it went anywhere.</param>
     private void Answer(KvRequest request, in RegionClient client, KvReply reply, PendingRequest<RegionClient>? way = null)
     {
-        _instruments.Answered(request, client, reply, way is { Attempts: > 0 } ? way.Shard : null);
+        _instruments.Answered(request, client.Door, client.ArrivedAt, reply, way is { Attempts: > 0 } ? way.Shard : null);
         RequestSpan.End(client, reply, way);
         _admission.Answered(client, reply, _clock.Now);
         client.Answer(reply);

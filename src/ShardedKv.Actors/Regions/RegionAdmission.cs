@@ -1,3 +1,4 @@
+using Akka.Actor;
 using ShardedKv.Actors.Memory;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
@@ -26,6 +27,9 @@ internal sealed class RegionAdmission(
     public delegate void Refusal(KvRequest request, in RegionClient client, KvReply reply);
 
     public int Waiting => _queue.Waiting + _order.Waiting;
+
+    /// <summary>Whether a new request of this actor might have to wait for an earlier one.</summary>
+    public bool HasRequestsOf(IActorRef sender) => _order.HasRequestsOf(sender);
 
     public void Accept(in RegionClient client, KvRequest request, TimeSpan deadline, MonotonicTime now)
     {

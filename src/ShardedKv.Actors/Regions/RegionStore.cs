@@ -6,7 +6,8 @@ namespace ShardedKv.Actors.Regions;
 
 /// <summary>A region as a typed door, for whoever uses the store in its process.</summary>
 /// <param name="usual">The deadline of requests that bring none.</param>
-internal sealed class RegionStore(IActorRef region, ActorSystem system, TimeSpan usual) : IKvStore, IHasDeadline
+internal sealed class RegionStore(IActorRef region, DirectReads direct, ActorSystem system, TimeSpan usual)
+    : IKvStore, IHasDeadline
 {
     private static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);
 
@@ -21,7 +22,7 @@ internal sealed class RegionStore(IActorRef region, ActorSystem system, TimeSpan
         return cancellation.IsCancellationRequested ? Task.FromCanceled<KvReply>(cancellation)
             : system.WhenTerminated.IsCompleted
                 ? Task.FromResult<KvReply>(new Unavailable("the actor system of this store has terminated"))
-            : AnsweredAsync(request, within, cancellation);
+            : direct.TryAsk(request, RequestDoor.Actor) ?? AnsweredAsync(request, within, cancellation);
     }
 
     // What callers do next may take long or wait for another request, so it must not run on a request thread.

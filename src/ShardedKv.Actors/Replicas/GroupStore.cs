@@ -107,6 +107,15 @@ internal sealed class GroupStore : IDisposable
         return replies;
     }
 
+    /// <summary>As <see cref="ShardGroupMachine.ServeFromMemory"/>, for values too small to be charged to the node's
+    /// memory. It never waits.</summary>
+    public KvReply? ReadFromMemory(Get request, LogIndex reached, LogTime now, ClusterId? cluster)
+    {
+        var generation = _now;
+        using var snapshot = generation.Store.SnapshotInMemory(Memory.RepliesInTransit.UncountedBytesMax);
+        return snapshot is null ? null : generation.Shards?.ServeFromMemory(request, snapshot, reached, now, cluster);
+    }
+
     /// <summary>As ShardGroupMachine.FindExpired.</summary>
     public byte[]? FindExpired(LogTime now, int keysMax)
     {

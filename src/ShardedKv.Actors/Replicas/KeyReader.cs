@@ -4,6 +4,7 @@ using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -15,9 +16,46 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
     /// <summary>Replies leave when they reach this size, before more are read.</summary>
     private const int ReplyBytesMax = 512 * 1024;
 
+    /// <summary>So many gets hold up the replica for about half a millisecond.</summary>
+    private const int ReadsFromMemoryMax = 256;
+
     private ReadBatches<Caller> Batches => field ??= new(spec.OnDisk, Answer, TimeProvider.System);
 
     public void Read(ReadKeys<Caller> reads)
+    {
+        if (AnswerFromMemory(reads) is { } rest)
+        {
+            ReadOnDiskThreads(rest);
+        }
+    }
+
+    /// <summary>Handing a get to another thread takes longer than reading it from memory.</summary>
+    /// <returns>The reads that are left; null if there are none.</returns>
+    private ReadKeys<Caller>? AnswerFromMemory(ReadKeys<Caller> reads)
+    {
+        List<KvReply>? replies = null;
+        foreach (var read in reads.Reads)
+        {
+            if (read.Request is not Get get || replies?.Count == ReadsFromMemoryMax
+                || store.ReadFromMemory(get, LogIndex.Zero, reads.Now, cluster: null) is not { } reply)
+            {
+                break;
+            }
+
+            (replies ??= new(Math.Min(reads.Reads.Length, ReadsFromMemoryMax))).Add(reply);
+        }
+
+        if (replies is null)
+        {
+            return reads;
+        }
+
+        var isAll = replies.Count == reads.Reads.Length;
+        Send(isAll ? reads : reads with { Reads = reads.Reads[..replies.Count] }, replies);
+        return isAll ? null : reads with { Reads = reads.Reads[replies.Count..] };
+    }
+
+    private void ReadOnDiskThreads(ReadKeys<Caller> reads)
     {
         if (!reads.Reads.Any(IsLong))
         {

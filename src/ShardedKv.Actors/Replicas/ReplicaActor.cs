@@ -33,6 +33,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private StoreOpened _opened = null!;
     private ReplicaWork _work = null!;
     private GroupReplica<Caller>? _replica;
+    private ReadPort? _port;
     private ReplicaLog? _events;
     private BackupTicks? _backupTicks;
     private bool _stopping;
@@ -61,6 +62,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
     protected override void PostStop()
     {
+        _port?.Close();
         _backupTicks?.Stop();
         _work?.Cuts.Dispose();
         _spec.Counters.Follow(null);
@@ -114,6 +116,11 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _replica.LocatedAt(_spec.ReplicaLocations.Nodes);
                 _replica.Tick(_opened.Store.Machine.LogTime, _opened.Store.Shards?.FirstExpiry);
                 _replica.FinishTransactions(_opened.Store.Shards?.FirstUnfinished);
+                if (_port!.TakeUse())
+                {
+                    _replica.PermitUsed();
+                }
+
                 _work.Observe(_replica);
                 break;
             case MetaIs meta:
@@ -235,6 +242,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         _events = ReplicaLog.Of((ExtendedActorSystem)Context.System, _spec.Settings.Journal, PersistenceId, Self);
         _replica.StoreDurable(store.Durable);
         _work = new ReplicaWork(_spec, _opened, Context, Timers, _log);
+        _port = new ReadPort(_spec.Group, store, _spec.Clock);
+        _spec.Region.Tell(_port);
         if (store.Meta is { } meta)
         {
             Context.Parent.Tell(meta);
@@ -276,6 +285,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     {
         while (!_stopping && _replica!.TryNextEffect(out var effect))
         {
+            _port!.Publish(_replica.RenewPermit());
             switch (effect)
             {
                 case WriteJournal write:
@@ -298,7 +308,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
 
         if (!_stopping)
         {
-            _work.Report(_replica!);
+            _port!.Publish(_replica!.RenewPermit());
+            _work.Report(_replica);
         }
     }
 
@@ -333,6 +344,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private void Stop(LifeEnd end, string reason)
     {
         _stopping = true;
+        _port?.Close();
         _log.Error("Replica {0} of group {1} is stopping: {2}", _spec.Replica, _spec.Group, reason);
         Context.Parent.Tell(new ReplicaStopped(_spec.Group, _spec.Replica, end, reason));
         Context.Stop(Self);

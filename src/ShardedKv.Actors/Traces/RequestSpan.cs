@@ -1,6 +1,7 @@
 using System.Diagnostics;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Regions;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 
@@ -10,7 +11,17 @@ namespace ShardedKv.Actors.Traces;
 internal static class RequestSpan
 {
     public static RegionClient Traced(this in RegionClient client, KvRequest request, string? parent) =>
-        Spans.AreWanted ? client with { Span = Spans.Begin(request.Type.Name, parent, client.Door == RequestDoor.Http ? ActivityKind.Internal : ActivityKind.Server) } : client;
+        Spans.AreWanted ? client with { Span = Spans.Begin(request.Type.Name, parent, KindOf(client.Door)) } : client;
+
+    /// <summary>A read on the caller's thread takes microseconds, so its span is made when it has succeeded.</summary>
+    public static void OfDirectRead(Get request, RequestDoor door, string? parent, KvReply reply, ShardAssignment place)
+    {
+        if (Spans.Begin(request.Type.Name, parent, KindOf(door)) is { } span)
+        {
+            span.SetTag("shardedkv.outcome", RequestWords.OutcomeOf(reply)).SetTag("shardedkv.shard", place.Shard.Value)
+                .SetTag("shardedkv.group", place.Group.ToString()).SetTag("shardedkv.attempts", 1).End();
+        }
+    }
 
     /// <param name="way">Null: the request was refused before it went anywhere.</param>
     public static void End(in RegionClient client, KvReply reply, PendingRequest<RegionClient>? way)
@@ -34,4 +45,7 @@ internal static class RequestSpan
 
         span.End();
     }
+
+    private static ActivityKind KindOf(RequestDoor door) =>
+        door == RequestDoor.Http ? ActivityKind.Internal : ActivityKind.Server;
 }

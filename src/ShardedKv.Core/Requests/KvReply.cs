@@ -87,7 +87,8 @@ public abstract record KvReply : GroupReply
     /// <summary>The reply to a request with a prefix, as the sender of the request without it expects it.</summary>
     internal virtual KvReply WithoutPrefix(KeyPrefix prefix) => this;
 
-    internal static ShardMark? MarkOf(ShardId shard, Revision revision) => revision.Value == 0 ? null : new ShardMark(shard, revision);
+    internal static ShardMark? MarkOf(ShardId shard, Revision revision, ClusterId? cluster = null) =>
+        revision.Value == 0 ? null : new ShardMark(shard, revision, cluster);
 
     internal KvReply At(ShardId shard, Revision revision, LogTime? time = null) =>
         MarkOf(shard, revision) is var mark && (mark is not null || time is not null) ? this with { Mark = mark, ShardTime = time } : this;

@@ -14,6 +14,7 @@ using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Recoveries;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
@@ -115,6 +116,22 @@ public sealed class ShardGroupMachine : IGroupMachine
     /// </summary>
     internal KvReply Serve(KvRequest request, IStoreSnapshot snapshot, LogTime now) =>
         ShardRules.Read(request, new ShardReads(OwnershipAt(snapshot), snapshot, now));
+
+    /// <summary>Answers a get from the rows that are in memory. From any thread.</summary>
+    /// <param name="reached">The index that the snapshot must have applied.</param>
+    /// <returns><see cref="Found"/> or <see cref="NotFound"/>; null if it takes <see cref="Serve"/> to answer.</returns>
+    internal KvReply? ServeFromMemory(
+        Get request, IResidentSnapshot snapshot, LogIndex reached, LogTime now, ClusterId? cluster)
+    {
+        var (view, applied) = (state.Ownership, snapshot.Applied.Index);
+        if (applied < reached || applied < view.Since)
+        {
+            return null;
+        }
+
+        var reply = new ShardReads(view, snapshot, now) { Cluster = cluster }.PlainGet(request);
+        return reply is Found or NotFound && !snapshot.IsIncomplete ? reply : null;
+    }
 
     /// <summary>Whether the shard has changed since the poll's position, or is no longer served here. From any thread.
     /// </summary>

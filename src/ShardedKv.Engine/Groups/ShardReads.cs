@@ -1,3 +1,4 @@
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -21,6 +22,9 @@ namespace ShardedKv.Engine.Groups;
 /// <param name="now">The group's log time, as the replica carries it on from its newest entry.</param>
 internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, LogTime now)
 {
+    /// <summary>Goes into the marks of gets; null leaves that to the region.</summary>
+    public ClusterId? Cluster { get; init; }
+
     public static ShardRecord RecordOf(OwnedShard owned, IStoreSnapshot snapshot) =>
         snapshot.TryGet(owned.RecordKey, out var row)
             ? ShardRecord.Decode(row)
@@ -54,25 +58,25 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
             return LockedKeys.Refusal(owned, snapshot);
         }
 
-        var prefix = owned.ValuePrefix;
-        Span<byte> stored = stackalloc byte[prefix.Length + request.Key.Memory.Length];
-        prefix.CopyTo(stored);
-        request.Key.Span.CopyTo(stored[prefix.Length..]);
-        var mark = KvReply.MarkOf(owned.Shard, revision);
-        if (!snapshot.TryGet(stored, out var row))
+        return ValueOf(request, owned, revision, lockedSince);
+    }
+
+    /// <summary>The plain case of <see cref="Get"/>, which reads no row that must exist.</summary>
+    /// <returns>Null if the shard is not served here or is too stale, or if a transaction has locked the key.</returns>
+    public KvReply? PlainGet(Get request)
+    {
+        var place = view.Find(RoutingKey.Of(request.Key.Span, view.Limits.Hashing));
+        if (place < 0 || request.Key.Memory.Length > view.Limits.KeyBytesMax)
         {
-            return new NotFound { Mark = mark };
+            return null;
         }
 
-        if (ValueRow.ExpiryOf(row) is null)
-        {
-            return new Found(ValueRow.ValueOf(row), ValueRow.RevisionOf(row)) { Mark = mark };
-        }
-
-        var logged = LoggedTime(owned);
-        return lockedSince < ValueRow.ExpiryOf(row)
-            ? ExpiryRules.Present(row, LogTime.Max(logged, now.After(owned.TimeOffset)), owned.Shard, revision)
-            : ExpiryRules.Read(row, request.Tier, logged, now.After(owned.TimeOffset), owned.Shard, revision);
+        var shard = view.Shards[place];
+        return shard.Newest.At(snapshot.Applied.Index) is not { } state
+            || IsTooStale(request.Tier, shard.Shard, state.Revision)
+            || (state.HasLocks && LockedKeys.Contains(shard, request.Key, snapshot))
+                ? null
+                : ValueOf(request, shard, state.Revision, lockedSince: null);
     }
 
     public KvReply Scan(ScanShard request)
@@ -131,6 +135,29 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
 
     private static bool IsTooStale(ReadTier tier, ShardId shard, Revision revision) =>
         tier is ReadTier.SessionTier { Token: var token } && revision < token.Of(shard);
+
+    private KvReply ValueOf(Get request, OwnedShard owned, Revision revision, LogTime? lockedSince)
+    {
+        var prefix = owned.ValuePrefix;
+        Span<byte> stored = stackalloc byte[prefix.Length + request.Key.Memory.Length];
+        prefix.CopyTo(stored);
+        request.Key.Span.CopyTo(stored[prefix.Length..]);
+        var mark = KvReply.MarkOf(owned.Shard, revision, Cluster);
+        if (!snapshot.TryGet(stored, out var row))
+        {
+            return new NotFound { Mark = mark };
+        }
+
+        if (ValueRow.ExpiryOf(row) is null)
+        {
+            return new Found(ValueRow.ValueOf(row), ValueRow.RevisionOf(row)) { Mark = mark };
+        }
+
+        var logged = LoggedTime(owned);
+        return lockedSince < ValueRow.ExpiryOf(row)
+            ? ExpiryRules.Present(row, LogTime.Max(logged, now.After(owned.TimeOffset)), owned.Shard, revision)
+            : ExpiryRules.Read(row, request.Tier, logged, now.After(owned.TimeOffset), owned.Shard, revision);
+    }
 
     private LogTime LoggedTime(OwnedShard shard) => GroupRecord.LoadLogTime(snapshot).After(shard.TimeOffset);
 

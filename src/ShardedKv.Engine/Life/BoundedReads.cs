@@ -16,6 +16,9 @@ internal sealed class BoundedReads(EffectQueue effects)
 
     public int Count => waiting.Count;
 
+    /// <summary>The store holds everything that was committed at this time.</summary>
+    public MonotonicTime? FreshAt => freshAt;
+
     /// <summary>The newest time that any input named.</summary>
     public MonotonicTime Latest { get; private set; }
 

@@ -21,6 +21,9 @@ internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue ef
 
     private int Count => unconfirmed.Count + confirmed.Count + leased.Count + bounded.Count;
 
+    /// <inheritdoc cref="BoundedReads.FreshAt"/>
+    public MonotonicTime? FreshAt => bounded.FreshAt;
+
     public void Tick(MonotonicTime now) => bounded.Now(now);
 
     public void Ask(ReadTag tag, ReadMode mode, MonotonicTime now, LogIndex applied)

@@ -55,6 +55,12 @@ public sealed class ReplicaLife
     /// <summary>What the log's entries and the commands for the next ones take in memory.</summary>
     internal long LogBytes => parts.Log.Between(parts.Log.Start, parts.Log.Last) + parts.Proposals.BufferedBytes;
 
+    /// <summary>Null while the replica takes no part in its group, or knows no leader.</summary>
+    internal ReadStanding? ReadStanding => !TakesPart || !parts.Clock.Runs ? null
+        : replica.Authority is ({ } commit, var isSoleVoter, var leaseEnd) && (isSoleVoter || leaseEnd is not null)
+            ? new ReadStanding(commit, isSoleVoter, leaseEnd, parts.Reads.FreshAt)
+            : new ReadStanding(LogIndex.Zero, IsSoleVoter: false, LeaseEnd: null, parts.Reads.FreshAt);
+
     private bool TakesPart => !resetting && !stopped;
 
     /// <summary>Once a tick of the settings (20 ms by default). Time that passes while the log is being reset does not count.</summary>

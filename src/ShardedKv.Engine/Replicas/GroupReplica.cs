@@ -45,6 +45,7 @@ internal sealed class GroupReplica<TOrigin>
     private readonly Queue<LifeEffect> effects = [];
     private HandOffView? shards;
     private MetaState? cluster;
+    private ReadPermit? permit;
     private MonotonicTime now;
     private MonotonicTime? tickedAt;
     private LifeEnd end = LifeEnd.Broken;
@@ -92,6 +93,15 @@ internal sealed class GroupReplica<TOrigin>
 
     /// <summary>Reads and proposals without an outcome.</summary>
     public int Waiting => requests.Waiting + locked.Count + hold.Waiting;
+
+    /// <summary>To be published before each effect is carried out, and after the last one.</summary>
+    /// <returns>Null if all reads have to come to the replica.</returns>
+    public ReadPermit? RenewPermit() => permit = life is { ReadStanding: { } standing, LogTime: { } time }
+        ? ReadPermit.Renew(permit, standing, now, time)
+        : null;
+
+    /// <summary>Clients have read under a permit.</summary>
+    public void PermitUsed() => handOffs.Used(now);
 
     /// <summary>Before every other input: a process may have stood still since the last one.</summary>
     public void TimeIs(MonotonicTime time)

@@ -42,6 +42,8 @@ public sealed class Router<TClient>
     /// <summary>The clients that wait for changes.</summary>
     internal WatchTable<TClient> Watches { get; }
 
+    internal RoutingView Routes => _routes;
+
     public int Waiting => _table.Count + Watches.Count;
 
     public ConfigNumber ConfigurationAt => _routes.Configuration.Number;

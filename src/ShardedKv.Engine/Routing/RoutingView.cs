@@ -40,11 +40,14 @@ internal sealed class RoutingView
         return true;
     }
 
+    /// <summary>A view that later updates do not change, for other threads.</summary>
+    public RoutingView Copy() => (RoutingView)MemberwiseClone();
+
     /// <summary>The shard that a request goes to. The cluster must be known.</summary>
     public ShardAssignment ShardOf(KvRequest request) => Configuration.Find(request.PlaceBy(Meta.Limits.Hashing))!;
 
     /// <summary>Replicas leave the cluster out of their marks; clients get it.</summary>
-    public KvReply WithCluster(KvReply reply) => reply.Mark is { } mark && _meta is not null
+    public KvReply WithCluster(KvReply reply) => reply.Mark is { } mark && _meta is not null && mark.Cluster != _meta.Cluster
         ? reply with { Mark = mark with { Cluster = _meta.Cluster } }
         : reply;
 }

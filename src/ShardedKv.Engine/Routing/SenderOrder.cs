@@ -44,6 +44,9 @@ internal sealed class SenderOrder<TClient>
     public static long BytesOf(KvRequest request) =>
         QueueBytes * (1L + (request.Type.IsOperation ? 1 : request.OwnFootprint.Count()));
 
+    /// <summary>Whether the sender has requests that are not answered yet.</summary>
+    public bool HasRequestsOf(object sender) => _senders.ContainsKey(sender);
+
     /// <summary>The request comes out of <see cref="TryNextTurn"/> exactly once, now or later.</summary>
     /// <param name="request">A valid request that <see cref="AppliesTo"/> accepts.</param>
     /// <param name="isPatient">As <see cref="OrderedRequest{TClient}.IsPatient"/>.</param>

@@ -12,6 +12,11 @@ internal sealed class LeaseClock(LeaseOptions? options)
 
     public bool IsOn => options is not null;
 
+    /// <summary>The first instant at which the lease no longer holds; null if there is no lease.</summary>
+    public MonotonicTime? Until => options is not null && !_ended && _from is { } from
+        ? new MonotonicTime(from.Milliseconds + options.LeaseMilliseconds)
+        : null;
+
     /// <param name="now">Not after the round's messages leave; earlier only shortens the lease.</param>
     public void Sent(long round, MonotonicTime now)
     {
@@ -40,6 +45,5 @@ internal sealed class LeaseClock(LeaseOptions? options)
     /// <summary>For this leadership: who was told to take over may be elected while promises stand.</summary>
     public void End() => _ended = true;
 
-    public bool Holds(MonotonicTime now) =>
-        options is not null && !_ended && _from is { } from && now.Milliseconds - from.Milliseconds < options.LeaseMilliseconds;
+    public bool Holds(MonotonicTime now) => now < Until;
 }

@@ -147,6 +147,9 @@ internal static unsafe partial class RocksNative
     public static partial void rocksdb_readoptions_set_fill_cache(nint options, byte isOn);
 
     [LibraryImport(Name)]
+    public static partial void rocksdb_readoptions_set_read_tier(nint options, int tier);
+
+    [LibraryImport(Name)]
     public static partial void rocksdb_readoptions_set_iterate_lower_bound(nint options, byte* key, nuint length);
 
     [LibraryImport(Name)]

@@ -10,18 +10,24 @@ internal sealed unsafe class RocksReader : IDisposable
     private const int PageBytesMax = 256 * 1024;
     private const int StackKeyBytesMax = 512;
 
+    // At this tier, a read that would need a file fails instead.
+    private const int BlockCacheTier = 1;
+
     // A page of so many rows belongs to a long scan, whose blocks would push those of single reads out of the cache.
     private const int UncachedRowsMin = 256;
 
     private readonly RocksDatabase database;
     private readonly nint snapshot;
     private readonly nint options;
+    private readonly nint cacheOnlyOptions;
 
     public RocksReader(RocksDatabase database)
     {
         this.database = database;
         snapshot = database.CreateSnapshot();
         options = CreateOptions();
+        cacheOnlyOptions = CreateOptions();
+        rocksdb_readoptions_set_read_tier(cacheOnlyOptions, BlockCacheTier);
     }
 
     /// <returns>False to stop.</returns>
@@ -43,6 +49,28 @@ internal sealed unsafe class RocksReader : IDisposable
         using var call = database.Enter();
         using var row = Find(call, KeySpace.Rows, key);
         return row.Exists ? Value(key, row.Bytes, int.MaxValue) : null;
+    }
+
+    /// <inheritdoc cref="Stores.BaseView.TryGetCached"/>
+    public bool TryGetCached(ReadOnlySpan<byte> key, int bytesMax, out byte[]? value)
+    {
+        value = null;
+        using var call = database.Enter();
+        using var row = Find(call, cacheOnlyOptions, KeySpace.Rows, key, out var error);
+        if (error != 0)
+        {
+            rocksdb_free(error);
+            return false;
+        }
+
+        if (!row.Exists)
+        {
+            return true;
+        }
+
+        var known = RocksRows.Read(database.Path, key, row.Bytes, out var valueBytes);
+        value = valueBytes <= Math.Min(bytesMax, known.Length) ? known.ToArray() : null;
+        return value is not null;
     }
 
     /// <summary>As <see cref="Get"/> for each key. Most of a lookup's time goes into reaching each file's bloom filter,
@@ -108,6 +136,7 @@ internal sealed unsafe class RocksReader : IDisposable
     public void Dispose()
     {
         rocksdb_readoptions_destroy(options);
+        rocksdb_readoptions_destroy(cacheOnlyOptions);
         database.Release(snapshot);
     }
 
@@ -138,13 +167,19 @@ internal sealed unsafe class RocksReader : IDisposable
 
     private FoundRow Find(RocksDatabase.Call call, KeySpace space, ReadOnlySpan<byte> key)
     {
+        var row = Find(call, options, space, key, out var error);
+        database.Check(error);
+        return row;
+    }
+
+    private static FoundRow Find(
+        RocksDatabase.Call call, nint options, KeySpace space, ReadOnlySpan<byte> key, out nint error)
+    {
         var stored = key.Length < StackKeyBytesMax ? stackalloc byte[key.Length + 1] : new byte[key.Length + 1];
         stored[0] = (byte)space;
         key.CopyTo(stored[1..]);
-        var error = nint.Zero;
-        var slice = rocksdb_get_pinned(call.Handle, options, stored, (nuint)stored.Length, ref error);
-        database.Check(error);
-        return new FoundRow(slice);
+        error = nint.Zero;
+        return new FoundRow(rocksdb_get_pinned(call.Handle, options, stored, (nuint)stored.Length, ref error));
     }
 
     /// <returns>Whether the visitor stopped before the range's end.</returns>

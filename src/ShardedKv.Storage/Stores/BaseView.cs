@@ -63,6 +63,15 @@ internal abstract class BaseView(StoreEngine engine, LogPosition applied, KeyRan
     /// <returns>A copy of the value, or null.</returns>
     public abstract byte[]? Get(ReadOnlySpan<byte> key);
 
+    /// <summary>As <see cref="Get"/>, but without waiting for the disk. The caller need not have entered.</summary>
+    /// <returns>False if the engine's cache cannot tell, or the row is longer than <paramref name="bytesMax"/>.
+    /// </returns>
+    public virtual bool TryGetCached(ReadOnlySpan<byte> key, int bytesMax, out byte[]? row)
+    {
+        row = null;
+        return false;
+    }
+
     /// <summary>As <see cref="Get"/> for each of the keys.</summary>
     public virtual void GetEach(List<byte[]> keys, RowFound found)
     {

@@ -1,4 +1,5 @@
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
 using ShardedKv.Storage.Memory;
@@ -107,6 +108,11 @@ internal sealed class ReplicaStore : IOrderedStore
     /// <summary>The same for a reader of a large part of the store. With SQLite it is taken away only when the WAL has
     /// grown to <see cref="OrderedStoreOptions.LongSnapshotWalBytesMax"/>.</summary>
     public IStoreSnapshot LongSnapshot() => Enter(isLong: true);
+
+    /// <summary>For threads that must not wait for the disk; see <see cref="ResidentSnapshot"/>.</summary>
+    /// <returns>Null once the store is being closed.</returns>
+    public IResidentSnapshot? SnapshotInMemory(int rowBytesMax) =>
+        queue.IsClosing ? null : ResidentSnapshot.Of(queue.State, rowBytesMax);
 
     /// <summary>Blocks while the disk is behind: the active memtable is full and
     /// <see cref="OrderedStoreOptions.FrozenMax"/> wait, or the node's memtables are at their limit.</summary>

@@ -38,6 +38,29 @@ internal sealed class RocksView(RocksDatabase database, RocksState state, Action
         }
     }
 
+    public override bool TryGetCached(ReadOnlySpan<byte> key, int bytesMax, out byte[]? row)
+    {
+        row = null;
+        if (!TryEnter(isLong: false))
+        {
+            return false;
+        }
+
+        try
+        {
+            return reader.TryGetCached(key, bytesMax, out row);
+        }
+        catch (StoreException)
+        {
+            // The ordinary read that follows meets the same failure, and reports it.
+            return false;
+        }
+        finally
+        {
+            Leave();
+        }
+    }
+
     public override void GetEach(List<byte[]> keys, RowFound found)
     {
         if (keys.Count < KeysTogetherMin)

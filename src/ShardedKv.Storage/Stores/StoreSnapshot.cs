@@ -1,6 +1,5 @@
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
-using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Storage.Stores;
 
@@ -16,7 +15,7 @@ internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
         ObjectDisposedException.ThrowIf(disposed != 0, this);
-        if (FindInMemory(key) is { } version)
+        if (state.FindInMemory(key, sequence) is { } version)
         {
             var read = version.Read();
             value = read.GetValueOrDefault();
@@ -33,7 +32,7 @@ internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool 
         ObjectDisposedException.ThrowIf(disposed != 0, this);
         keys.RemoveAll(key =>
         {
-            var version = FindInMemory(key);
+            var version = state.FindInMemory(key, sequence);
             if (version?.Read() is { } row)
             {
                 found(key, row);
@@ -109,20 +108,5 @@ internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool 
         {
             state.View.Leave(isLong);
         }
-    }
-
-    /// <returns>Null if only the disk can tell.</returns>
-    private MemtableVersion? FindInMemory(ReadOnlySpan<byte> key)
-    {
-        var hash = KeyHash.Of(key);
-        foreach (var table in state.Tables)
-        {
-            if (table.Find(key, hash, sequence) is { } version)
-            {
-                return version;
-            }
-        }
-
-        return state.View.Deleted.Containing(key) is null ? null : MemtableVersion.InDeletedRange;
     }
 }

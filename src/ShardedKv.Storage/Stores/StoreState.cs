@@ -17,6 +17,22 @@ internal sealed class StoreState(Memtable[] tables, BaseView view)
     /// <summary>The frozen table that is flushed next. Only when there is one.</summary>
     public Memtable Oldest => Tables[^1];
 
+    /// <summary>The newest version of a key at or below a sequence.</summary>
+    /// <returns>Null if only the disk can tell.</returns>
+    public MemtableVersion? FindInMemory(ReadOnlySpan<byte> key, long sequence)
+    {
+        var hash = KeyHash.Of(key);
+        foreach (var table in Tables)
+        {
+            if (table.Find(key, hash, sequence) is { } version)
+            {
+                return version;
+            }
+        }
+
+        return View.Deleted.Containing(key) is null ? null : MemtableVersion.InDeletedRange;
+    }
+
     public StoreState WithActive(Memtable added) => new([added, .. Tables], View);
 
     public StoreState WithoutOldest(BaseView newer) => new(Tables[..^1], newer);

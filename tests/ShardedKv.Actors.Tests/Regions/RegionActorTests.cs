@@ -147,7 +147,9 @@ public sealed class RegionActorTests : IAsyncDisposable
         var sent = _sent.Writer;
         var instruments = new RequestInstruments(_meter);
         var fence = new SharedFence(new ApplicationFence(_system.Name, closesWhenQuarantined));
-        var region = _system.ActorOf(Props.Create(() => new RegionActor(settings, new NodeName("n1"), clock, instruments, new NodeGate(fence))));
+        var gate = new NodeGate(fence);
+        var region = _system.ActorOf(Props.Create(() => new RegionActor(
+            settings, new NodeName("n1"), clock, instruments, gate, new DirectReads(gate, instruments))));
         region.Tell(new PeerLinks(new Dictionary<NodeName, IActorRef> { [Other] = _system.ActorOf(Props.Create(() => new Link(sent))) }));
         region.Tell(new MetaState(
             default,

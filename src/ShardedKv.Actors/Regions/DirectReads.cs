@@ -1,0 +1,69 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using ShardedKv.Actors.Metrics;
+using ShardedKv.Actors.Replicas;
+using ShardedKv.Actors.Traces;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Routing;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Actors.Regions;
+
+/// <summary>Answers a get on the caller's thread, if a replica on this node may serve it without confirmation and has
+/// the key in memory. Thread-safe.</summary>
+/// <remarks>It answers only <see cref="Found"/> and <see cref="NotFound"/>, and only with small values. It holds no
+/// memory and no place in a queue. Every other case, refusals included, is left to the region.</remarks>
+internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
+{
+    /// <summary>A thread gets so many completed tasks in a row. Without a limit, a loop that polls a key would never
+    /// give its thread back to the pool.</summary>
+    private const int CompletedTasksMax = 128;
+
+    [ThreadStatic]
+    private static int _completedTasks;
+
+    private readonly ConcurrentDictionary<GroupId, ReadPort> _ports = [];
+    private volatile RoutingView? _routes;
+
+    /// <param name="routes">Must not change any more.</param>
+    public void Follow(RoutingView routes) => _routes = routes.IsKnown ? routes : null;
+
+    /// <summary>The port takes the place of that of the group's previous replica.</summary>
+    public void Add(ReadPort port) => _ports[port.Group] = port;
+
+    /// <returns>Null if the request has to go to the region.</returns>
+    public Task<KvReply>? TryAsk(KvRequest request, RequestDoor door) =>
+        TryRead(request, door, isOnCallersThread: true) is not { } reply ? null
+        : ++_completedTasks % CompletedTasksMax == 0 ? LaterAsync(reply)
+        : Task.FromResult(reply);
+
+    /// <returns>Null if the request has to go to the router.</returns>
+    public KvReply? TryRead(KvRequest request, RequestDoor door, bool isOnCallersThread = false)
+    {
+        if (request is not Get { Holding: null } get || _routes is not { } routes
+            || gate.RefusalOf(CallKind.Request) is not null
+            || RequestRules.Refusal(get, routes.Meta) is not null)
+        {
+            return null;
+        }
+
+        var (arrivedAt, place) = (Stopwatch.GetTimestamp(), routes.ShardOf(get));
+        if (!_ports.TryGetValue(place.Group, out var port) || port.TryRead(get, routes.Meta.Cluster) is not { } reply)
+        {
+            return null;
+        }
+
+        instruments.Answered(get, door, arrivedAt, reply, place.Shard);
+        RequestSpan.OfDirectRead(get, door, isOnCallersThread ? Spans.Current : null, reply, place);
+        return routes.WithCluster(reply);
+    }
+
+    private static Task<KvReply> LaterAsync(KvReply reply)
+    {
+        var later = new TaskCompletionSource<KvReply>();
+        ThreadPool.UnsafeQueueUserWorkItem(
+            static turn => turn.later.SetResult(turn.reply), (later, reply), preferLocal: false);
+        return later.Task;
+    }
+}

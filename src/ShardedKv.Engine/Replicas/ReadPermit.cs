@@ -1,0 +1,45 @@
+using ShardedKv.Core.Life;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Replicas;
+
+/// <summary>What a replica knows about how current its store is. With it, any thread can answer a read without asking
+/// the replica.</summary>
+/// <remarks>
+/// The replica publishes a new permit before it carries out any effect of the change, so no other replica or client
+/// can know more than the published permit says. A reader takes the permit first, then the time, and then a snapshot.
+/// The permit therefore held at an instant during the read, and the snapshot is at least as new as that instant.
+/// </remarks>
+/// <param name="IssuedAt">By the node's clock.</param>
+/// <param name="LogTime">The group's time at <paramref name="IssuedAt"/>.</param>
+internal sealed record ReadPermit(ReadStanding Standing, MonotonicTime IssuedAt, LogTime LogTime)
+{
+    /// <summary>Log time does not pass while a process is paused for a second or more. A permit ends before that, so
+    /// that it never counts such a pause.</summary>
+    public const long LifeMilliseconds = 800;
+
+    /// <returns>The permit to publish, which is <paramref name="current"/> if that still says the same.</returns>
+    public static ReadPermit Renew(ReadPermit? current, ReadStanding standing, MonotonicTime now, LogTime logTime) =>
+        current is not null && current.Standing == standing && current.LogTimeAt(now) == logTime
+        && now.Milliseconds - current.IssuedAt.Milliseconds < LifeMilliseconds / 2
+            ? current
+            : new ReadPermit(standing, now, logTime);
+
+    public LogTime LogTimeAt(MonotonicTime now) => LogTime.After(Math.Max(0, now.Milliseconds - IssuedAt.Milliseconds));
+
+    /// <returns>The index that the reader's snapshot must have reached; null if it has to ask the replica.</returns>
+    public LogIndex? IndexFor(ReadTier tier, MonotonicTime now) =>
+        now.Milliseconds - IssuedAt.Milliseconds >= LifeMilliseconds ? null : tier switch
+        {
+            ReadTier.EventualTier or ReadTier.SessionTier => LogIndex.Zero,
+            _ when Standing.IsSoleVoter => Standing.Commit,
+            ReadTier.LeaseTier when now < Standing.LeaseEnd => Standing.Commit,
+            ReadTier.BoundedTier bounded when IsFresh(bounded.StalenessMax, now) => LogIndex.Zero,
+            _ => null,
+        };
+
+    private bool IsFresh(TimeSpan ageMax, MonotonicTime now) =>
+        now.Milliseconds - Standing.FreshAt?.Milliseconds <= ageMax.TotalMilliseconds;
+}
