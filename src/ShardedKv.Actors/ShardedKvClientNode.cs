@@ -81,7 +81,7 @@ public sealed class ShardedKvClientNode : IExtension
             system.SystemActorOf(Props.Create(() => new ClientSearch(search, settings.Node, client)), GatheringActor.ActorName);
         }
 
-        Store = new RegionStore(region, direct, system, settings.Region.Deadline);
+        Store = new RegionStore(new RegionInbox(region, TimeProvider.System), direct, system, settings.Region.Deadline);
         _stopped = new Lazy<Task>(StopClientAsync);
         OrderlyEnd.Register(system, region, ("sharded-kv-client-downed", () => Task.CompletedTask), ("sharded-kv-client-stop", StopAsync));
     }

@@ -46,6 +46,7 @@ public sealed class ShardedKvExtension : IExtension
     private readonly IActorRef _node;
     private readonly NodeGate _gate;
     private readonly DirectReads _direct;
+    private readonly RegionInbox _inbox;
     private readonly SharedPlacement _placement = new();
     private readonly NodeCondition _condition = new();
     private readonly Lazy<Task> _stopped;
@@ -92,7 +93,8 @@ public sealed class ShardedKvExtension : IExtension
                     .OnRequestThreads(),
                 RegionActor.ActorName);
             Region = region;
-            Store = new RegionStore(region, direct, system, settings.Region.Deadline);
+            _inbox = new RegionInbox(region, TimeProvider.System);
+            Store = new RegionStore(_inbox, direct, system, settings.Region.Deadline);
             Operator = new NodeOperator(
                 this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))));
             _node = DecidedSettings.GatheringOf(system) is { } gathering
@@ -204,7 +206,7 @@ public sealed class ShardedKvExtension : IExtension
     /// <returns>What goes on with it must not wait (<see cref="RegionAsk"/>).</returns>
     internal Task<Core.Requests.KvReply> AskAsync(
         Core.Requests.KvRequest request, TimeSpan deadline, RequestDoor door, CancellationToken cancellation) =>
-        _direct.TryAsk(request, door) ?? new RegionAsk(request, deadline, door).SendAsync(Region, cancellation);
+        _direct.TryAsk(request, door) ?? _inbox.AskAsync(request, deadline, door, TaskCreationOptions.None, cancellation);
 
     /// <summary>Has the group led from where entities of the application are. Where that cannot be, or an operator keeps leaders in their places, nothing happens; <see cref="Placement"/>
     /// tells what came of it.</summary>

@@ -41,6 +41,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Router<RegionClient> _router;
     private readonly RegionAdmission _admission;
+    private readonly OutgoingRequests _outgoing = new();
+    private readonly List<RegionAsk> _asks = [];
     private IReadOnlyDictionary<NodeName, IActorRef> _links = new Dictionary<NodeName, IActorRef>();
     private HostedReplicas _hosted = new(System.Collections.Immutable.ImmutableSortedDictionary<GroupId, HostedReplicaRef>.Empty);
 
@@ -96,7 +98,10 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 AcceptMessage(tagged.Request, tagged.Deadline, tagged.Tag);
                 break;
             case RegionAsk ask:
-                Accept(ask.Request, ask.Deadline, new RegionClient(ActorRefs.Nobody, ask.Door, Stopwatch.GetTimestamp()) { Ask = ask });
+                Accept(ask, Stopwatch.GetTimestamp());
+                break;
+            case RegionInbox inbox:
+                AcceptAll(inbox);
                 break;
             case CancelWatch cancel:
                 _router.Watches.Cancel(cancel.Watch, _clock.Now);
@@ -148,7 +153,24 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         }
 
         CarryOut();
+        _outgoing.SendWhenDue(Self, hasMore: ((ActorCell)Context).HasMessages && message is not RegionInbox);
     }
+
+    private void AcceptAll(RegionInbox inbox)
+    {
+        _asks.Clear();
+        inbox.Take(_asks);
+        var arrivedAt = Stopwatch.GetTimestamp();
+        foreach (var ask in _asks)
+        {
+            Accept(ask, arrivedAt);
+        }
+
+        _asks.Clear();
+    }
+
+    private void Accept(RegionAsk ask, long arrivedAt) =>
+        Accept(ask.Request, ask.Deadline, new RegionClient(ActorRefs.Nobody, ask.Door, arrivedAt) { Ask = ask });
 
     private void AcceptMessage(KvRequest request, TimeSpan? deadline, object? tag) => Accept(
         request,
@@ -260,7 +282,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         var request = new ReplicaRequest(pending.Correlation, !pending.IsWrite, pending.Bytes) { Parent = pending.Client.Span.Parent() };
         if (target == _self && _hosted.Groups.TryGetValue(pending.Group, out var hosted))
         {
-            hosted.Actor.Tell(new Requests(Self, [request]));
+            _outgoing.Add(hosted.Actor, request);
         }
         else if (_links.TryGetValue(target, out var link))
         {

@@ -6,7 +6,7 @@ namespace ShardedKv.Actors.Regions;
 
 /// <summary>A region as a typed door, for whoever uses the store in its process.</summary>
 /// <param name="usual">The deadline of requests that bring none.</param>
-internal sealed class RegionStore(IActorRef region, DirectReads direct, ActorSystem system, TimeSpan usual)
+internal sealed class RegionStore(RegionInbox inbox, DirectReads direct, ActorSystem system, TimeSpan usual)
     : IKvStore, IHasDeadline
 {
     private static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);
@@ -27,6 +27,6 @@ internal sealed class RegionStore(IActorRef region, DirectReads direct, ActorSys
 
     // What callers do next may take long or wait for another request, so it must not run on a request thread.
     private Task<KvReply> AnsweredAsync(KvRequest request, TimeSpan within, CancellationToken cancellation) =>
-        new RegionAsk(request, within, RequestDoor.Actor, TaskCreationOptions.RunContinuationsAsynchronously)
-            .SendAsync(region, cancellation);
+        inbox.AskAsync(
+            request, within, RequestDoor.Actor, TaskCreationOptions.RunContinuationsAsynchronously, cancellation);
 }

@@ -1,3 +1,4 @@
+using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Configuration;
 using ShardedKv.Actors.Regions;
@@ -11,6 +12,7 @@ public sealed class RegionStoreTests : IAsyncDisposable
 {
     private static readonly Get _get = new(Key.FromText("k"));
 
+    private readonly Meter _meter = new("stores");
     private readonly ActorSystem _system = ActorSystem.Create("stores", ConfigurationFactory.ParseString("akka.loglevel = OFF").WithFallback(ShardedKvExtension.DefaultConfig()));
 
     [Fact]
@@ -87,8 +89,13 @@ public sealed class RegionStoreTests : IAsyncDisposable
 
     public async ValueTask DisposeAsync() => await _system.Terminate();
 
-    private RegionStore Over(Action<RegionAsk> region) =>
-        new(_system.ActorOf(Props.Create(() => new Region(region)).OnRequestThreads()), _system, usual: TimeSpan.FromSeconds(7));
+    private RegionStore Over(Action<RegionAsk> region)
+    {
+        var actor = _system.ActorOf(Props.Create(() => new Region(region)).OnRequestThreads());
+        var gate = new NodeGate(new SharedFence(new ApplicationFence(_system.Name, false)));
+        var direct = new DirectReads(gate, new RequestInstruments(_meter));
+        return new(new RegionInbox(actor, TimeProvider.System), direct, _system, usual: TimeSpan.FromSeconds(7));
+    }
 
     private sealed class Asking : ReceiveActor
     {
@@ -101,6 +108,11 @@ public sealed class RegionStoreTests : IAsyncDisposable
 
     private sealed class Region : ReceiveActor
     {
-        public Region(Action<RegionAsk> take) => Receive(take);
+        public Region(Action<RegionAsk> take) => Receive<RegionInbox>(inbox =>
+        {
+            List<RegionAsk> batch = [];
+            inbox.Take(batch);
+            batch.ForEach(take);
+        });
     }
 }
