@@ -13,6 +13,7 @@ public sealed class Replica
     private readonly Election _election;
     private readonly Installing _installing;
     private readonly Dispatcher _dispatcher;
+    private ReplicaStatus? _status;
 
     /// <param name="state">Starts as a follower of its durable term.</param>
     /// <param name="seed">Of the election timeouts and the numbers of forwarded reads; differs between the replicas of a group and between
@@ -33,14 +34,8 @@ public sealed class Replica
         }
     }
 
-    public ReplicaStatus Status => new(
-        _state.Self, _state.Role, _state.Term, _state.Leader, _state.Cursor.Commit, _state.Cursor.Applied, _state.Disk.Persisted,
-        _state.Log.Last, _state.Log.Start, _state.Members.Current, _state.Leadership?.Followers.Status ?? [])
-    {
-        MembershipIndex = _state.Members.CurrentIndex,
-        TransferTo = _state.Leadership?.Transfer?.Target,
-        OfferedSnapshot = _state.Leadership?.Offer.Current?.Id,
-    };
+    /// <remarks>Callers look at it several times for each input, so it is the same object until it changes.</remarks>
+    public ReplicaStatus Status => _status = ReplicaStatus.Of(_state, _status);
 
     public bool HasReady =>
         _state.Outbox.HasReady(_state.Disk) || _installing.HasReady

@@ -30,4 +30,25 @@ public sealed record ReplicaStatus(
 
     /// <summary>The snapshot that this leader points followers to; null: none, and every other that was made may be deleted.</summary>
     public SnapshotId? OfferedSnapshot { get; init; }
+
+    /// <param name="last">Is returned if it still says the same.</param>
+    internal static ReplicaStatus Of(ReplicaState state, ReplicaStatus? last)
+    {
+        var followers = state.Leadership?.Followers.Status ?? [];
+        var (transferTo, offered) = (state.Leadership?.Transfer?.Target, state.Leadership?.Offer.Current?.Id);
+        var isSame = last is not null && last.Commit == state.Cursor.Commit && last.Applied == state.Cursor.Applied
+            && last.Persisted == state.Disk.Persisted && last.LastLog == state.Log.Last && last.Followers == followers
+            && last.Role == state.Role && last.Term == state.Term && last.Leader == state.Leader
+            && last.LogStart == state.Log.Start && ReferenceEquals(last.Membership, state.Members.Current)
+            && last.MembershipIndex == state.Members.CurrentIndex
+            && last.TransferTo == transferTo && last.OfferedSnapshot == offered;
+        return isSame ? last! : new(
+            state.Self, state.Role, state.Term, state.Leader, state.Cursor.Commit, state.Cursor.Applied,
+            state.Disk.Persisted, state.Log.Last, state.Log.Start, state.Members.Current, followers)
+        {
+            MembershipIndex = state.Members.CurrentIndex,
+            TransferTo = transferTo,
+            OfferedSnapshot = offered,
+        };
+    }
 }

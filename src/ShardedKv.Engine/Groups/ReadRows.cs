@@ -49,16 +49,11 @@ internal sealed class ReadRows(IStoreSnapshot store) : IStoreSnapshot, IReadsMan
 
     public void Read(List<byte[]> keys, RowFound found)
     {
-        keys.RemoveAll(key =>
+        if (rows.Count > 0)
         {
-            var isKnown = TryRecall(key, out var known);
-            if (known is { } row)
-            {
-                found(key, row);
-            }
+            Recall(keys, found);
+        }
 
-            return isKnown;
-        });
         IReadsManyKeys.Read(store, keys, found);
     }
 
@@ -68,6 +63,21 @@ internal sealed class ReadRows(IStoreSnapshot store) : IStoreSnapshot, IReadsMan
         ReadOnlyMemory<byte> first, ReadOnlyMemory<byte> end, bool descending, int valueBytesMax = int.MaxValue) => store.Scan(first, end, descending, valueBytesMax);
 
     public void Dispose() => store.Dispose();
+
+    /// <summary>Takes the keys that are known out of the list.</summary>
+    private void Recall(List<byte[]> keys, RowFound found)
+    {
+        keys.RemoveAll(key =>
+        {
+            var isKnown = TryRecall(key, out var known);
+            if (known is { } row)
+            {
+                found(key, row.Span);
+            }
+
+            return isKnown;
+        });
+    }
 
     private bool TryRecall(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte>? row)
     {

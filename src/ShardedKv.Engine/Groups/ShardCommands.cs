@@ -34,7 +34,11 @@ internal static class ShardCommands
             : ShardRules.Apply(command.Request, shard, time, state.Limits, scope);
         scope.CountCopy(reply.Value.Length);
         sessions.Remember(command, reply);
-        return reply.ToReply().At(shard.Shard, shard.Revision, time);
+
+        // The usual reply is made whole, to save a copy.
+        return reply.Kind == ReplyKind.Done
+            ? new Done(new Revision(reply.Number)) { Mark = KvReply.MarkOf(shard.Shard, shard.Revision), ShardTime = time }
+            : reply.ToReply().At(shard.Shard, shard.Revision, time);
     }
 
     /// <summary>Answers after which the router sends the write again under the same id.</summary>

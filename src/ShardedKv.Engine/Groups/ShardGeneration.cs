@@ -16,6 +16,7 @@ namespace ShardedKv.Core.Groups;
 internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
 {
     private readonly byte[] sessionPrefix = StoreKeys.SessionPrefix(KeyspaceId.Default, shard, record.Generation);
+    private readonly byte[] recordKey = StoreKeys.Shard(KeyspaceId.Default, shard, record.Generation);
     private SessionTable? sessions;
     private bool sessionsJudged;
 
@@ -206,7 +207,7 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         }
 
         Newest.Publish(Revision, Transactions.HasLocks, batch.Applied.Index);
-        batch.Put(StoreKeys.Shard(KeyspaceId.Default, shard, Generation), ToRecord().Encode());
+        batch.Put(recordKey, ToRecord().Encode());
     }
 
     private ShardRecord ToRecord() => new(State, Generation, Range, Revision, Restored)

@@ -222,6 +222,9 @@ public sealed class ShardGroupMachine : IGroupMachine
         state.Advance(content.LogTime);
         scope.Level = content.FeatureLevel;
         var results = new ApplyResult[content.Commands.Count];
+
+        // A row for each command; a session, a record and a hash for each shard; and the group's time and hash.
+        scope.Batch.Reserve(results.Length + (3 * Math.Min(results.Length, state.Serving.Length)) + 2);
         for (var i = 0; i < results.Length; i++)
         {
             results[i] = new ApplyResult(i, ApplyOne(content.Commands[i], content.FeatureLevel, entry.Index, scope));

@@ -35,7 +35,8 @@ public sealed class HandOffDriver
     internal bool KnowsBulkPieces { get; set; }
 
     /// <summary>In the order of number and shard.</summary>
-    public ImmutableArray<CopyProgress> Progress => [.. copies.Values.Select(copy => copy.Progress)];
+    public ImmutableArray<CopyProgress> Progress =>
+        copies.Count == 0 ? [] : [.. copies.Values.Select(copy => copy.Progress)];
 
     public bool TryNextEffect([NotNullWhen(true)] out HandOffEffect? effect) => effects.TryDequeue(out effect);
 

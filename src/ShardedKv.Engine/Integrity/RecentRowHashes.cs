@@ -1,38 +1,49 @@
+using System.Runtime.CompilerServices;
+using System.Runtime.InteropServices;
 using ShardedKv.Core.Store;
 
 namespace ShardedKv.Core.Integrity;
 
-/// <summary>The hashes of large rows that were written lately. Taking such a row out of a sum needs no more than this, while reading it back takes longer than all else that its
-/// successor's entry does.</summary>
-/// <remarks>A large row that was altered beside the log shows in a scan as every other does, but no longer once it is overwritten within this process's life.</remarks>
-internal sealed class LargeRowHashes
+/// <summary>The hashes of rows that were written lately, where reading the row back would cost much: large rows, and
+/// the records and sessions that every entry rewrites. Taking a row out of a sum needs no more than this.</summary>
+/// <remarks>If such a row is altered beside the log, a scan shows that until the row is overwritten.</remarks>
+internal sealed class RecentRowHashes
 {
-    private const int RowBytesMin = 16 * 1024;
+    private const int LargeRowBytesMin = 16 * 1024;
 
     /// <summary>Of each half: the older one is let go when the newer is full.</summary>
     private const int RowsMax = 512;
 
-    private Dictionary<byte[], (ulong Hash, int Bytes)> newer = new(StoreKeyComparer.Instance);
-    private Dictionary<byte[], (ulong Hash, int Bytes)> older = new(StoreKeyComparer.Instance);
+    private Dictionary<byte[], KnownRow> newer = new(StoreKeyComparer.Instance);
+    private Dictionary<byte[], KnownRow> older = new(StoreKeyComparer.Instance);
 
-    /// <summary>The row that a batch overwrites or deletes, if it is known; it is not from then on.</summary>
-    public bool TryRemove(byte[] key, out (ulong Hash, int Bytes) row) =>
-        newer.Remove(key, out row) || older.Remove(key, out row);
-
-    public void Add(byte[] key, ReadOnlySpan<byte> row, ulong hash)
+    /// <summary>Notes a write.</summary>
+    /// <param name="row">Null if the key is deleted.</param>
+    /// <returns>The row that it replaces; null if that is not known.</returns>
+    public KnownRow? Exchange(byte[] key, KnownRow? row)
     {
-        if (row.Length < RowBytesMin)
+        var isKept = row is { Bytes: var bytes } && (bytes >= LargeRowBytesMin || StoreKeys.IsRewrittenOften(key));
+        ref var known = ref CollectionsMarshal.GetValueRefOrNullRef(newer, key);
+        if (isKept && !Unsafe.IsNullRef(ref known))
         {
-            return;
+            var replaced = known;
+            known = row!.Value;
+            return replaced;
         }
 
-        if (newer.Count == RowsMax)
+        var isKnown = Unsafe.IsNullRef(ref known) ? older.Remove(key, out var before) : newer.Remove(key, out before);
+        if (isKept)
         {
-            (newer, older) = (older, newer);
-            newer.Clear();
+            if (newer.Count == RowsMax)
+            {
+                (newer, older) = (older, newer);
+                newer.Clear();
+            }
+
+            newer.Add(key, row!.Value);
         }
 
-        newer[key] = (hash, row.Length);
+        return isKnown ? before : null;
     }
 
     /// <summary>Ranges were deleted without their rows being read.</summary>
@@ -42,3 +53,5 @@ internal sealed class LargeRowHashes
         older.Clear();
     }
 }
+
+internal readonly record struct KnownRow(ulong Hash, int Bytes);

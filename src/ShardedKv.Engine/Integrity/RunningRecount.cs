@@ -12,7 +12,7 @@ namespace ShardedKv.Core.Integrity;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class RunningRecount
 {
-    private readonly SortedDictionary<StateSection, ulong> counted = new(StateSection.Order);
+    private readonly Dictionary<StateSection, ulong> counted = [];
     private readonly HashSet<StateSection> emptied = [];
     private readonly StateHashes hashes;
     private byte[] end = [];
@@ -35,12 +35,13 @@ public sealed class RunningRecount
         }
     }
 
-    /// <summary>Once all is added.</summary>
+    /// <summary>Ends the recount, once all is added.</summary>
     /// <returns>The sections whose rows are not what the hashes kept say.</returns>
     public ImmutableArray<StateSection> Differing()
     {
         Invariant.Holds(
             end.AsSpan().SequenceEqual(StoreKeys.End), "a recount is evaluated only after it has reached the last key");
+        hashes.EndRecount(this);
         return
         [
             .. hashes.Sections.Union(counted.Keys)

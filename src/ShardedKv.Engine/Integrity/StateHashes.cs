@@ -7,23 +7,24 @@ namespace ShardedKv.Core.Integrity;
 
 /// <summary>The hash of each of a store's sections, kept with every applied entry: the sum, modulo 2^64, of the hashes of its rows. A row
 /// that changes is taken out of the sum as the store has it and put in as the entry leaves it. So a row that was altered beside the log
-/// shows for ever once an entry touches it, and a scan of the section shows it before (<see cref="Recount"/>, <see cref="RunningRecount"/>). A large row that was written lately
-/// shows in scans alone.</summary>
+/// shows for ever once an entry touches it, and a scan of the section shows it before (<see cref="Recount"/>, <see cref="RunningRecount"/>). A row in
+/// <see cref="RecentRowHashes"/> shows in scans alone.</summary>
 /// <remarks>The applying thread's. Each write reads the row that it replaces for this, unless
-/// that is large and was written lately (<see cref="LargeRowHashes"/>). Rejected: a hash chained over what entries write. It would cost no
+/// its hash is in <see cref="RecentRowHashes"/>. Rejected: a hash chained over what entries write. It would cost no
 /// read, and show an altered row only when a later entry's outcome depends on it. Applying an entry takes 1.1 to 1.3 times as long with the hashes.</remarks>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed class StateHashes
 {
-    private readonly SortedDictionary<StateSection, ulong> hashes;
+    private readonly Dictionary<StateSection, ulong> hashes;
+    private readonly List<byte[]> unread = [];
     private readonly HashSet<StateSection> changed = [];
-    private readonly LargeRowHashes large = new();
+    private readonly RecentRowHashes recent = new();
 
     // What the entry that is being folded in adds to each section.
     private readonly Dictionary<StateSection, (ulong Hash, RangeSize Size)> added = [];
     private RunningRecount? recount;
 
-    private StateHashes(SortedDictionary<StateSection, ulong> hashes) => this.hashes = hashes;
+    private StateHashes(SortedDictionary<StateSection, ulong> hashes) => this.hashes = new(hashes);
 
     /// <summary>What the store says. A store that was written to by a program without hashes is counted, which reads all of it.</summary>
     public static StateHashes Load(IStoreSnapshot snapshot)
@@ -56,39 +57,40 @@ public sealed class StateHashes
     public void Fold(StoreBatch batch, IStoreSnapshot before)
     {
         changed.Add(StateSection.Records);
-        foreach (var range in batch.DeletedRanges.Where(range => !StoreKeys.IsChanges(range.First)))
+        for (var i = 0; i < batch.DeletedRanges.Count; i++)
         {
-            Empty(range, batch);
-            large.Clear();
+            if (!StoreKeys.IsChanges(batch.DeletedRanges[i].First))
+            {
+                Empty(batch.DeletedRanges[i], batch);
+                recent.Clear();
+            }
         }
 
         added.Clear();
-        var unread = new List<byte[]>(batch.Count);
-        foreach (var (key, value) in batch)
+        unread.Clear();
+        foreach (var (key, value) in batch.Writes)
         {
             if (!StateSection.TryFind(key, out var section, out var rest))
             {
                 continue;
             }
 
-            if (large.TryRemove(key, out var known))
-            {
-                Change(section, key, 0 - known.Hash, ShardSize.Change(key, known.Bytes, null));
-            }
-            else
+            var written = value is { } row ? new KnownRow(RowHash.Of(rest, row.Span), row.Length) : default(KnownRow?);
+            var replaced = recent.Exchange(key, written);
+            if (replaced is null)
             {
                 unread.Add(key);
             }
 
-            var hash = value is { } row ? RowHash.Of(rest, row.Span) : 0;
-            large.Add(key, value.GetValueOrDefault().Span, hash);
-            Change(section, key, hash, ShardSize.Of(key, value?.Length));
+            var hash = (written?.Hash ?? 0) - (replaced?.Hash ?? 0);
+            Change(section, key, hash, ShardSize.Change(key, replaced?.Bytes, written?.Bytes));
         }
 
         IReadsManyKeys.Read(before, unread, TakeOut);
+        unread.Clear();
         foreach (var (section, (hash, size)) in added)
         {
-            hashes[section] = Of(section) + hash;
+            CollectionsMarshal.GetValueRefOrAddDefault(hashes, section, out _) += hash;
             changed.Add(section);
             batch.CountSize(section, size);
         }
@@ -111,7 +113,7 @@ public sealed class StateHashes
 
     /// <param name="at">Of the newest entry that was folded in.</param>
     public StateCheckpoint Checkpoint(LogIndex at) =>
-        new(at, [.. hashes.Select(section => new SectionHash(section.Key, section.Value))]);
+        new(at, [.. Sections.Select(section => new SectionHash(section, hashes[section]))]);
 
     /// <summary>What a scan of a whole store adds up to, row by row; equal to what <see cref="Load"/> finds, unless a row was altered.</summary>
     public static Recount BeginRecount() => new();
@@ -134,12 +136,15 @@ public sealed class StateHashes
         return rows.Hashes.GetValueOrDefault(section) == Of(section, snapshot);
     }
 
-    internal IEnumerable<StateSection> Sections => hashes.Keys;
+    internal IEnumerable<StateSection> Sections => hashes.Keys.Order(StateSection.Order);
 
-    private void TakeOut(byte[] key, ReadOnlyMemory<byte> replaced)
+    /// <summary>Later entries no longer pay for keeping it up to date.</summary>
+    internal void EndRecount(RunningRecount ended) => recount = recount == ended ? null : recount;
+
+    private void TakeOut(byte[] key, ReadOnlySpan<byte> replaced)
     {
         StateSection.TryFind(key, out var section, out var rest);
-        Change(section, key, 0 - RowHash.Of(rest, replaced.Span), ShardSize.Change(key, replaced.Length, null));
+        Change(section, key, 0 - RowHash.Of(rest, replaced), ShardSize.Change(key, replaced.Length, null));
     }
 
     private void Change(StateSection section, byte[] key, ulong hash, RangeSize size)
@@ -153,7 +158,7 @@ public sealed class StateHashes
     // shards that come and go would leave a hash of nothing behind for each generation.
     private void Empty(StoreRange range, StoreBatch batch)
     {
-        foreach (var section in hashes.Keys.Where(section => section.Shard is not null).ToList())
+        foreach (var section in Sections.Where(section => section.Shard is not null).ToList())
         {
             var first = StoreKeys.ShardPrefix(section.Keyspace, section.Shard!.Value, section.Generation);
             var holdsFirst = range.Contains(first);

@@ -36,9 +36,7 @@ internal static class RequestRules
     {
         if (request.Type.Subject is Subject.Operations or Subject.ManyKeys)
         {
-            return request.Parts.Select(part => Bounds(part, limits))
-                .Concat(request.OwnFootprint.Select(touch => Bounds(touch.Key, limits)))
-                .FirstOrDefault(refused => refused is not null);
+            return BoundsOfParts(request, limits);
         }
 
         if (Bounds(request.Key, limits) is { } refusal)
@@ -51,6 +49,11 @@ internal static class RequestRules
             ? new(RejectReason.ValueBounds, $"the value has {value} bytes, at most {limits.ValueBytesMax} are allowed")
             : null;
     }
+
+    private static Rejected? BoundsOfParts(KvRequest request, StoreLimits limits) => request.Parts
+        .Select(part => Bounds(part, limits))
+        .Concat(request.OwnFootprint.Select(touch => Bounds(touch.Key, limits)))
+        .FirstOrDefault(refused => refused is not null);
 
     private static Rejected? Bounds(Key key, StoreLimits limits) => key.Memory.Length > limits.KeyBytesMax
         ? new(RejectReason.KeyBounds, $"the key has {key.Memory.Length} bytes, at most {limits.KeyBytesMax} are allowed")

@@ -26,11 +26,12 @@ internal static class CommandLevel
             { ReadAt: ReadTier.SessionTier } => FeatureLevels.SessionReads,
             _ => FeatureLevels.First,
         });
-        if (request.Type.IsOperation)
-        {
-            return level;
-        }
+        return request.Type.IsOperation ? level : WithParts(request, level);
+    }
 
+    // A method of its own, so that a plain operation does not allocate the lambda's closure.
+    private static int WithParts(KvRequest request, int level)
+    {
         var partsCountWhole = PartsCountWhole(request.Type, request.Holding);
         return request.Parts
             .Aggregate(level, (max, part) => Math.Max(max, partsCountWhole ? Of(part) : part.Type.FeatureLevel));
@@ -62,11 +63,11 @@ internal static class CommandLevel
             { Condition.Kind: ConditionKind.Present } => FeatureLevels.ConditionalDeletes,
             _ => FeatureLevels.First,
         });
-        if (request.Type.Subject != Subject.Operations)
-        {
-            return level;
-        }
+        return request.Type.Subject == Subject.Operations ? WithParts(request, level) : level;
+    }
 
+    private static int WithParts(in RequestView request, int level)
+    {
         var partsCountWhole = PartsCountWhole(request.Type, request.Holding);
         return LoggedFootprint.PartsOf(request)
             .Aggregate(level, (max, part) => Math.Max(max, partsCountWhole ? Of(part) : part.Type.FeatureLevel));

@@ -1,7 +1,7 @@
 namespace ShardedKv.Core.Store;
 
 /// <summary>Hears of a row that was asked for and exists.</summary>
-internal delegate void RowFound(byte[] key, ReadOnlyMemory<byte> row);
+internal delegate void RowFound(byte[] key, ReadOnlySpan<byte> row);
 
 /// <summary>A snapshot that looks up many keys together faster than one after another.</summary>
 internal interface IReadsManyKeys
@@ -21,7 +21,7 @@ internal interface IReadsManyKeys
         {
             if (snapshot.TryGet(key, out var row))
             {
-                found(key, row);
+                found(key, row.Span);
             }
         }
     }

@@ -32,6 +32,9 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
     /// rows that they replace, so the store does not have to.</summary>
     internal List<(StateSection Shard, RangeSize Change)>? SizeChanges { get; private set; }
 
+    /// <summary>Enumerates without an allocation. It must not be changed.</summary>
+    internal Dictionary<byte[], ReadOnlyMemory<byte>?> Writes => writes;
+
     public void Put(byte[] key, ReadOnlyMemory<byte> value) => Set(key, value);
 
     public void Delete(byte[] key) => Set(key, null);
@@ -70,6 +73,8 @@ public sealed class StoreBatch(LogPosition applied) : IReadOnlyCollection<StoreW
     }
 
     IEnumerator IEnumerable.GetEnumerator() => GetEnumerator();
+
+    internal void Reserve(int rows) => writes.EnsureCapacity(rows);
 
     internal void CountSize(StateSection shard, RangeSize change)
     {

@@ -182,6 +182,11 @@ public static class StoreKeys
 
     internal static bool IsValue(ReadOnlySpan<byte> storedKey) => storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == ValueKind;
 
+    /// <summary>The log time, and the records and sessions of shards.</summary>
+    internal static bool IsRewrittenOften(ReadOnlySpan<byte> storedKey) => storedKey[0] == GroupRecords
+        ? storedKey.SequenceEqual(LogTime) || storedKey.StartsWith(ShardsFirst)
+        : storedKey.Length > ShardPrefixBytes && storedKey[ShardPrefixBytes] == SessionKind;
+
     internal static bool IsNamedLock(ReadOnlySpan<byte> storedKey) => storedKey[0] == ShardData && storedKey[ShardPrefixBytes] == NamedLockKind;
 
     /// <summary>The first key after all that begin with the prefix, whose last byte is a kind and never 0xFF.</summary>
@@ -272,7 +277,7 @@ public static class StoreKeys
         }
 
         var key = new byte[StateHashesFirst.Length + ShardPrefixBytes - 1];
-        ShardPrefix(section.Keyspace, shard, section.Generation).AsSpan(1).CopyTo(key.AsSpan(2));
+        WritePrefix(key.AsSpan(1), section.Keyspace, shard, section.Generation);
         StateHashesFirst.CopyTo(key.AsSpan());
         return key;
     }

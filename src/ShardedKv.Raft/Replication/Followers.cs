@@ -7,6 +7,7 @@ namespace ShardedKv.Raft;
 internal sealed class Followers(ReplicaId self, Membership membership)
 {
     private Progress[] _all = [];
+    private ImmutableArray<FollowerStatus> _status = [];
     private Membership _membership = membership;
 
     /// <summary>Ascending.</summary>
@@ -14,9 +15,21 @@ internal sealed class Followers(ReplicaId self, Membership membership)
 
     public ReadOnlySpan<Progress> Span => _all;
 
-    public ImmutableArray<FollowerStatus> Status =>
-        ImmutableCollectionsMarshal.AsImmutableArray(
-            Array.ConvertAll(_all, static follower => new FollowerStatus(follower.Replica, follower.Match)));
+    /// <summary>The same array until it changes.</summary>
+    public ImmutableArray<FollowerStatus> Status
+    {
+        get
+        {
+            var isSame = _status.Length == _all.Length;
+            for (var i = 0; isSame && i < _all.Length; i++)
+            {
+                isSame = _status[i].Replica == _all[i].Replica && _status[i].Match == _all[i].Match;
+            }
+
+            return _status = isSame ? _status : ImmutableCollectionsMarshal.AsImmutableArray(
+                Array.ConvertAll(_all, static follower => new FollowerStatus(follower.Replica, follower.Match)));
+        }
+    }
 
     /// <summary>Members that stay keep their progress; those that left are forgotten.</summary>
     public void Adopt(Membership next, Func<ReplicaId, Progress> create)

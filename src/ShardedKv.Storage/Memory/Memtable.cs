@@ -71,14 +71,24 @@ internal sealed class Memtable
             Bytes += batch.DeletedRanges.Sum(range => RangeOverheadBytes + range.First.Length + range.End.Length);
         }
 
-        // In key order, each search of the skip list goes on from where the one before it ended.
-        StoreWrite[] writes = [.. batch];
-        writes.AsSpan().Sort(static (one, other) => one.Key.AsSpan().SequenceCompareTo(other.Key));
-        Span<uint> predecessors = stackalloc uint[HeightMax];
-        predecessors.Fill(head.Address);
-        foreach (var (key, value) in writes)
+        List<(StoreWrite Write, int Hash)>? added = null;
+        foreach (var (key, value) in batch.Writes)
         {
-            Set(key, value, sequence, predecessors);
+            largeBytes += value is { Length: >= LargeValueBytesMin } large ? large.Length : 0;
+            var hash = KeyHash.Of(key);
+            if (EntryOf(key, hash) is { } entry)
+            {
+                entry.Push(sequence, value);
+            }
+            else
+            {
+                (added ??= []).Add((new StoreWrite(key, value), hash));
+            }
+        }
+
+        if (added is not null)
+        {
+            InsertAll(CollectionsMarshal.AsSpan(added), sequence);
         }
 
         foreach (var (shard, change) in CollectionsMarshal.AsSpan(batch.SizeChanges))
@@ -174,18 +184,22 @@ internal sealed class Memtable
         return entry;
     }
 
+    /// <summary>In key order, each search of the skip list goes on from where the one before it ended.</summary>
+    private void InsertAll(Span<(StoreWrite Write, int Hash)> writes, long sequence)
+    {
+        writes.Sort(static (one, other) => one.Write.Key.AsSpan().SequenceCompareTo(other.Write.Key));
+        Span<uint> predecessors = stackalloc uint[HeightMax];
+        predecessors.Fill(head.Address);
+        foreach (var ((key, value), hash) in writes)
+        {
+            Insert(key, hash, value, sequence, predecessors);
+        }
+    }
+
     /// <param name="predecessors">For each level, the last entry that is not above the key which was inserted last.
     /// </param>
-    private void Set(byte[] key, ReadOnlyMemory<byte>? value, long sequence, Span<uint> predecessors)
+    private void Insert(byte[] key, int hash, ReadOnlyMemory<byte>? value, long sequence, Span<uint> predecessors)
     {
-        largeBytes += value is { Length: >= LargeValueBytesMin } large ? large.Length : 0;
-        var hash = KeyHash.Of(key);
-        if (EntryOf(key, hash) is { } entry)
-        {
-            entry.Push(sequence, value);
-            return;
-        }
-
         Advance(predecessors, key);
         var height = HeightByChance();
         var added = MemtableEntry.Create(arena, key, height);

@@ -86,7 +86,8 @@ internal sealed unsafe class RocksReader : IDisposable
             {
                 if (rows.TryGet(place, out var stored))
                 {
-                    found(some[place], Value(some[place], stored, int.MaxValue));
+                    var known = RocksRows.Read(database.Path, some[place], stored, out var valueBytes);
+                    found(some[place], known.Length == valueBytes ? known : Value(some[place], stored, int.MaxValue));
                 }
             }
         }

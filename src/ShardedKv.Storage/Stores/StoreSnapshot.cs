@@ -30,16 +30,20 @@ internal sealed class StoreSnapshot(StoreState state, LogPosition applied, bool 
     public void Read(List<byte[]> keys, RowFound found)
     {
         ObjectDisposedException.ThrowIf(disposed != 0, this);
-        keys.RemoveAll(key =>
+        var onDisk = 0;
+        for (var i = 0; i < keys.Count; i++)
         {
-            var version = state.FindInMemory(key, sequence);
-            if (version?.Read() is { } row)
+            if (state.FindInMemory(keys[i], sequence) is not { } version)
             {
-                found(key, row);
+                keys[onDisk++] = keys[i];
             }
+            else if (version.Length is not null)
+            {
+                found(keys[i], version.Value);
+            }
+        }
 
-            return version is not null;
-        });
+        keys.RemoveRange(onDisk, keys.Count - onDisk);
         state.View.GetEach(keys, found);
     }
 
