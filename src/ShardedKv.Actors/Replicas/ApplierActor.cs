@@ -42,11 +42,18 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
     {
         switch (message)
         {
-            case ApplyEntry<Caller> or SwapStoreTo or RecountStep when _isOver:
+            case ApplyEntry<Caller> or ApplyEntries or SwapStoreTo or RecountStep when _isOver:
                 // What was handed out behind a refused write must not be applied over the gap.
                 break;
             case ApplyEntry<Caller> work:
-                Apply(work);
+                Apply(work, isLast: true);
+                break;
+            case ApplyEntries { Entries: var entries }:
+                for (var i = 0; i < entries.Count && !_isOver; i++)
+                {
+                    Apply(entries[i], isLast: i == entries.Count - 1);
+                }
+
                 break;
             case HoldWatches hold:
                 foreach (var read in hold.Reads)
@@ -71,7 +78,8 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         }
     }
 
-    private void Apply(ApplyEntry<Caller> work)
+    /// <param name="isLast">False if another entry follows at once. The replica hears only of the last.</param>
+    private void Apply(ApplyEntry<Caller> work, bool isLast)
     {
         ImmutableArray<ApplyResult> results;
         try
@@ -96,7 +104,10 @@ internal sealed class ApplierActor(ReplicaSpec spec, GroupStore store, IActorRef
         }
 
         TellWatches();
-        replica.Tell(new AppliedUpTo(work.Entry.Index));
+        if (isLast)
+        {
+            replica.Tell(new AppliedUpTo(work.Entry.Index));
+        }
     }
 
     // Here, between two entries: nothing is applied meanwhile, and the replica goes on.

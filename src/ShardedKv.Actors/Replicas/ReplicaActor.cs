@@ -229,7 +229,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         ReplicaLife life;
         try
         {
-            life = _recovery.Finish(state, options, (ulong)Random.Shared.NextInt64(), new LifeOptions { Compaction = _spec.Settings.Compaction });
+            var limits = new LifeOptions { Compaction = _spec.Settings.Compaction, GathersCommands = true };
+            life = _recovery.Finish(state, options, (ulong)Random.Shared.NextInt64(), limits);
         }
         catch (RecoveryException failure)
         {
@@ -267,18 +268,22 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private void Handle(Requests requests)
     {
         _work.Traces.Asked(requests.Items);
-        foreach (var request in requests.Items)
+        _replica!.BeginBatch();
+        for (var i = 0; i < requests.Items.Count; i++)
         {
+            var request = requests.Items[i];
             var caller = new Caller(requests.Origin, request.Correlation, request.IsRead ? null : request.Parent);
             if (request.IsRead)
             {
-                _replica!.Read(caller, request.Body);
+                _replica.Read(caller, request.Body);
             }
             else
             {
-                _replica!.Write(caller, request.Body);
+                _replica.Write(caller, request.Body);
             }
         }
+
+        _replica.EndBatch();
     }
 
     private void CarryOut()

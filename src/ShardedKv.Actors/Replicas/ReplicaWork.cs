@@ -11,6 +11,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -18,6 +19,7 @@ namespace ShardedKv.Actors.Replicas;
 internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorContext context, ITimerScheduler timers, ILoggingAdapter log)
 {
     private readonly KeyReader _reads = new(spec, opened.Store, context.Self, opened.Applier, log);
+    private readonly ApplyBacklog _backlog = new(opened.Applier);
     private readonly MembershipLog _members = new(spec, log);
     private readonly ReplicaReporter _reporter = new(spec, opened.Store, context, timers);
 
@@ -104,7 +106,7 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
                 break;
             case ApplyEntry<Caller> apply:
                 Traces.Committed(apply);
-                opened.Applier.Tell(effect);
+                _backlog.Add(apply, mayWait: apply.Tags.IsEmpty && MayApplyLater(replica));
                 break;
             case AnswerRequests<Caller> answer:
                 Traces.Answered(answer.Origins);
@@ -158,6 +160,11 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
     /// <summary>After all effects of an input.</summary>
     public void Report(GroupReplica<Caller> replica)
     {
+        if (!MayApplyLater(replica))
+        {
+            _backlog.Flush();
+        }
+
         _reporter.Report(replica.Status, replica.Copies, replica.PlacementVersion, replica.HasCaughtUp);
     }
 
@@ -167,11 +174,15 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
         replica.LogRoomIs(spec.Settings.Memory.Logs.Report(spec.Group, replica.LogBytes));
         _members.Look(replica.Status);
         Cuts.Tick();
+        _backlog.Tick();
         if (replica.JournalPace is var (time, at) && at != spec.Counters.Journal?.At)
         {
             spec.Counters.Journal = new JournalPace(time, at);
         }
     }
+
+    private bool MayApplyLater(GroupReplica<Caller> replica) => spec.Group != MetaState.MetaGroup
+        && replica is { Waiting: 0, Status.Role: ReplicaRole.Follower };
 
     private static void Answer(AnswerRequests<Caller> answer)
     {

@@ -21,6 +21,10 @@ public sealed record LifeOptions
     /// <summary>Of those, the commands that can load a whole value. An entry is applied at once, in memory.</summary>
     internal int EntryReadingCommandsMax { get; init; } = int.MaxValue;
 
+    /// <summary>Whether commands wait for more while a larger number of them is being committed; see
+    /// <see cref="Proposals"/>.</summary>
+    internal bool GathersCommands { get; init; }
+
     /// <summary>Reads from their Read to their answer; beyond it Busy.</summary>
     public int ReadsMax { get; init; } = 65_536;
 

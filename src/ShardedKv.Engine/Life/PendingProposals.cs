@@ -18,11 +18,17 @@ internal sealed class PendingProposals(LifeOptions options)
     // Handed out and not yet applied.
     private readonly Queue<Proposed> applying = [];
     private int count;
+    private int applyingCount;
     private long bytes;
 
     public LifeOptions Options { get; set; } = options;
 
     public bool AnyBuffered => buffered.Count > 0;
+
+    public int BufferedCount => buffered.Count;
+
+    /// <summary>The commands in the log that are not committed yet.</summary>
+    public int UncommittedCount => count - buffered.Count - applyingCount;
 
     /// <summary>Of the commands that are not in the log yet.</summary>
     public long BufferedBytes { get; private set; }
@@ -122,6 +128,7 @@ internal sealed class PendingProposals(LifeOptions options)
         Invariant.Holds(first.Position == position, "a proposal whose entry was overwritten is refused before another is committed");
         inLog.RemoveFirst();
         applying.Enqueue(first);
+        applyingCount += first.Tags.Length;
         return first.Tags;
     }
 
@@ -129,6 +136,7 @@ internal sealed class PendingProposals(LifeOptions options)
     {
         while (applying.TryPeek(out var first) && first.Position.Index <= index)
         {
+            applyingCount -= first.Tags.Length;
             Release(applying.Dequeue());
         }
     }

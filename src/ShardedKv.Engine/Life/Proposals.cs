@@ -7,12 +7,24 @@ namespace ShardedKv.Core.Life;
 /// <summary>Brings commands into the replica's log and their origins to what becomes of them.</summary>
 internal sealed class Proposals(Replica replica, LifeOptions options, LogClock clock, EffectQueue effects)
 {
+    /// <summary>With so many bytes, the fixed costs of an entry no longer count.</summary>
+    private const int WorthAnEntryBytes = 64 * 1024;
+
     private readonly PendingProposals pending = new(options);
+    private bool isOverdue;
 
     public long BufferedBytes => pending.BufferedBytes;
 
     /// <summary>Commands stay in the buffer.</summary>
     public bool IsHeld { get; set; }
+
+    /// <summary>Each entry costs every replica a sync, two messages and a write to its store, however little is in it.
+    /// So a few commands do not follow many that are not committed yet. They wait until they are as many, until those
+    /// are committed, or until the next tick. A write that finds the group nearly idle never waits.</summary>
+    private bool WaitsForMore => options.GathersCommands && !isOverdue
+        && pending.BufferedCount < pending.UncommittedCount && pending.BufferedBytes < WorthAnEntryBytes;
+
+    public void Tick() => isOverdue = pending.AnyBuffered;
 
     public void LimitBy(LifeOptions limits) => pending.Options = limits;
 
@@ -29,7 +41,7 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
     /// <returns>False when there is nothing to propose, or not now.</returns>
     public bool TryPropose()
     {
-        if (IsHeld || !pending.AnyBuffered || clock.Now is not { } logTime)
+        if (IsHeld || !pending.AnyBuffered || WaitsForMore || clock.Now is not { } logTime)
         {
             return false;
         }
@@ -39,6 +51,7 @@ internal sealed class Proposals(Replica replica, LifeOptions options, LogClock c
         {
             case ProposeResult.Accepted accepted:
                 pending.MoveToLog(accepted.Position, commands.Count);
+                isOverdue &= pending.AnyBuffered;
                 return true;
             case ProposeResult.Busy:
                 return false;

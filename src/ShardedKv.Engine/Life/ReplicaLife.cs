@@ -21,6 +21,7 @@ public sealed class ReplicaLife
     private readonly ReadyCarrier carrier;
     private bool resetting;
     private bool stopped;
+    private bool isInBatch;
 
     /// <param name="reset">To be journalled before the replica takes part; null: nothing is.</param>
     /// <param name="deletable">Events that an earlier life could have deleted.</param>
@@ -72,6 +73,7 @@ public sealed class ReplicaLife
         if (TakesPart)
         {
             parts.Transfer.Tick();
+            parts.Proposals.Tick();
             replica.Tick(now);
             parts.Hung.Tick(parts.Journal.Oldest);
             parts.Disk.Tick();
@@ -165,7 +167,7 @@ public sealed class ReplicaLife
         else
         {
             parts.Proposals.Submit(tag, command);
-            Pump();
+            PumpUnlessInBatch();
         }
     }
 
@@ -187,8 +189,18 @@ public sealed class ReplicaLife
         else
         {
             parts.Reads.Ask(tag, mode, now, parts.Store.Applied);
-            Pump();
+            PumpUnlessInBatch();
         }
+    }
+
+    /// <summary>The commands and reads until <see cref="EndBatch"/> have arrived together. They share one entry and one
+    /// round of confirmation.</summary>
+    internal void BeginBatch() => isInBatch = true;
+
+    internal void EndBatch()
+    {
+        isInBatch = false;
+        Pump();
     }
 
     /// <summary>Asked after the values of a ServeLeaseReads were read: false means that they may be stale and must not be shown.</summary>
@@ -364,6 +376,14 @@ public sealed class ReplicaLife
         parts.NoticeLeadership();
         Pump();
         parts.Offers.DropUnoffered();
+    }
+
+    private void PumpUnlessInBatch()
+    {
+        if (!isInBatch)
+        {
+            Pump();
+        }
     }
 
     private void Pump()

@@ -185,6 +185,11 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>How the disks are of the nodes that can be heard, this one included.</summary>
     public void DisksAre(ImmutableDictionary<NodeName, DiskReport> reports) => nodes.DisksAre(reports);
 
+    /// <inheritdoc cref="ReplicaLife.BeginBatch"/>
+    public void BeginBatch() => life.BeginBatch();
+
+    public void EndBatch() => life.EndBatch();
+
     /// <summary>A client's write; answered exactly once, with the entry that it is in or by <see cref="AnswerRequests{TOrigin}"/>.</summary>
     public void Write(TOrigin origin, ReadOnlyMemory<byte> command)
     {
