@@ -2,6 +2,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
@@ -17,6 +18,42 @@ namespace ShardedKv.Simulation.Nodes;
 internal sealed class KeyReader(ReplicaContext context)
 {
     private readonly HeldReads<Caller> _watches = new();
+
+    private long _gets;
+
+    /// <summary>What the replica has published last.</summary>
+    public ReadPermit? Permit { get; set; }
+
+    /// <summary>Does what a caller's thread on the replica's node does: it reads under the permit, without an input to
+    /// the replica. Every such read is judged. In mixed worlds, most of them are also the client's answer.</summary>
+    /// <returns>False if the read has to go to the replica.</returns>
+    public bool TryAnswerDirectly(Packet packet)
+    {
+        var bytes = (packet as ReadPacket)?.Bytes ?? (packet is RequestPacket { IsWrite: false } asked ? asked.Bytes : default);
+        if (bytes.IsEmpty || Permit is not { } permit || Read(packet, bytes) is not { Request: Get get } read)
+        {
+            return false;
+        }
+
+        var (now, store) = (context.Node.Clock.Now, context.Disk.Store);
+        using var snapshot = new PartlyResident(store, missing: ++_gets % 7);
+        if (permit.IndexFor(get.Tier, now) is not { } index
+            || context.Machine.ServeFromMemory(get, snapshot, index, permit.LogTimeAt(now), null) is not { } reply)
+        {
+            return false;
+        }
+
+        var value = new ServedValue(get, reply, Revision(get));
+        if (context.World.Scenario.Mixed is null || _gets % 4 == 0)
+        {
+            CurrentReadCheck.Served(context.Disk, read.Origin.Known, store.Applied.Index);
+            context.Checks.Served(context.Disk, value, NodeDrift());
+            return false;
+        }
+
+        Show(new ReadKeys<Caller>([read], Lease: null), [value], store.Applied.Index);
+        return true;
+    }
 
     public void Ask(RequestPacket request) => context.Replica.Read(Read(request, request.Bytes).Origin, request.Bytes);
 

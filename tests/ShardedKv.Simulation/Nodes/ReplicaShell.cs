@@ -149,7 +149,15 @@ internal sealed class ReplicaShell
 
     public void TransferLeadership(ReplicaId target, Action<TransferAnswer> answered) => Input(() => _operator.TransferLeadership(target, answered));
 
-    public void Receive(Packet packet) => Input(() =>
+    public void Receive(Packet packet)
+    {
+        if (!_context.IsOver && !_reads.TryAnswerDirectly(packet))
+        {
+            Take(packet);
+        }
+    }
+
+    private void Take(Packet packet) => Input(() =>
     {
         switch (packet)
         {
@@ -216,11 +224,13 @@ internal sealed class ReplicaShell
         _carriesOut = true;
         while (!_context.IsOver && _context.Replica.TryNextEffect(out var effect) && _context.Node.Lives())
         {
+            _reads.Permit = _context.Replica.RenewPermit();
             _context.World.Time.Step();
             CarryOut(effect);
         }
 
         _carriesOut = false;
+        _reads.Permit = _context.Replica.RenewPermit();
         _witness.CarriedOut();
         _news?.Tell();
     }

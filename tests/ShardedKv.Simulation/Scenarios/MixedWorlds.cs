@@ -50,6 +50,7 @@ internal static class MixedWorlds
             Disk = moves.Disk with { WriteMin = delay / 10, WriteMax = delay, ApplyMax = delay * random.Next(2) },
             Load = moves.Load with { Clients = 0, Regions = 2 + random.Next(2), Deadline = TimeSpan.FromSeconds(4) },
             LeaderReads = null,
+            Life = moves.Life with { GathersCommands = seed % 4 != 0 },
 
             // After a session's lifetime, a resend is a new write.
             Limits = new(),
@@ -69,6 +70,7 @@ internal static class MixedWorlds
             < 12 => Calm(world),
             < 27 => Upgraded(world, random),
             >= 85 => SmallPieces(world),
+            >= 77 => world with { Kind = "mixed, sole voters", Replicas = 1, Spares = 2 },
             _ => world,
         };
     }
@@ -91,7 +93,7 @@ internal static class MixedWorlds
         Moves = null,
         Network = world.Network with { LossPercent = 0, LatePercent = 0 },
         Disk = world.Disk.Calmed(),
-        Life = new(),
+        Life = new() { GathersCommands = true },
         Raft = world.Raft with
         {
             AppendEntriesMax = 64,
