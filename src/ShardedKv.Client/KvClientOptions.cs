@@ -6,8 +6,8 @@ namespace ShardedKv.Client;
 /// <summary>Options for a <see cref="KvClient"/>.</summary>
 /// <param name="Nodes">
 /// The http or https address of at least one node, including the path prefix under which the store is served, if any.
-/// The client tries them in order, starting with the one that answered last, and discovers the cluster's other nodes if
-/// these fail.
+/// The client tries them in order, starting with the key's leader or else the one that answered last, and discovers
+/// the cluster's other nodes if these fail.
 /// </param>
 public sealed record KvClientOptions(IReadOnlyList<Uri> Nodes)
 {
@@ -53,6 +53,19 @@ public sealed record KvClientOptions(IReadOnlyList<Uri> Nodes)
 
     /// <summary>The root certificates to trust for https. Null trusts those of the system.</summary>
     public X509Certificate2Collection? TrustedAuthorities { get; init; }
+
+    /// <summary>
+    /// Whether a request for a key goes first to the one of <see cref="Nodes"/> that leads the key's shard, which saves
+    /// a hop. The default is true. Turn it off to keep all requests at one node while that answers.
+    /// </summary>
+    public bool SendsToLeaders { get; init; } = true;
+
+    /// <summary>
+    /// Whether concurrent gets, puts and deletes of small values share HTTP requests. Each still has its own result,
+    /// timeout and retries. Null means true unless there is a <see cref="Handler"/>, which might add different headers
+    /// for different callers.
+    /// </summary>
+    public bool? BatchesCalls { get; init; }
 
     /// <summary>The intermediate certificates to send with <see cref="ClientCertificate"/>, if any.</summary>
     internal X509Certificate2Collection? ClientCertificateChain { get; init; }

@@ -35,7 +35,8 @@ internal static class KvExchange
             _ => throw new ArgumentException(
                 $"The HTTP client cannot send a {request.GetType().Name}.", nameof(request)),
         };
-        return http with { TakesTimeout = true };
+        var isKeyed = request.Type.IsOperation || request is Batch || request.Type.Subject == Subject.Lock;
+        return http with { TakesTimeout = true, Keyed = isKeyed ? request : null };
     }
 
     /// <returns>Null unless the request itself has a session token.</returns>

@@ -57,4 +57,8 @@ public sealed class KvPlacement
     /// Returns the location of a shard, or null if there is no such shard or <see cref="Number"/> is 0.
     /// </summary>
     public ShardPlace? Find(ShardId shard) => _places.GetValueOrDefault(shard);
+
+    /// <summary>In ascending order.</summary>
+    internal IEnumerable<RoutingRange> RangesLedBy(NodeName node) =>
+        _configuration.Shards.Where(shard => _places[shard.Shard].Leader?.Node == node).Select(shard => shard.Range);
 }

@@ -6,6 +6,7 @@ internal sealed class ClusterHttp : IDisposable
     private static readonly TimeSpan PauseFirst = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
 
+    private readonly Shortcuts _shortcuts;
     private volatile bool _waitsForConnection;
 
     /// <exception cref="ArgumentException">A header or the handler cannot be used.</exception>
@@ -14,6 +15,7 @@ internal sealed class ClusterHttp : IDisposable
         _waitsForConnection = options.WaitsForFirstConnection;
         Http = new NodeHttp(options);
         Nodes = new KnownNodes(Http, options.Nodes, asksForStatus: options.LearnsLeaders || !options.IdentifiesUser);
+        _shortcuts = new Shortcuts(Http, Nodes.Given, options, TimeProvider.System);
     }
 
     public NodeHttp Http { get; }
@@ -40,7 +42,12 @@ internal sealed class ClusterHttp : IDisposable
             var verdict = await ask(attempt).ConfigureAwait(false);
             if (verdict is Verdict<T>.Settled)
             {
-                Nodes.Prefer(node);
+                // A node that was chosen for this request need not be the best one for others.
+                if (node != first)
+                {
+                    Nodes.Prefer(node);
+                }
+
                 return verdict;
             }
 
@@ -98,7 +105,7 @@ internal sealed class ClusterHttp : IDisposable
                     return new Verdict<NodeAnswer>.Elsewhere("the timeout expired");
                 }
 
-                var answer = await Http.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false);
+                var answer = await _shortcuts.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false);
                 if (answer is NodeAnswer.Answered && !_waitsForConnection)
                 {
                     _waitsForConnection = true;
@@ -113,7 +120,8 @@ internal sealed class ClusterHttp : IDisposable
                     ? new Verdict<NodeAnswer>.Again(answer.Words, pause)
                     : new Verdict<NodeAnswer>.Elsewhere("the request is being retried");
             },
-            cancellation).ConfigureAwait(false);
+            cancellation,
+            _shortcuts.FirstNodeFor(request.Keyed)).ConfigureAwait(false);
         return verdict is Verdict<NodeAnswer>.Settled settled ? settled.Value : retries.Outcome;
     }
 

@@ -4,6 +4,7 @@ using System.Net.Sockets;
 using System.Security.Authentication;
 using ShardedKv.Client.Logins;
 using ShardedKv.Core.Http;
+using ShardedKv.Core.Http.Calls;
 using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Client.Http;
@@ -108,10 +109,14 @@ internal sealed class NodeHttp : IDisposable
         var began = Stopwatch.GetTimestamp();
         try
         {
-            var sending = _http.SendAsync(message, time.Token);
+            var sending = request.ReadStream is { } read
+                ? StreamAsync(message, read, time.Token)
+                : _http.SendAsync(message, time.Token);
             using var response = await (request.IsRead || request.IsRepeatable ? WhileAliveAsync(node, sending, time) : sending).ConfigureAwait(false);
-            return ForeignAnswers.Judge(
-                node, request.Target, WithAdvice(await ReadAsync(response, time.Token).ConfigureAwait(false)));
+            return request.ReadStream is not null && IsStream(response)
+                ? new NodeAnswer.Answered((int)response.StatusCode, default)
+                : ForeignAnswers.Judge(
+                    node, request.Target, WithAdvice(await ReadAsync(response, time.Token).ConfigureAwait(false)));
         }
         catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.SecureConnectionError)
         {
@@ -180,6 +185,9 @@ internal sealed class NodeHttp : IDisposable
         }
     }
 
+    public static string NoAnswer(Uri node, TimeSpan waited) =>
+        FormattableString.Invariant($"{node}: no answer within {waited.TotalSeconds:0.###} s");
+
     /// <inheritdoc />
     public void Dispose() => _http.Dispose();
 
@@ -200,6 +208,29 @@ internal sealed class NodeHttp : IDisposable
 
         var detail = $"{answer.Received!.Detail.TrimEnd('.')}. {_accessAdvice(answer.Status)}";
         return answer with { Received = answer.Received with { Detail = detail } };
+    }
+
+    private static bool IsStream(HttpResponseMessage response) =>
+        response.IsSuccessStatusCode && response.Content.Headers.ContentType?.MediaType == BatchedCall.MediaType;
+
+    /// <returns>The response, with its body unless that was given to <paramref name="read"/>.</returns>
+    private async Task<HttpResponseMessage> StreamAsync(
+        HttpRequestMessage message, Func<Stream, CancellationToken, Task> read, CancellationToken cancellation)
+    {
+        var response = await _http.SendAsync(message, HttpCompletionOption.ResponseHeadersRead, cancellation)
+            .ConfigureAwait(false);
+        try
+        {
+            await (IsStream(response)
+                ? read(await response.Content.ReadAsStreamAsync(cancellation).ConfigureAwait(false), cancellation)
+                : response.Content.LoadIntoBufferAsync(AnswerBytesMax, cancellation)).ConfigureAwait(false);
+            return response;
+        }
+        catch
+        {
+            response.Dispose();
+            throw;
+        }
     }
 
     /// <summary>A process that stands still, or is cut off, keeps its connections and says nothing: others can answer meanwhile.</summary>
@@ -265,5 +296,5 @@ internal sealed class NodeHttp : IDisposable
         || (failure is OperationCanceledException && !cancellation.IsCancellationRequested);
 
     private static string Words(Uri node, Exception failure, TimeSpan waited) =>
-        $"{node}: {(failure is OperationCanceledException ? FormattableString.Invariant($"no answer within {waited.TotalSeconds:0.###} s") : failure.Message)}";
+        failure is OperationCanceledException ? NoAnswer(node, waited) : $"{node}: {failure.Message}";
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
 using ShardedKv.Core.Http;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Client.Http;
 
@@ -37,6 +38,12 @@ internal sealed record NodeRequest(HttpMethod Method, string Target, ReadOnlyMem
     /// <summary>The caller sends it again by itself, and has to hear of an outage without delay.</summary>
     public bool IsPolled { get; init; }
 
+    /// <summary>The request to the store, if it goes to the shard of its key.</summary>
+    public KvRequest? Keyed { get; init; }
+
+    /// <summary>Gets the body of a successful response as it arrives. Null: the body is returned whole.</summary>
+    public Func<Stream, CancellationToken, Task>? ReadStream { get; init; }
+
     /// <param name="query">As <see cref="HttpRoute.TargetWith"/> takes it.</param>
     public static NodeRequest To(
         HttpRoute route,
@@ -47,15 +54,20 @@ internal sealed record NodeRequest(HttpMethod Method, string Target, ReadOnlyMem
     public NodeRequest With(string header, string? value) => value is null ? this : this with { Headers = Headers.Add((header, value)) };
 
     /// <param name="left">The node's own deadline holds where there is more time than that.</param>
-    public string TargetWithin(TimeSpan left)
+    public string TargetWithin(TimeSpan left) => TimeoutWithin(left) is not { } timeout ? Target : string.Create(
+        CultureInfo.InvariantCulture,
+        $"{Target}{(Target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}timeout={(long)timeout.TotalMilliseconds}ms");
+
+    /// <returns>How long the node is to try, in whole milliseconds; null for its own deadline.</returns>
+    public TimeSpan? TimeoutWithin(TimeSpan left)
     {
         if (!TakesTimeout || (left >= AnswerTimeMax && !MayTakeLong))
         {
-            return Target;
+            return null;
         }
 
         left = left < AnswerTimeMax ? left : AnswerTimeMax;
         var wait = left - (left / 10 < TravelMax ? left / 10 : TravelMax);
-        return string.Create(CultureInfo.InvariantCulture, $"{Target}{(Target.Contains('?', StringComparison.Ordinal) ? '&' : '?')}timeout={Math.Max(1, (long)Math.Ceiling(wait.TotalMilliseconds))}ms");
+        return TimeSpan.FromMilliseconds(Math.Max(1, (long)Math.Ceiling(wait.TotalMilliseconds)));
     }
 }

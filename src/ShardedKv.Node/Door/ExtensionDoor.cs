@@ -97,5 +97,10 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     /// <inheritdoc />
     public IEnumerable<string> HttpAddresses => extension.Access.HttpAddresses;
 
+    /// <inheritdoc />
+    public (IEnumerable<RoutingRange> Ranges, KeyHashing Hashing) Led => extension.Placement is var placement
+        ? (placement.RangesLedBy(extension.Settings.Node), placement.Hashing)
+        : default;
+
     public void Dispose() => _metrics.Dispose();
 }

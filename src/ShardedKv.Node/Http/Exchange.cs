@@ -284,9 +284,15 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
         IsLast();
         features.Get<ClientConnection>()?.ExpectAcknowledgements();
 
-        // nginx and its like would collect events until they fill a page.
+        return BeginStream("text/event-stream");
+    }
+
+    /// <summary>A body whose parts the client needs as soon as they are written.</summary>
+    public PipeWriter BeginStream(string mediaType)
+    {
+        // nginx and its like would collect them until they fill a page.
         _response.Headers[StoreHeaders.XAccelBuffering] = "no";
-        return Begin("text/event-stream");
+        return Begin(mediaType);
     }
 
     /// <summary>A browser gives the answer to no page of another site, and takes it for nothing but what it is.</summary>

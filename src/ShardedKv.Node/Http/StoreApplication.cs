@@ -20,6 +20,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
     : IHttpApplication<Exchange>, IDisposable
 {
     private readonly KvEndpoint _kv = new(settings);
+    private readonly CallsEndpoint _calls = new(settings);
     private readonly ScanEndpoint _scan = new(settings);
     private readonly WatchEndpoint _watch = new(settings);
     private readonly StatusEndpoint _status = new(door);
@@ -148,6 +149,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
         return target.Resource switch
         {
             Resource.Kv => _kv.HandleAsync(context, target),
+            Resource.Calls => _calls.HandleAsync(context),
             Resource.Scan => _scan.HandleAsync(context, target.Query!),
             Resource.Watch => _watch.HandleAsync(context, target.Query!),
             Resource.Configuration => _configuration.HandleAsync(context),
@@ -182,7 +184,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
     private static AdmissionKind KindOf(Resource resource) => resource switch
     {
         Resource.Live or Resource.Ready or Resource.Metrics or Resource.Status => AdmissionKind.Probe,
-        Resource.Kv => AdmissionKind.Plain,
+        Resource.Kv or Resource.Calls => AdmissionKind.Plain,
         _ => AdmissionKind.Json,
     };
 }

@@ -1,10 +1,12 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Configuration;
+using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Tests.Regions;
 

@@ -76,4 +76,20 @@ internal sealed class NodeAddressesDocument
     [Field("The HTTP address of each node that has one, as `httpAddress` in the status.")]
     [JsonRequired]
     public string[] Addresses { get; set; } = [];
+
+    [Field("What the answering node offers. Nodes of earlier versions leave it out.")]
+    public AnsweringNodeDocument? ThisNode { get; set; }
+}
+
+[Document("AnsweringNode", "What lets a client send its requests the shortest way.")]
+internal sealed class AnsweringNodeDocument
+{
+    [Field("The key hashes whose shards this node leads: the start and the end of each range, in ascending order.")]
+    public long[]? Leads { get; set; }
+
+    [Field("Whether only the text in braces is hashed, if a key has some.")]
+    public bool HashesTags { get; set; }
+
+    [Field("Whether this user can send `POST /v1/calls`.")]
+    public bool TakesCalls { get; set; }
 }

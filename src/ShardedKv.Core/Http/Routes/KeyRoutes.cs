@@ -199,9 +199,28 @@ internal static class KeyRoutes
         ],
     };
 
+    public static readonly HttpRoute Calls = new("POST", "/v1/calls", Resource.Calls, "sendCalls")
+    {
+        Tag = RouteTags.SeveralKeys,
+        Rule = RouteRule.Keys,
+        Summary = "Send several independent calls",
+        Description = "The .NET client sends concurrent gets, puts and deletes this way, up to 128 at a time and in a "
+            + "binary format. Other clients should use `/v1/get-many` and `/v1/put-many`.",
+        Body = new(Http.Calls.BatchedCall.MediaType, ValueForms.Bytes),
+        Responses = () =>
+        [
+            new(200, "An answer to each call, sent as soon as it is ready.")
+            {
+                Contents = [new(Http.Calls.BatchedCall.MediaType, ValueForms.Bytes)],
+            },
+            Responses.Malformed, Responses.BodyStalled, Responses.TooLarge, Responses.BodyNotTaken,
+            Responses.NothingDone,
+        ],
+    };
+
     public static readonly ImmutableArray<HttpRoute> All =
     [
-        List, Put64, Change64, Delete64, Get, Put, Change, Delete, Watch,
+        List, Put64, Change64, Delete64, Get, Put, Change, Delete, Watch, Calls,
     ];
 
     /// <summary>The same route with the key in the query, for keys that a path cannot hold.</summary>

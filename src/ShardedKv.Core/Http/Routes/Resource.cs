@@ -7,6 +7,7 @@ internal enum Resource
     Scan,
     Watch,
     Batch,
+    Calls,
     GetMany,
     PutMany,
     Transaction,

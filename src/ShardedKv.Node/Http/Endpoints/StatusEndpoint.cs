@@ -1,6 +1,7 @@
 using System.Text;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Http;
+using ShardedKv.Core.Keys;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http.OpenApi;
 using ShardedKv.Node.Http.Targets;
@@ -54,9 +55,32 @@ internal sealed class StatusEndpoint(IStoreDoor door)
     public Task AddressesAsync(Exchange exchange)
     {
         var addresses = (door as IKnowsAddresses)?.HttpAddresses.Select(exchange.AddressOf);
-        var document = new NodeAddressesDocument { Addresses = [.. addresses ?? []] };
+        var document = new NodeAddressesDocument { Addresses = [.. addresses ?? []], ThisNode = OfferTo(exchange) };
         var json = ContractJson.Line(document, ContractJson.Types.NodeAddressesDocument);
         return exchange.ContentAsync(json, "application/json").AsTask();
+    }
+
+    private AnsweringNodeDocument? OfferTo(Exchange exchange)
+    {
+        if (door is not IKnowsAddresses { Led: var (ranges, hashing) })
+        {
+            return null;
+        }
+
+        List<long> bounds = [];
+        foreach (var (first, end) in ranges)
+        {
+            if (bounds is [.., var last] && last == first)
+            {
+                bounds[^1] = end;
+            }
+            else
+            {
+                bounds.AddRange(first, end);
+            }
+        }
+
+        return new() { Leads = [.. bounds], HashesTags = hashing == KeyHashing.Tag, TakesCalls = exchange.Caller.RateLimit is null };
     }
 
     private async Task<byte[]> MetricsAsync(CancellationToken gone)
