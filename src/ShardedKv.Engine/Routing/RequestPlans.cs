@@ -35,7 +35,7 @@ internal static class RequestPlans
     /// <returns>Null if one shard answers the request in one step.</returns>
     public static Coordinator? CoordinatorOf(KvRequest request, Func<SessionId> newId, int level) => request switch
     {
-        Transaction transaction => TwoPhaseCommit.For(transaction, newId, level),
+        Transaction transaction => TwoPhaseCommit.For(transaction, newId, level, inParallel: true),
         UnfinishedTransaction left => new TransactionRecovery(left, level),
         Scan scan => new ScanCoordinator(scan),
         Watch { From: null } watch => new WatchStartCoordinator(watch),

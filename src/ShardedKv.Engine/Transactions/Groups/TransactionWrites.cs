@@ -13,11 +13,10 @@ namespace ShardedKv.Engine.Transactions;
 
 /// <summary>What a transaction does to one shard.</summary>
 /// <remarks>
-/// <para>Its shards are asked one after the other, always in the same order, so no two transactions can wait for each other for ever. All but the last one lock their keys; the last one, whose
+/// <para>Transactions wait for locks in the order of the shards, so no two can wait for each other for ever. All shards but the last one lock their keys; the last one, whose
 /// entry knows what the others have said, decides and does its own part at once. Then the others do theirs.</para>
 /// <para>Where nobody is left to go on, each shard that is prepared asks the one that decides (<see cref="StepKind.Settle"/>). Has that decided nothing, it never will: it notes so, for as long as
 /// a late step could come (<see cref="TransactionRows.DueOf(DecidedTransaction, StoreLimits)"/>).</para>
-/// <para>Rejected: to ask all shards at the same time. That is one entry quicker with three shards and more, and no quicker with two, and needs a rule by which one of two gives way.</para>
 /// </remarks>
 internal static class TransactionWrites
 {

@@ -25,6 +25,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     private readonly Guid name = FirstId(transaction, newId);
     private (Configuration Configuration, KeyHashing Hashing) cluster = (Configuration.Empty, default);
     private LegacyTransactionCoordinator? legacy;
+    private ParallelPrepares? parallel;
     private RequestDigest? digest;
     private int prepared;
     private bool isPreparing;
@@ -32,6 +33,12 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     private bool isLockLost;
 
     public override KvReply? Answer => legacy is null ? Result : legacy.Answer;
+
+    /// <summary>Whether the first attempt may use <see cref="ParallelPrepares"/>. A coordinator that works for another
+    /// must not, because the router would not ask it for <see cref="LockedAttemptsMax"/>.</summary>
+    public bool MayPrepareInParallel { get; init; }
+
+    public override int? LockedAttemptsMax => parallel is null ? null : 1;
 
     public override bool HasLostReplies => legacy?.HasLostReplies ?? base.HasLostReplies;
 
@@ -56,13 +63,28 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         }
 
         digest = Transaction.Id is null ? null : SessionStamp.DigestOf(Transaction);
+        var claims = digest is not null && Decider.Key != Transaction.Key;
+        if (MayPrepareInParallel && Parts.Count > 2 && Transaction.Holding is null)
+        {
+            Attempt = newId().Value;
+            List<KvRequest> steps = [.. Participants.Select(part => Prepare(part) with { IsAttempt = true })];
+            steps.AddRange(claims ? [Claim()] : []);
+            parallel = new ParallelPrepares(Parts.Count - 1, steps.Count);
+            return steps;
+        }
+
         var first = NewAttempt();
-        isClaiming = digest is not null && Decider.Key != Transaction.Key;
+        isClaiming = claims;
         return isClaiming ? [first, Claim()] : [first];
     }
 
     protected override KvRequest? TakeBeforeDecision(int part, KvReply reply)
     {
+        if (parallel is not null)
+        {
+            return TakeParallel(parallel, part, reply);
+        }
+
         if (IsDeciding)
         {
             return reply is StepDone done ? Decided(Decider.Read(done)) : CommitFailed(reply);
@@ -93,6 +115,45 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
         return IsDeciding ? CommitAttempt() : null;
     }
+
+    private TransactionStep? TakeParallel(ParallelPrepares all, int part, KvReply reply)
+    {
+        var isPrepare = !all.IsReleasing && part < Parts.Count - 1;
+        if (reply is not StepDone && !(isPrepare && reply is KeyLocked))
+        {
+            Result = Failure(reply, mayCommit: false);
+            Release(all.Prepared.Select(place => Parts[place]));
+            Leave(all.Uncertain.Where(place => place != part || reply is OutcomeUnknown).Select(GiveUp));
+            return null;
+        }
+
+        if (isPrepare && reply is StepDone done)
+        {
+            Parts[part].Result = Parts[part].Read(done);
+        }
+
+        all.Answered(part, isDone: reply is StepDone);
+        if (all is { AreAnswered: true, AreAllPrepared: true })
+        {
+            (parallel, prepared) = (null, Parts.Count - 1);
+            return CommitAttempt();
+        }
+
+        if (all is { AreAnswered: true, IsReleasing: false })
+        {
+            all.BeginReleasing();
+            foreach (var place in all.Prepared)
+            {
+                Asks.Enqueue((place, Resolve(Parts[place], Decision.Abort)));
+            }
+        }
+
+        parallel = all.AreAnswered ? null : all;
+        return parallel is null ? NewAttempt() : null;
+    }
+
+    /// <summary>The part's prepare may arrive after this step, and must not lock its keys then.</summary>
+    private TransactionStep GiveUp(int part) => Resolve(Parts[part], Decision.Abort) with { IsAttempt = true };
 
     private TransactionStep NewAttempt()
     {
@@ -178,8 +239,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         Release(Parts.Take(prepared));
         if (isPreparing)
         {
-            // The prepare may arrive after this step, and must not lock its keys then.
-            Leave(Resolve(Parts[prepared], Decision.Abort) with { IsAttempt = true });
+            Leave(GiveUp(prepared));
         }
     }
 }

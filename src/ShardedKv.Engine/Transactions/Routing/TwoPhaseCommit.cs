@@ -29,7 +29,7 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 
     protected Transaction Transaction => transaction;
 
-    /// <summary>In the order of their shards. All transactions lock in this order, so they cannot deadlock.</summary>
+    /// <summary>In the order of their shards. Transactions wait for locks only in this order, so they cannot deadlock.</summary>
     protected List<TransactionPart> Parts { get; } = [];
 
     protected TransactionPart Decider => Parts[^1];
@@ -44,9 +44,11 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
 
     /// <param name="newId">Gives identifiers that are unique in the cluster.</param>
     /// <param name="level">The cluster's feature level.</param>
-    public static TwoPhaseCommit For(Transaction transaction, Func<SessionId> newId, int level) =>
+    /// <param name="inParallel">As <see cref="TransactionCoordinator.MayPrepareInParallel"/>.</param>
+    public static TwoPhaseCommit For(
+        Transaction transaction, Func<SessionId> newId, int level, bool inParallel = false) =>
         level >= FeatureLevels.TransactionAttempts
-            ? new TransactionCoordinator(transaction, newId)
+            ? new TransactionCoordinator(transaction, newId) { MayPrepareInParallel = inParallel }
             : new LegacyTransactionCoordinator(transaction, FirstId(transaction, newId));
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
