@@ -113,6 +113,20 @@ public sealed class Replica
     /// <summary>Leaves elections to the others, as long as one of them can win: this one would lead badly. Holds from the next timeout on; its vote is as before.</summary>
     public void StandLast(bool last) => _state.Clock.StandsLast = last;
 
+    /// <summary>While it is false, this replica does not put its group to sleep when it leads, and wakes the group if it
+    /// has. It is true at first.</summary>
+    public void AllowSleep(bool isAllowed)
+    {
+        _state.MaySleep = isAllowed;
+        if (!isAllowed && _state.Leadership is not null)
+        {
+            Wake();
+        }
+    }
+
+    /// <summary>A leader that sleeps sends heartbeats again, and a follower asks whether its leader is alive.</summary>
+    public void Wake() => _state.Wake(suspects: false);
+
     /// <summary>Tries to lead now, without waiting for the timeout. Who leads, hears a leader or has no vote does nothing.</summary>
     /// <remarks>There is no other election by force than the leader's order (<see cref="TimeoutNow"/>), since a lease may rest on the leader that is
     /// heard.</remarks>

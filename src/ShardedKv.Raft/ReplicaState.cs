@@ -51,6 +51,9 @@ internal sealed class ReplicaState
 
     public Sleep Sleep { get; }
 
+    /// <summary>As in <see cref="Replica.AllowSleep"/>.</summary>
+    public bool MaySleep { get; set; } = true;
+
     /// <summary>Closed unless this replica follows a leader that it has not heard since it woke.</summary>
     public LeaderProbe Question { get; }
 

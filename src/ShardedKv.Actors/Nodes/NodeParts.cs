@@ -116,7 +116,7 @@ internal sealed class NodeParts : IDisposable
     {
         Peers.Lost(node);
         LookAtNodes();
-        Replicas.Disks.Hear(node, null);
+        Replicas.Lose(node);
         Entry.Lose(node);
         Status.Lost(node, Picture);
         Stop.Look();

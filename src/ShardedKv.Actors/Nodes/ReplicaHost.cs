@@ -9,6 +9,7 @@ using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Bootstrap;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
@@ -94,6 +95,16 @@ internal sealed class ReplicaHost : IDisposable
         var isElected = _node.Reported(report);
         CarryOut();
         return isElected;
+    }
+
+    /// <summary>Groups that sleep would not notice it by themselves.</summary>
+    public void Lose(NodeName node)
+    {
+        Disks.Hear(node, null);
+        foreach (var replica in Replicas.Actors)
+        {
+            replica.Tell(new PeerLost(node));
+        }
     }
 
     public void Take(ReplicaStopped stopped) => _node.Stopped(stopped);

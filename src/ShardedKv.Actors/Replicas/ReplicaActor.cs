@@ -35,7 +35,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     private GroupReplica<Caller>? _replica;
     private ReadPort? _port;
     private ReplicaLog? _events;
-    private BackupTicks? _backupTicks;
+    private ReplicaTicks? _ticks;
     private bool _stopping;
 
     public ReplicaActor(ReplicaSpec spec)
@@ -63,7 +63,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
     protected override void PostStop()
     {
         _port?.Close();
-        _backupTicks?.Stop();
+        _ticks?.Stop();
         _work?.Cuts.Dispose();
         _spec.Counters.Follow(null);
         _spec.Settings.Memory.Logs.Forget(_spec.Group);
@@ -107,12 +107,15 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _work.Traces.Written(written.Write);
                 _replica.JournalWritten(written.Write.Token);
                 break;
-            case Tick tick:
-                if (tick == Tick.Instance)
+            case PeerLost lost:
+                foreach (var (replica, _) in _spec.ReplicaLocations.Nodes.Where(located => located.Value == lost.Node))
                 {
-                    _backupTicks?.TimerHasTicked();
+                    _replica.NodeSuspected(replica);
                 }
 
+                break;
+            case ReplicaTicks.Tick tick:
+                _ticks!.Heard(tick);
                 _replica.LocatedAt(_spec.ReplicaLocations.Nodes);
                 _replica.Tick(_opened.Store.Machine.LogTime, _opened.Store.Shards?.FirstExpiry);
                 _replica.FinishTransactions(_opened.Store.Shards?.FirstUnfinished);
@@ -259,9 +262,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             _replica.Campaign();
         }
 
-        Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _spec.Settings.TickInterval);
-        var self = Self;
-        _backupTicks = new BackupTicks(_spec.Settings.TickInterval, () => self.Tell(Tick.Backup, ActorRefs.NoSender));
+        _ticks = new ReplicaTicks(Timers, _spec.Settings.TickInterval, Self);
         CarryOut();
     }
 
@@ -315,6 +316,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         {
             _port!.Publish(_replica!.RenewPermit());
             _work.Report(_replica);
+            _ticks!.Follow(_replica.IsResting);
         }
     }
 
@@ -353,11 +355,5 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         _log.Error("Replica {0} of group {1} is stopping: {2}", _spec.Replica, _spec.Group, reason);
         Context.Parent.Tell(new ReplicaStopped(_spec.Group, _spec.Replica, end, reason));
         Context.Stop(Self);
-    }
-
-    private sealed class Tick : IDeadLetterSuppression
-    {
-        public static readonly Tick Instance = new();
-        public static readonly Tick Backup = new();
     }
 }

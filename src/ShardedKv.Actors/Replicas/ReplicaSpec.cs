@@ -50,6 +50,7 @@ internal sealed record ReplicaSpec(
         LagMax = settings.Raft.AppendEntriesMax,
         HandOffs = settings.HandOff,
         WriteHoldMax = settings.WriteHoldMax,
+        SleepsFromGroups = settings.SleepsFromGroups,
     };
 
     public static string PersistenceIdOf(GroupId group, ReplicaId replica) => $"raft-{group}-{replica}";

@@ -18,6 +18,7 @@ internal sealed class ShardCounter(GroupStore store)
     private const int EstimatedRowsMin = 50_000;
 
     private readonly Dictionary<ShardId, Seen> _seen = [];
+    private LogPosition? _keptAt;
 
     /// <summary>
     /// Rows are the users' keys. Bytes include the parts of large values. Another object after each change.
@@ -57,6 +58,11 @@ internal sealed class ShardCounter(GroupStore store)
     private bool TryTakeKeptSizes()
     {
         using var held = store.Hold();
+        if (held.Snapshot.Applied == _keptAt)
+        {
+            return true;
+        }
+
         if (held.Generation.Store.Sizes() is not { } kept)
         {
             return false;
@@ -67,6 +73,7 @@ internal sealed class ShardCounter(GroupStore store)
             .ToImmutableSortedDictionary(shard => shard.Shard, shard => kept.Of(PrefixOf(shard)));
         Sizes = sizes.SequenceEqual(Sizes) ? Sizes : sizes;
         _seen.Clear();
+        _keptAt = held.Snapshot.Applied;
         return true;
     }
 

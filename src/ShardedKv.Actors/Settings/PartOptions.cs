@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Memory;
+using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
@@ -14,6 +15,7 @@ internal static class PartOptions
     private const long AutoMemtableBytesMax = 256L << 20;
     private const long AutoCacheBytesMax = 128L << 20;
 
+    private static readonly TimeSpan AutoSleepAfter = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AutoMemtableAge = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AutoRocksDbMemtableAge = TimeSpan.FromSeconds(30);
 
@@ -30,6 +32,8 @@ internal static class PartOptions
         ElectionTicksMin = read.Int("raft.election-ticks-min", 2, 100_000),
         ElectionTicksMax = read.Int("raft.election-ticks-max", 2, 100_000),
         Lease = Lease(read),
+        QuiesceAfterTicks = SleepTicks(read),
+        QuiescentTicksMax = ReplicaTicks.SleepingTicksMax,
     };
 
     public static HandOffOptions HandOff(SettingsReader read) => new()
@@ -76,6 +80,19 @@ internal static class PartOptions
             LongSnapshotWalBytesMax = read.Bytes("store.long-snapshot-wal-bytes-max", 1 << 20, 1L << 40),
             Memory = new StoreMemory(nodeBytes, cacheBytes),
         };
+    }
+
+    /// <returns>0 for never.</returns>
+    private static int SleepTicks(SettingsReader read)
+    {
+        const string setting = "raft.sleep-after";
+        var after = read.Text(setting) switch
+        {
+            "off" => TimeSpan.Zero,
+            "auto" => AutoSleepAfter,
+            _ => read.Duration(setting),
+        };
+        return int.CreateSaturating(Math.Ceiling(after / read.Duration("raft.tick")));
     }
 
     private static KeyHashing Hashing(SettingsReader read) => read.Text("limits.hashing").ToLowerInvariant() switch

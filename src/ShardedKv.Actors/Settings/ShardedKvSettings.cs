@@ -12,6 +12,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 
@@ -67,6 +68,9 @@ internal sealed record ShardedKvSettings
     public required ReplicaOptions Raft { get; init; }
 
     public required TimeSpan TickInterval { get; init; }
+
+    /// <summary>Idle groups sleep only in a cluster with at least so many groups.</summary>
+    internal int SleepsFromGroups { get; init; }
 
     public required OrderedStoreOptions Store { get; init; }
 
@@ -134,6 +138,7 @@ internal sealed record ShardedKvSettings
             Links = LinkSettings.Read(config),
             Raft = PartOptions.Raft(read),
             TickInterval = read.Duration("raft.tick"),
+            SleepsFromGroups = read.Text("raft.sleep-after") == "auto" ? SleepRules.AutoGroupsMin : 0,
             HandOff = PartOptions.HandOff(read),
             PlanTimeLimit = read.Duration("hand-off.ahead-time-max"),
             WriteHoldMax = read.Duration("backup.write-hold-max"),

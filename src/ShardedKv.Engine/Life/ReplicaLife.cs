@@ -110,6 +110,9 @@ public sealed class ReplicaLife
     /// <summary>What a write to the journal takes, and when that was last learned. For what this node says of its disk.</summary>
     public (TimeSpan Time, MonotonicTime At) JournalPace => (parts.Journal.Times.Time, parts.Journal.Times.At);
 
+    /// <summary>As <see cref="Replica.AllowSleep"/>. A tick has to follow.</summary>
+    internal void AllowSleep(bool isAllowed) => replica.AllowSleep(isAllowed);
+
     /// <summary>Starts an election now, without waiting for the timeout.</summary>
     public void Campaign()
     {
@@ -163,6 +166,12 @@ public sealed class ReplicaLife
         if (!TakesPart || !parts.Leader.LeadsItself)
         {
             parts.Effects.Refuse([tag], RefusalKind.NotLeader, parts.Leader.Hint);
+            if (IsAsleep)
+            {
+                // The client may have come here because the leader does not answer.
+                replica.Wake();
+                Pump();
+            }
         }
         else
         {

@@ -20,12 +20,17 @@ namespace ShardedKv.Core.Nodes;
 internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnation, IReplicaRecords disk, bool isUnsynced, bool hasServer)
     where TActor : class
 {
+    /// <summary>Ticks only repeat what has failed. A node with more groups does that less often, to idle cheaply.
+    /// </summary>
+    private const int GroupsTidiedPerTick = 64;
+
     private readonly HashSet<GroupId> removing = [];
     private readonly Queue<HostingEffect> effects = [];
     private readonly Queue<Placement> placed = [];
     private MetaState? meta;
     private BootstrapRecord? entered;
     private bool isStopping;
+    private int untidyTicks;
 
     /// <summary>The replicas that the node hosts now.</summary>
     public LocalReplicas<TActor> Replicas { get; } = new();
@@ -66,7 +71,10 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
             Enter(entered);
         }
 
-        Tidy();
+        if (++untidyTicks * GroupsTidiedPerTick >= (meta?.Placements.Count ?? 0))
+        {
+            Tidy();
+        }
     }
 
     /// <summary>The disk has done <see cref="HostingEffect.Record"/>. Not told when it has refused.</summary>
@@ -231,6 +239,7 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
     private void Tidy()
     {
         placed.Clear();
+        untidyTicks = 0;
         if (meta is null || isStopping)
         {
             return;

@@ -46,6 +46,8 @@ internal sealed class GroupReplica<TOrigin>
     private HandOffView? shards;
     private MetaState? cluster;
     private ReadPermit? permit;
+    private bool needsTicks;
+    private bool hasUnfinished;
     private MonotonicTime now;
     private MonotonicTime? tickedAt;
     private LifeEnd end = LifeEnd.Broken;
@@ -75,6 +77,9 @@ internal sealed class GroupReplica<TOrigin>
 
     /// <summary>As in <see cref="ReplicaLife"/>. Who leaves ticks out calls <see cref="Follow(LogTime?)"/> instead.</summary>
     public bool IsAsleep => life.IsAsleep;
+
+    /// <summary>The group sleeps, and nothing here waits for a tick.</summary>
+    public bool IsResting => life.IsAsleep && !needsTicks && Waiting == 0;
 
     /// <summary>As in <see cref="ReplicaLife"/>.</summary>
     public (TimeSpan Time, MonotonicTime At) JournalPace => life.JournalPace;
@@ -133,6 +138,14 @@ internal sealed class GroupReplica<TOrigin>
         }
 
         tickedAt = now;
+        if (options.SleepsFromGroups is { } groupsMin)
+        {
+            // Log time stands still while ticks are left out, so nothing may be waiting for it.
+            needsTicks = !SleepRules.AllowsSleep(cluster, groupsMin) || shards is null || firstExpiry is not null
+                || hasUnfinished || !catchUp.IsDone || !nodes.Disks.AreFine || SleepRules.IsChanging(shards, cluster);
+            life.AllowSleep(!needsTicks);
+        }
+
         life.Tick(now, applied);
         if (firstExpiry is not null && life is { Leads: true, LogTime: { } time } && timeKeeping.IsDue(applied, time))
         {
@@ -170,6 +183,7 @@ internal sealed class GroupReplica<TOrigin>
     public void Follow(MetaState newest)
     {
         cluster = newest;
+        needsTicks |= options.SleepsFromGroups is not null && shards is not null && SleepRules.IsChanging(shards, newest);
         members.Follow(newest.Placements.GetValueOrDefault(group));
         var status = life.Status;
         FollowMembers(status);
@@ -183,7 +197,11 @@ internal sealed class GroupReplica<TOrigin>
     public void LocatedAt(ImmutableSortedDictionary<ReplicaId, NodeName> known) => nodes.LocatedAt(known);
 
     /// <summary>How the disks are of the nodes that can be heard, this one included.</summary>
-    public void DisksAre(ImmutableDictionary<NodeName, DiskReport> reports) => nodes.DisksAre(reports);
+    public void DisksAre(ImmutableDictionary<NodeName, DiskReport> reports)
+    {
+        nodes.DisksAre(reports);
+        needsTicks |= options.SleepsFromGroups is not null && !nodes.Disks.AreFine;
+    }
 
     /// <inheritdoc cref="ReplicaLife.BeginBatch"/>
     public void BeginBatch() => life.BeginBatch();
@@ -251,6 +269,10 @@ internal sealed class GroupReplica<TOrigin>
         {
             heartbeats?.Heard(message.Term, now);
         }
+        else if (message is Quiesce)
+        {
+            heartbeats?.Paused();
+        }
 
         life.Receive(message);
     }
@@ -314,6 +336,7 @@ internal sealed class GroupReplica<TOrigin>
     /// <param name="first">As in ShardGroupMachine.FirstUnfinished.</param>
     public void FinishTransactions(LogTime? first)
     {
+        hasUnfinished = first is not null;
         if (first <= life.LogTime && life.Status.Role == ReplicaRole.Leader && unfinished.IsDue(first.Value, now))
         {
             effects.Enqueue(new FindUnfinished(life.LogTime.Value));

@@ -21,4 +21,8 @@ internal sealed record GroupReplicaOptions
 
     /// <summary>After this long, a group that fetches a shard from this one and has not asked again is forgotten, and the log that it needed compacted.</summary>
     public TimeSpan CopyPatience { get; init; } = TimeSpan.FromSeconds(30);
+
+    /// <summary>The group sleeps only by <see cref="Engine.Replicas.SleepRules"/>, and in a cluster with at least so many groups. Null
+    /// leaves it to Raft alone.</summary>
+    public int? SleepsFromGroups { get; init; }
 }

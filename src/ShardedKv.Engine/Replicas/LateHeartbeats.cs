@@ -29,6 +29,9 @@ internal sealed class LateHeartbeats(long interval)
         (_term, _heardAt, _silentTicks) = (term, now.Milliseconds, 0);
     }
 
+    /// <summary>The leader has said that it will be silent, so its next heartbeat is not late.</summary>
+    public void Paused() => _term = null;
+
     /// <summary>To be asked once for each tick.</summary>
     /// <returns>True if a follower should leave this tick out.</returns>
     public bool SkipsTick(MonotonicTime now)

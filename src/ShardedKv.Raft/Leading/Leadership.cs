@@ -87,7 +87,7 @@ internal sealed class Leadership
             Transfer = null;
         }
 
-        Quiescing.Tick(Quiescing.IsOn && IsIdle);
+        Quiescing.Tick(Quiescing.IsOn && _state.MaySleep && IsIdle);
         if (Quiescing.Asks && Followers.All.Count == 0)
         {
             _state.Sleep.Begin();

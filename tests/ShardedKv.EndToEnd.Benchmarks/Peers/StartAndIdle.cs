@@ -1,17 +1,18 @@
 using System.Diagnostics;
 using System.Globalization;
+using ShardedKv.EndToEnd.Benchmarks.Growth;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
-/// <summary>How soon three embedded nodes are fast, and what they cost while nobody uses them.</summary>
+/// <summary>How soon three embedded nodes are fast, and what nodes cost while nobody uses them.</summary>
 internal static class StartAndIdle
 {
     private const int Windows = 24;
     private const int IdleGroups = 1_000;
 
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(45);
-    private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(15);
+    private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30);
 
     private static readonly (string Name, string Value)[] Choices = [("DOTNET_TieredPGO", "1"), ("DOTNET_TieredPGO", "0")];
 
@@ -20,7 +21,8 @@ internal static class StartAndIdle
         foreach (var (place, choice) in Choices.Index())
         {
             var since = Stopwatch.StartNew();
-            using var nodes = await StartAsync(folder.Sub($"start-{place}"), "", choice);
+            using var nodes = await LoadProcess.StartAsync(
+                Environment.ProcessPath!, [EmbeddedLoad.Command, "three-nodes", folder.Sub($"start-{place}"), ""], choice);
             var firstAnswer = since.Elapsed;
             List<double> rates = [];
             while (rates.Count < Windows)
@@ -40,17 +42,17 @@ internal static class StartAndIdle
 
     public static async Task MeasureIdleAsync(TestFolder folder, TextWriter output)
     {
-        using var nodes = await StartAsync(folder.Sub("idle"), $"sharded-kv {{ groups = {IdleGroups}, shards = 1024 }}");
+        var settings = $"groups = {IdleGroups}, shards = 1024";
+        using var nodes = new SkvStore("idle", 0, 3, folder.Sub("idle"), SkvProcess.Program, settings);
+        var startedAfter = await nodes.StartAsync();
         await Task.Delay(SettlingTime);
-        var before = ProcessCosts.Of(nodes.Id);
+        var before = ProcessCosts.Of(nodes.ProcessIds);
         await Task.Delay(IdleTime);
-        var after = ProcessCosts.Of(nodes.Id);
+        var after = ProcessCosts.Of(nodes.ProcessIds);
         var share = (after.Microseconds - before.Microseconds) / IdleTime.TotalMicroseconds / 3;
         await output.WriteLineAsync(string.Create(
             CultureInfo.InvariantCulture,
-            $"With {IdleGroups:n0} idle groups, each node takes {100 * share:0.0} % of a core and {after.Resident / 3 >> 20} MiB."));
+            $"{IdleGroups:n0} groups are created in {startedAfter.TotalSeconds:0} s. While they are idle, each of three "
+            + $"stand-alone nodes takes {100 * share:0.0} % of a core and {after.Resident / 3 >> 20} MiB."));
     }
-
-    private static Task<LoadProcess> StartAsync(string folder, string settings, params (string, string)[] variables) =>
-        LoadProcess.StartAsync(Environment.ProcessPath!, [EmbeddedLoad.Command, "three-nodes", folder, settings], variables);
 }

@@ -46,6 +46,7 @@ internal sealed class ReplicaContext
 
             // The found seeds of the other worlds depend on elections that no late heartbeat delays.
             HeartbeatInterval = node.Cluster is null ? null : world.Scenario.Tick * world.Scenario.Raft.HeartbeatTicks,
+            SleepsFromGroups = node.Cluster is null ? null : 0,
             LagMax = world.Scenario.Raft.AppendEntriesMax,
             HandOffs = world.Scenario.HandOffs,
             CopyPatience = TimeSpan.FromSeconds(5),

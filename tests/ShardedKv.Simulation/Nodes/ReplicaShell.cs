@@ -89,7 +89,7 @@ internal sealed class ReplicaShell
     /// <summary>A replica that sleeps may be left out.</summary>
     public void Tick()
     {
-        var isLeftOut = _context.Replica.IsAsleep && !_context.Random.Chance(_context.World.Scenario.SleepTickPercent);
+        var isLeftOut = _context.Replica.IsResting && !_context.Random.Chance(_context.World.Scenario.SleepTickPercent);
         Input(() =>
         {
             Locate();

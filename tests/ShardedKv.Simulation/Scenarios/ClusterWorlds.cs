@@ -18,9 +18,6 @@ internal static class ClusterWorlds
             Kind = $"cluster, {mixed.Kind}",
             Spares = 2 + random.Next(2),
             Duration = TimeSpan.FromSeconds(6 + random.Next(9)),
-
-            // The product never lets a group sleep, so its nodes have nothing that would wake one.
-            Raft = mixed.Raft with { QuiesceAfterTicks = 0 },
             Operations = random.Chance(50) ? [OperationKind.Transfer] : [],
 
             // Only the size of chunks is used, because the controller decides which shards move.
