@@ -53,6 +53,9 @@ internal sealed class GroupCounters
     /// <summary>Shards that are being copied to the group; none where the replica does not lead.</summary>
     public ImmutableArray<CopyProgress> Copies { get; set; } = [];
 
+    /// <summary>The group is idle, and the replica gets few ticks.</summary>
+    public bool IsSleeping { get; set; }
+
     /// <summary>Null before the replica's first write.</summary>
     public JournalPace? Journal
     {

@@ -17,6 +17,9 @@ internal static class GroupInstruments
         Measure(
             "shardedkv.group.leads", "{group}",
             "1 if this node's replica is the leader of its group, otherwise 0", t => Flag(t.Leader, LeaderSeen.Here));
+        Measure(
+            "shardedkv.group.sleeping", "{group}",
+            "1 if this node's replica sleeps because its group is idle, otherwise 0", t => t.IsSleeping ? 1 : 0);
         Count(
             "shardedkv.group.leader.changes", "{change}",
             "Number of leader changes seen by this node's replica", t => t.LeaderChanges);

@@ -66,6 +66,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         _ticks?.Stop();
         _work?.Cuts.Dispose();
         _spec.Counters.Follow(null);
+        _spec.Counters.IsSleeping = false;
         _spec.Settings.Memory.Logs.Forget(_spec.Group);
     }
 
@@ -316,6 +317,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         {
             _port!.Publish(_replica!.RenewPermit());
             _work.Report(_replica);
+            _spec.Counters.IsSleeping = _replica.IsResting;
             _ticks!.Follow(_replica.IsResting);
         }
     }
