@@ -98,9 +98,8 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     public IEnumerable<string> HttpAddresses => extension.Access.HttpAddresses;
 
     /// <inheritdoc />
-    public (IEnumerable<RoutingRange> Ranges, KeyHashing Hashing) Led => extension.Placement is var placement
-        ? (placement.RangesLedBy(extension.Settings.Node), placement.Hashing)
-        : default;
+    public (IEnumerable<RoutingRange> Ranges, KeyHashing Hashing)? Led =>
+        (extension.Placement.RangesLedBy(extension.Settings.Node), extension.Placement.Hashing);
 
     public void Dispose() => _metrics.Dispose();
 }

@@ -7,6 +7,7 @@ internal interface IKnowsAddresses
 {
     IEnumerable<string> HttpAddresses { get; }
 
-    /// <summary>The hashes of the keys that this node leads, in ascending order, and how keys are hashed.</summary>
-    (IEnumerable<RoutingRange> Ranges, KeyHashing Hashing) Led { get; }
+    /// <summary>The hashes of the keys that this node leads, in ascending order, and how keys are hashed. Null if
+    /// it does not say.</summary>
+    (IEnumerable<RoutingRange> Ranges, KeyHashing Hashing)? Led { get; }
 }

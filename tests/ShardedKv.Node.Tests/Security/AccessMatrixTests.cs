@@ -21,7 +21,7 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         (Users, "getConfiguration getAddresses changePassword"),
 
         // These have no valid body here. The other test sends their requests.
-        (Users, "getMany putMany batch transaction deleteRange lock"),
+        (Users, "getMany putMany batch transaction deleteRange lock sendCalls"),
         ("read backup+read", "getKey listKeys watchKeys"),
         ("write backup+write", "putKey changeKey deleteKey putKey64 changeKey64 deleteKey64"),
         ("monitor", "getStatus getMetrics listOperations getOperation queryShardMap"),

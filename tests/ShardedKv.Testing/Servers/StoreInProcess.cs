@@ -21,7 +21,7 @@ using ShardedKv.Storage;
 namespace ShardedKv.Testing.Servers;
 
 /// <summary>The real listener over a real store and state machine of all shards, without a log between.</summary>
-public sealed class StoreInProcess : IStoreDoor, IAsyncDisposable
+public sealed class StoreInProcess : IStoreDoor, IKnowsAddresses, IAsyncDisposable
 {
     private static readonly GroupId Group = new(1);
 
@@ -54,6 +54,14 @@ public sealed class StoreInProcess : IStoreDoor, IAsyncDisposable
 
     /// <summary>Answers instead of the store where it says something.</summary>
     public Func<ShardId, ExportAnswer?> ExportInstead { get; set; } = _ => null;
+
+    /// <summary>The hashes that it claims to lead. Null: like an earlier version, it offers clients nothing.</summary>
+    public IEnumerable<RoutingRange>? Leads { get; set; }
+
+    IEnumerable<string> IKnowsAddresses.HttpAddresses => [];
+
+    (IEnumerable<RoutingRange> Ranges, KeyHashing Hashing)? IKnowsAddresses.Led =>
+        Leads is null ? null : (Leads, _record.Limits.Hashing);
 
     /// <summary>How many parts of restores the store was given.</summary>
     public int Parts { get; private set; }

@@ -62,7 +62,7 @@ internal sealed class StatusEndpoint(IStoreDoor door)
 
     private AnsweringNodeDocument? OfferTo(Exchange exchange)
     {
-        if (door is not IKnowsAddresses { Led: var (ranges, hashing) })
+        if (door is not IKnowsAddresses { Led: ({ } ranges, var hashing) })
         {
             return null;
         }
