@@ -69,11 +69,8 @@ public sealed class ShardedKvClientNode : IExtension
         settings.Memory.Publish(Meter);
         CertificateInstruments.Create(Meter, links.Certificates);
         var requests = Requests = new RequestInstruments(Meter);
-        var direct = new DirectReads(gate, requests);
-        var region = Region = system.SystemActorOf(
-            Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, requests, gate, direct))
-                .OnRequestThreads(),
-            RegionActor.ActorName);
+        var partitions = RegionPartitions.Start(system, settings.Region, settings.Node, clock, requests, gate);
+        var region = Region = partitions.First;
         _client = system.SystemActorOf(Props.Create(() => new ClientActor(settings, unnamed, links, region, clock, fence, placement)), NodeActor.ActorName);
         if (options.Search is { } search)
         {
@@ -81,7 +78,7 @@ public sealed class ShardedKvClientNode : IExtension
             system.SystemActorOf(Props.Create(() => new ClientSearch(search, settings.Node, client)), GatheringActor.ActorName);
         }
 
-        Store = new RegionStore(new RegionInbox(region, TimeProvider.System), direct, system, settings.Region.Deadline);
+        Store = new RegionStore(partitions, system, settings.Region.Deadline);
         _stopped = new Lazy<Task>(StopClientAsync);
         OrderlyEnd.Register(system, region, ("sharded-kv-client-downed", () => Task.CompletedTask), ("sharded-kv-client-stop", StopAsync));
     }

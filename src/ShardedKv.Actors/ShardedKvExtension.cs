@@ -45,8 +45,6 @@ public sealed class ShardedKvExtension : IExtension
 
     private readonly IActorRef _node;
     private readonly NodeGate _gate;
-    private readonly DirectReads _direct;
-    private readonly RegionInbox _inbox;
     private readonly SharedPlacement _placement = new();
     private readonly NodeCondition _condition = new();
     private readonly Lazy<Task> _stopped;
@@ -87,14 +85,9 @@ public sealed class ShardedKvExtension : IExtension
             var (placement, condition, calls) = (_placement, _condition, new NodeCalls(settings.Node));
             var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
             var gate = _gate = new NodeGate(fence);
-            var direct = _direct = new DirectReads(gate, meter.Requests);
-            var region = system.SystemActorOf(
-                Props.Create(() => new RegionActor(settings.Region, settings.Node, clock, meter.Requests, gate, direct))
-                    .OnRequestThreads(),
-                RegionActor.ActorName);
-            Region = region;
-            _inbox = new RegionInbox(region, TimeProvider.System);
-            Store = new RegionStore(_inbox, direct, system, settings.Region.Deadline);
+            Partitions = RegionPartitions.Start(system, settings.Region, settings.Node, clock, meter.Requests, gate);
+            var region = Region = Partitions.First;
+            Store = new RegionStore(Partitions, system, settings.Region.Deadline);
             Operator = new NodeOperator(
                 this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))));
             _node = DecidedSettings.GatheringOf(system) is { } gathering
@@ -176,6 +169,8 @@ public sealed class ShardedKvExtension : IExtension
 
     internal RequestInstruments Requests { get; }
 
+    internal RegionPartitions Partitions { get; }
+
     internal ReplicatedAccess Access { get; }
 
     internal PortWarnings Ports => _condition.Ports;
@@ -206,7 +201,7 @@ public sealed class ShardedKvExtension : IExtension
     /// <returns>What goes on with it must not wait (<see cref="RegionAsk"/>).</returns>
     internal Task<Core.Requests.KvReply> AskAsync(
         Core.Requests.KvRequest request, TimeSpan deadline, RequestDoor door, CancellationToken cancellation) =>
-        _direct.TryAsk(request, door) ?? _inbox.AskAsync(request, deadline, door, TaskCreationOptions.None, cancellation);
+        Partitions.AskAsync(request, deadline, door, TaskCreationOptions.None, cancellation);
 
     /// <summary>Has the group led from where entities of the application are. Where that cannot be, or an operator keeps leaders in their places, nothing happens; <see cref="Placement"/>
     /// tells what came of it.</summary>

@@ -26,6 +26,9 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
     private readonly ConcurrentDictionary<GroupId, ReadPort> _ports = [];
     private volatile RoutingView? _routes;
 
+    /// <summary>Null while the cluster is not known.</summary>
+    public RoutingView? Routes => _routes;
+
     /// <param name="routes">Must not change any more.</param>
     public void Follow(RoutingView routes) => _routes = routes.IsKnown ? routes : null;
 

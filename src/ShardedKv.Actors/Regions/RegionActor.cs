@@ -22,22 +22,20 @@ using ShardedKv.Raft;
 namespace ShardedKv.Actors.Regions;
 
 /// <summary>
-/// The one door for requests on a node: takes each to its group's leader, here or on another node, and answers it once. All
+/// One of the <see cref="RegionPartitions"/> of a node: takes each request to its group's leader, here or on another node, and answers it once. All
 /// decisions are the <see cref="Router{TClient}"/>'s.
 /// </summary>
 internal sealed class RegionActor : UntypedActor, IWithTimers
 {
     public const string ActorName = "sharded-kv-region";
 
-    // Seven bytes as it is sent.
-    private const long FirstNumberMax = 1L << 48;
-
     private readonly RegionSettings _settings;
     private readonly NodeName _self;
     private readonly NodeClock _clock;
     private readonly RequestInstruments _instruments;
     private readonly NodeGate _gate;
-    private readonly DirectReads _direct;
+    private readonly RegionPartitions _partitions;
+    private readonly int _place;
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly Router<RegionClient> _router;
     private readonly RegionAdmission _admission;
@@ -48,15 +46,16 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     public RegionActor(
         RegionSettings settings, NodeName self, NodeClock clock, RequestInstruments instruments, NodeGate gate,
-        DirectReads direct)
+        RegionPartitions partitions, int place)
     {
         _settings = settings;
         _self = self;
         _clock = clock;
         _instruments = instruments;
         _gate = gate;
-        _direct = direct;
-        _router = new Router<RegionClient>(settings.Router, static () => new SessionId(Guid.NewGuid()), self, Random.Shared.NextInt64(FirstNumberMax));
+        _partitions = partitions;
+        _place = place;
+        _router = new Router<RegionClient>(settings.Router, static () => new SessionId(Guid.NewGuid()), self, RegionPartitions.FirstNumberOf(place));
         _admission = new RegionAdmission(
             _router, settings.Router, settings.Memory, (request, in client, reply) => Answer(request, client, reply));
     }
@@ -67,8 +66,11 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     {
         Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _settings.TickInterval, _settings.TickInterval);
 
-        // Published at each attempt to connect that the other side refuses, so one from before this subscription is not missed for long.
-        Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
+        if (_place == 0)
+        {
+            // Published at each attempt to connect that the other side refuses, so one from before this subscription is not missed for long.
+            Context.System.EventStream.Subscribe(Self, typeof(ThisActorSystemQuarantinedEvent));
+        }
     }
 
     protected override void PostRestart(Exception reason)
@@ -83,16 +85,24 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     {
         // One request can go to thousands of shards.
         using var turn = RequestThreads.BeginLongTurn();
+        if (_place == 0 && _partitions.Count > 1 && message is LeaderIs or MetaState or HostedReplicas or PeerLinks or PeerLost)
+        {
+            _partitions.TellOthers(message);
+        }
+
         switch (message)
         {
             case KvRequest request:
                 AcceptMessage(request, deadline: null, tag: null);
                 break;
+            case Replies replies when _place == 0 && _partitions.Count > 1:
+                Sort(replies);
+                break;
             case Replies replies:
                 Take(replies);
                 break;
             case RegionRequest request:
-                Accept(request.Request, request.Deadline, new RegionClient(Sender, request.Door, Stopwatch.GetTimestamp()));
+                AcceptOfActor(request.Request, request.Deadline, new RegionClient(Sender, request.Door, Stopwatch.GetTimestamp()));
                 break;
             case TaggedRequest tagged:
                 AcceptMessage(tagged.Request, tagged.Deadline, tagged.Tag);
@@ -103,6 +113,12 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             case RegionInbox inbox:
                 AcceptAll(inbox);
                 break;
+            case PassedRequest passed:
+                Accept(passed.Request, passed.Deadline, passed.Client);
+                break;
+            case ClosePartition close:
+                Close(close.Reason);
+                break;
             case CancelWatch cancel:
                 _router.Watches.Cancel(cancel.Watch, _clock.Now);
                 break;
@@ -112,17 +128,21 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             case Tick:
                 _router.Tick(_clock.Now);
                 _admission.Tick(_clock.Now);
-                _instruments.Waiting = _router.Waiting + _admission.Waiting;
+                CountWaiting();
                 break;
             case LeaderIs leader:
                 _router.LeaderKnown(leader.Group, leader.Node, _clock.Now);
                 break;
             case MetaState meta:
                 _router.Configure(meta, _clock.Now);
-                _direct.Follow(_router.Routes.Copy());
+                if (_place == 0)
+                {
+                    _partitions.Direct.Follow(_router.Routes.Copy());
+                }
+
                 break;
             case ReadPort port:
-                _direct.Add(port);
+                _partitions.Direct.Add(port);
                 break;
             case HostedReplicas hosted:
                 _hosted = hosted;
@@ -172,7 +192,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private void Accept(RegionAsk ask, long arrivedAt) =>
         Accept(ask.Request, ask.Deadline, new RegionClient(ActorRefs.Nobody, ask.Door, arrivedAt) { Ask = ask });
 
-    private void AcceptMessage(KvRequest request, TimeSpan? deadline, object? tag) => Accept(
+    private void AcceptMessage(KvRequest request, TimeSpan? deadline, object? tag) => AcceptOfActor(
         request,
         deadline ?? _settings.Deadline,
         new RegionClient(Sender, RequestDoor.Actor, Stopwatch.GetTimestamp())
@@ -181,15 +201,32 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             IsPatient = deadline is null,
         });
 
-    private void Accept(KvRequest request, TimeSpan deadline, in RegionClient client)
+    private void AcceptOfActor(KvRequest request, TimeSpan deadline, in RegionClient client)
     {
-        if (request is Get && client.Ask is null && !_admission.HasRequestsOf(client.Actor)
-            && _direct.TryRead(request, client.Door) is { } read)
+        if (request is Get && !_admission.HasRequestsOf(client.Actor)
+            && _partitions.Direct.TryRead(request, client.Door) is { } read)
         {
             client.Answer(read);
-            return;
         }
+        else if (_partitions.PlaceOf(request) is > 0 and var place && client.SendsOnce)
+        {
+            _partitions[place].Tell(new PassedRequest(request, deadline, client));
+        }
+        else
+        {
+            Accept(request, deadline, client);
+        }
+    }
 
+    private void CountWaiting()
+    {
+        var own = _router.Waiting + _admission.Waiting;
+        var all = _partitions.NoteWaiting(_place, own);
+        (_instruments.Waiting, _admission.InOtherPartitions) = (all, all - own);
+    }
+
+    private void Accept(KvRequest request, TimeSpan deadline, in RegionClient client)
+    {
         var traced = client.Traced(request, client.Ask?.Parent);
         if (_gate.RefusalOf(CallKind.Request) is { } refusal)
         {
@@ -202,6 +239,11 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     private void Close(string reason)
     {
+        if (_place == 0)
+        {
+            _partitions.TellOthers(new ClosePartition(reason));
+        }
+
         _admission.Close(reason, _clock.Now);
         _router.Close(reason);
     }
@@ -223,6 +265,28 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         {
             _log.Warning("Requests are served, but {0}", fence.Fault);
         }
+    }
+
+    /// <summary>Links bring all replies to the first partition.</summary>
+    private void Sort(Replies replies)
+    {
+        var sorted = default(Bundles<int, RequestReply>);
+        foreach (var reply in replies.Items)
+        {
+            sorted.Add(_partitions.PlaceOf(reply.Correlation), reply);
+        }
+
+        sorted.ForEach(this, static (first, place, items) =>
+        {
+            if (place == 0)
+            {
+                first.Take(new Replies(items));
+            }
+            else
+            {
+                first._partitions[place].Tell(new Replies(items));
+            }
+        });
     }
 
     private void Take(Replies replies)
@@ -293,6 +357,11 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             Self.Tell(new Replies([new RequestReply(pending.Correlation, new NotLeader(null) { NothingDone = true })]));
         }
     }
+
+    private sealed record PassedRequest(KvRequest Request, TimeSpan Deadline, RegionClient Client)
+        : INoSerializationVerificationNeeded;
+
+    private sealed record ClosePartition(string Reason) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
 
     private sealed class ReleaseReply(RepliesInTransit replies, KvReply reply) : ICallerTurn
     {

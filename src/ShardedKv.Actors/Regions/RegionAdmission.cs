@@ -28,13 +28,16 @@ internal sealed class RegionAdmission(
 
     public int Waiting => _queue.Waiting + _order.Waiting;
 
+    /// <summary>The requests at the node's other partitions, as of their last ticks.</summary>
+    public int InOtherPartitions { get; set; }
+
     /// <summary>Whether a new request of this actor might have to wait for an earlier one.</summary>
     public bool HasRequestsOf(IActorRef sender) => _order.HasRequestsOf(sender);
 
     public void Accept(in RegionClient client, KvRequest request, TimeSpan deadline, MonotonicTime now)
     {
         var bytes = PayloadSize.Of(request);
-        var isOrdered = client.Ask is null && SenderOrder<RegionClient>.AppliesTo(request)
+        var isOrdered = !client.SendsOnce && SenderOrder<RegionClient>.AppliesTo(request)
             && router.RefusalOf(request) is null;
 
         // HTTP has charged its requests before it read their bodies. Refused here, that work would be lost.
@@ -43,7 +46,7 @@ internal sealed class RegionAdmission(
 
         // Overload must not cost a holder its lock, or keep the keys of a transaction locked.
         var isUrgent = request.Type.Has(RequestTraits.Urgent);
-        if ((!isUrgent && Waiting + _queue.Admitted >= options.RequestsMax) || !TryCharge(charge, isUrgent))
+        if ((!isUrgent && Waiting + _queue.Admitted + InOtherPartitions >= options.RequestsMax) || !TryCharge(charge, isUrgent))
         {
             refuse(request, client, (KvReply?)router.RefusalOf(request) ?? _busy);
             return;

@@ -29,6 +29,10 @@ internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, 
     /// <summary>The tag of a <see cref="TaggedRequest"/>; null for any other.</summary>
     public object? Tag { get; init; }
 
+    /// <summary>A task, or the temporary sender of an Ask, has no other request to be kept in order with.</summary>
+    public bool SendsOnce => Ask is not null
+        || (Actor.GetType() is { IsGenericType: true } type && type.GetGenericTypeDefinition() == typeof(FutureActorRef<>));
+
     public void Answer(KvReply reply)
     {
         if (Ask is null)

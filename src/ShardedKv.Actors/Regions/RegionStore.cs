@@ -6,8 +6,7 @@ namespace ShardedKv.Actors.Regions;
 
 /// <summary>A region as a typed door, for whoever uses the store in its process.</summary>
 /// <param name="usual">The deadline of requests that bring none.</param>
-internal sealed class RegionStore(RegionInbox inbox, DirectReads direct, ActorSystem system, TimeSpan usual)
-    : IKvStore, IHasDeadline
+internal sealed class RegionStore(RegionPartitions region, ActorSystem system, TimeSpan usual) : IKvStore, IHasDeadline
 {
     private static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);
 
@@ -22,11 +21,11 @@ internal sealed class RegionStore(RegionInbox inbox, DirectReads direct, ActorSy
         return cancellation.IsCancellationRequested ? Task.FromCanceled<KvReply>(cancellation)
             : system.WhenTerminated.IsCompleted
                 ? Task.FromResult<KvReply>(new Unavailable("the actor system of this store has terminated"))
-            : direct.TryAsk(request, RequestDoor.Actor) ?? AnsweredAsync(request, within, cancellation);
+            : AnsweredAsync(request, within, cancellation);
     }
 
     // What callers do next may take long or wait for another request, so it must not run on a request thread.
     private Task<KvReply> AnsweredAsync(KvRequest request, TimeSpan within, CancellationToken cancellation) =>
-        inbox.AskAsync(
+        region.AskAsync(
             request, within, RequestDoor.Actor, TaskCreationOptions.RunContinuationsAsynchronously, cancellation);
 }

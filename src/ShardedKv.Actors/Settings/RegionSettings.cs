@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Memory;
+using ShardedKv.Actors.Regions;
 using ShardedKv.Core.Routing;
 
 namespace ShardedKv.Actors.Settings;
@@ -7,8 +8,14 @@ namespace ShardedKv.Actors.Settings;
 /// <param name="TickInterval">How often the router looks at deadlines and pauses.</param>
 internal sealed record RegionSettings(RouterOptions Router, TimeSpan Deadline, TimeSpan TickInterval)
 {
+    /// <summary>The region does up to a quarter of a node's work.</summary>
+    private const int ProcessorsPerPartition = 4;
+
     /// <summary>Null: where Akka.Cluster runs.</summary>
     public bool? RefuseWhenQuarantined { get; init; }
+
+    /// <summary>See <see cref="RegionPartitions"/>.</summary>
+    public int Partitions { get; init; } = 1;
 
     /// <summary>The node's.</summary>
     public NodeMemory Memory { get; init; } = NodeMemory.Default();
@@ -26,6 +33,9 @@ internal sealed record RegionSettings(RouterOptions Router, TimeSpan Deadline, T
         read.Duration("request.deadline"),
         read.Duration("region.tick"))
     {
+        Partitions = read.Text("region.partitions") == "auto"
+            ? Math.Clamp(Environment.ProcessorCount / ProcessorsPerPartition, 1, RegionPartitions.CountMax)
+            : read.Int("region.partitions", 1, RegionPartitions.CountMax),
         RefuseWhenQuarantined = read.Text("region.refuse-when-quarantined") == "auto" ? null : read.Switch("region.refuse-when-quarantined"),
     };
 }

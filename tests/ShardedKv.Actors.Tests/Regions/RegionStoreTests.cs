@@ -96,7 +96,7 @@ public sealed class RegionStoreTests : IAsyncDisposable
         var actor = _system.ActorOf(Props.Create(() => new Region(region)).OnRequestThreads());
         var gate = new NodeGate(new SharedFence(new ApplicationFence(_system.Name, false)));
         var direct = new DirectReads(gate, new RequestInstruments(_meter));
-        return new(new RegionInbox(actor, TimeProvider.System), direct, _system, usual: TimeSpan.FromSeconds(7));
+        return new(new RegionPartitions(1, direct, (_, _) => actor), _system, usual: TimeSpan.FromSeconds(7));
     }
 
     private sealed class Asking : ReceiveActor

@@ -1,0 +1,96 @@
+using Akka.Actor;
+using ShardedKv.Actors.Metrics;
+using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Threads;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Routing;
+
+namespace ShardedKv.Actors.Regions;
+
+/// <summary>The actors that make up a node's region, and the way to them for callers who wait for a task. Thread-safe.
+/// </summary>
+/// <remarks>
+/// Each partition routes the requests for some of the groups, so a group's limits stay in one place, and a partition
+/// has less to do than the replicas behind it. The first partition is the actor that users and the rest of the node
+/// know. It passes on what concerns the others, and keeps what spans groups: scans, watches, locks, and the requests
+/// that an actor sends with Tell, which have to stay in order.
+/// </remarks>
+internal sealed class RegionPartitions
+{
+    public const int CountMax = 64;
+
+    /// <summary>A request's number has its partition above these bits.</summary>
+    private const int NumberBits = 49;
+
+    private readonly IActorRef[] _actors;
+    private readonly RegionInbox[] _inboxes;
+    private readonly int[] _waiting;
+
+    /// <param name="start">Starts the actor of a partition.</param>
+    public RegionPartitions(int count, DirectReads direct, Func<RegionPartitions, int, IActorRef> start)
+    {
+        (Direct, _actors, _inboxes, _waiting) = (direct, new IActorRef[count], new RegionInbox[count], new int[count]);
+
+        // The first one is last, because it uses the others.
+        for (var place = count - 1; place >= 0; place--)
+        {
+            _actors[place] = start(this, place);
+            _inboxes[place] = new RegionInbox(_actors[place], TimeProvider.System);
+        }
+    }
+
+    public IActorRef First => _actors[0];
+
+    public int Count => _actors.Length;
+
+    public DirectReads Direct { get; }
+
+    public IActorRef this[int place] => _actors[place];
+
+    public static RegionPartitions Start(
+        ExtendedActorSystem system, RegionSettings settings, NodeName self, NodeClock clock,
+        RequestInstruments instruments, NodeGate gate) => new(
+        settings.Partitions,
+        new DirectReads(gate, instruments),
+        (all, place) => system.SystemActorOf(
+            Props.Create(() => new RegionActor(settings, self, clock, instruments, gate, all, place)).OnRequestThreads(),
+            place == 0 ? RegionActor.ActorName : $"{RegionActor.ActorName}-{place}"));
+
+    /// <summary>It is random, so that late replies to an earlier process are not taken for answers.</summary>
+    public static long FirstNumberOf(int place) =>
+        ((long)place << NumberBits) + Random.Shared.NextInt64(1L << (NumberBits - 1));
+
+    /// <summary>The partition that has sent the request with this number.</summary>
+    public int PlaceOf(Correlation number) => (int)((ulong)number.Value >> NumberBits) is var place && place < Count ? place : 0;
+
+    /// <summary>Any partition can route any request, so it does no harm if this changes when a shard moves.</summary>
+    public int PlaceOf(KvRequest request) =>
+        Count > 1 && (request.Type.IsOperation || request is Batch or Transaction) && Direct.Routes is { } routes
+            ? routes.ShardOf(request).Group.Value % Count
+            : 0;
+
+    /// <param name="continuations">As in <see cref="RegionAsk"/>.</param>
+    public Task<KvReply> AskAsync(
+        KvRequest request, TimeSpan deadline, RequestDoor door, TaskCreationOptions continuations,
+        CancellationToken cancellation) => Direct.TryAsk(request, door)
+        ?? _inboxes[PlaceOf(request)].AskAsync(request, deadline, door, continuations, cancellation);
+
+    /// <summary>Notes how many requests are in progress at one partition.</summary>
+    /// <returns>How many there are at all of them.</returns>
+    public int NoteWaiting(int place, int requests)
+    {
+        Volatile.Write(ref _waiting[place], requests);
+        return _waiting.Sum();
+    }
+
+    public void TellOthers(object message)
+    {
+        foreach (var actor in _actors.AsSpan(1))
+        {
+            actor.Tell(message, ActorRefs.NoSender);
+        }
+    }
+}
