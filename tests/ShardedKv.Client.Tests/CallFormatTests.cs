@@ -64,7 +64,8 @@ public sealed class CallFormatTests
             Assert.True(ofAnswer is null or CoreFormatException, $"round {round}: {ofAnswer}");
 
             void ReadCalls() =>
-                Assert.All(BatchedCall.ReadAll(bytes), call => Assert.True(call.Request is null || BatchedCall.Fits(call.Request)));
+                Assert.All(
+                    BatchedCall.ReadAll(bytes), call => Assert.True(call.Request is null || BatchedCall.Fits(call.Request)));
         }
     }
 }

@@ -57,7 +57,8 @@ public sealed class ShortcutTests : IAsyncLifetime
         {
             var expected = await alone.AskAsync(new Get(key));
             Assert.Equal(expected.Reply, answer.Reply);
-            Assert.Equal((expected.SessionToken, expected.Problem?.ToString()), (answer.SessionToken, answer.Problem?.ToString()));
+            Assert.Equal(
+                (expected.SessionToken, expected.Problem?.ToString()), (answer.SessionToken, answer.Problem?.ToString()));
         }
     }
 
@@ -187,7 +188,8 @@ public sealed class ShortcutTests : IAsyncLifetime
         /// <summary>The next batch is carried out, but its connection breaks.</summary>
         public bool LosesResponses { get; set; }
 
-        protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancellationToken)
+        protected override async Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
         {
             var isBatch = request.RequestUri!.AbsolutePath == Calls;
             Paths.Enqueue(request.RequestUri.AbsolutePath);

@@ -68,9 +68,11 @@ internal sealed class RequestLoad
         }
 
         return new LoadReport(
-            all.Requests, all.Writes, Math.Round(all.Milliseconds, 3), [.. times[..(Array.FindLastIndex(times, count => count > 0) + 1)]],
+            all.Requests, all.Writes, Math.Round(all.Milliseconds, 3),
+            [.. times[..(Array.FindLastIndex(times, count => count > 0) + 1)]],
             [.. shards.OrderByDescending(shard => shard.Value.Requests).Take(ShardsMax)
-                .Select(shard => new ShardLoadRow(shard.Key, shard.Value.Requests, shard.Value.Writes, Math.Round(shard.Value.Milliseconds, 3)))])
+                .Select(shard => new ShardLoadRow(
+                    shard.Key, shard.Value.Requests, shard.Value.Writes, Math.Round(shard.Value.Milliseconds, 3)))])
         {
             Failures = failures,
         };

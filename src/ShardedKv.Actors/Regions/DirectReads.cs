@@ -44,7 +44,7 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
     /// <returns>Null if the request has to go to the router.</returns>
     public KvReply? TryRead(KvRequest request, RequestDoor door, bool isOnCallersThread = false)
     {
-        if (request is not Get { Holding: null } get || _routes is not { } routes
+        if (request.AsPlainRead is not { } get || _routes is not { } routes
             || gate.RefusalOf(CallKind.Request) is not null
             || RequestRules.Refusal(get, routes.Meta) is not null)
         {

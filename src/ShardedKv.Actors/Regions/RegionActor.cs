@@ -22,8 +22,8 @@ using ShardedKv.Raft;
 namespace ShardedKv.Actors.Regions;
 
 /// <summary>
-/// One of the <see cref="RegionPartitions"/> of a node: takes each request to its group's leader, here or on another node, and answers it once. All
-/// decisions are the <see cref="Router{TClient}"/>'s.
+/// One of the <see cref="RegionPartitions"/> of a node: takes each request to its group's leader, here or on another
+/// node, and answers it once. All decisions are the <see cref="Router{TClient}"/>'s.
 /// </summary>
 internal sealed class RegionActor : UntypedActor, IWithTimers
 {
@@ -55,7 +55,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         _gate = gate;
         _partitions = partitions;
         _place = place;
-        _router = new Router<RegionClient>(settings.Router, static () => new SessionId(Guid.NewGuid()), self, RegionPartitions.FirstNumberOf(place));
+        _router = new Router<RegionClient>(
+            settings.Router, static () => new SessionId(Guid.NewGuid()), self, RegionPartitions.FirstNumberOf(place));
         _admission = new RegionAdmission(
             _router, settings.Router, settings.Memory, (request, in client, reply) => Answer(request, client, reply));
     }
@@ -102,7 +103,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 Take(replies);
                 break;
             case RegionRequest request:
-                AcceptOfActor(request.Request, request.Deadline, new RegionClient(Sender, request.Door, Stopwatch.GetTimestamp()));
+                AcceptOfActor(
+                    request.Request, request.Deadline, new RegionClient(Sender, request.Door, Stopwatch.GetTimestamp()));
                 break;
             case TaggedRequest tagged:
                 AcceptMessage(tagged.Request, tagged.Deadline, tagged.Tag);
@@ -203,7 +205,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     private void AcceptOfActor(KvRequest request, TimeSpan deadline, in RegionClient client)
     {
-        if (request is Get && !_admission.HasRequestsOf(client.Actor)
+        if (request.AsPlainRead is not null && !_admission.HasRequestsOf(client.Actor)
             && _partitions.Direct.TryRead(request, client.Door) is { } read)
         {
             client.Answer(read);

@@ -68,7 +68,7 @@ internal sealed class RegionPartitions
 
     /// <summary>Any partition can route any request, so it does no harm if this changes when a shard moves.</summary>
     public int PlaceOf(KvRequest request) =>
-        Count > 1 && (request.Type.IsOperation || request is Batch or Transaction) && Direct.Routes is { } routes
+        Count > 1 && request.Type.Subject is Subject.Key or Subject.Operations && Direct.Routes is { } routes
             ? routes.ShardOf(request).Group.Value % Count
             : 0;
 

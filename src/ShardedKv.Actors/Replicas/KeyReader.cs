@@ -36,7 +36,7 @@ internal sealed class KeyReader(ReplicaSpec spec, GroupStore store, IActorRef re
         List<KvReply>? replies = null;
         foreach (var read in reads.Reads)
         {
-            if (read.Request is not Get get || replies?.Count == ReadsFromMemoryMax
+            if (read.Request.AsPlainRead is not { } get || replies?.Count == ReadsFromMemoryMax
                 || store.ReadFromMemory(get, LogIndex.Zero, reads.Now, cluster: null) is not { } reply)
             {
                 break;

@@ -130,7 +130,8 @@ internal sealed class CallBatches(NodeHttp http, NodeOffers offers, TimeProvider
                 var arrived = read.Buffer;
                 while (CallAnswer.TryRead(ref arrived, out var answer))
                 {
-                    End(batch.ElementAtOrDefault(answer.Place) ?? throw new CoreFormatException("no such call was sent"), AnswerOf(answer));
+                    var call = batch.ElementAtOrDefault(answer.Place);
+                    End(call ?? throw new CoreFormatException("no such call was sent"), AnswerOf(answer));
                 }
 
                 input.AdvanceTo(arrived.Start, arrived.End);

@@ -107,7 +107,8 @@ internal sealed class Shortcuts
         {
             offers?.Forget();
         }
-        else if (request.Keyed is Get && answer is NodeAnswer.Answered { Status: 200, Body.Length: var bytes }
+        else if (request.Keyed?.AsPlainRead is not null
+            && answer is NodeAnswer.Answered { Status: 200, Body.Length: var bytes }
             && bytes > BatchedCall.ItemBytesMax != _readsLargeValues)
         {
             // A batch cannot return a large value, which is then read twice.

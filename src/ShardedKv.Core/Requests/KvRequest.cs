@@ -54,6 +54,9 @@ public abstract record KvRequest
     /// <summary>How new what is shown must be; null: it is no read.</summary>
     internal virtual ReadTier? ReadAt => null;
 
+    /// <summary>This request, if one row in a replica's memory can answer it; otherwise null.</summary>
+    internal virtual Get? AsPlainRead => null;
+
     /// <summary>A replica may keep it until there is something to tell.</summary>
     internal virtual bool MayBeHeld => false;
 
@@ -139,6 +142,8 @@ public sealed record Get(Key Key) : KvRequest(Key)
     public override bool IsWrite => false;
 
     internal override ReadTier? ReadAt => Tier;
+
+    internal override Get? AsPlainRead => Holding is null ? this : null;
 
     internal override RequestType Type => RequestTypes.Get;
 

@@ -148,8 +148,8 @@ public sealed class RegionActorTests : IAsyncDisposable
         var instruments = new RequestInstruments(_meter);
         var fence = new SharedFence(new ApplicationFence(_system.Name, closesWhenQuarantined));
         var gate = new NodeGate(fence);
-        var region = RegionPartitions.Start(
-            (ExtendedActorSystem)_system, settings, new NodeName("n1"), clock, instruments, gate).First;
+        var region = new RegionPartitions(1, new DirectReads(gate, instruments), (all, place) => _system.ActorOf(
+            Props.Create(() => new RegionActor(settings, new NodeName("n1"), clock, instruments, gate, all, place)))).First;
         region.Tell(new PeerLinks(new Dictionary<NodeName, IActorRef> { [Other] = _system.ActorOf(Props.Create(() => new Link(sent))) }));
         region.Tell(new MetaState(
             default,

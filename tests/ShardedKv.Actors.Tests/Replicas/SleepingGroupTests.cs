@@ -37,7 +37,8 @@ public sealed class SleepingGroupTests
 
         cluster.CutOff(leader);
 
-        await TestCluster.UntilAsync(() => Task.FromResult(LeaderOf(cluster, (leader + 1) % 3) is >= 0 and var next && next != leader));
+        await TestCluster.UntilAsync(
+            () => Task.FromResult(LeaderOf(cluster, (leader + 1) % 3) is >= 0 and var next && next != leader));
     }
 
     [Fact]

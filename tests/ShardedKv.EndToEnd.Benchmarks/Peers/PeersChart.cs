@@ -48,7 +48,9 @@ internal static class PeersChart
             Element(
                 "rect", ("x", Math.Min(x, LevelAt)), ("y", y + 3), ("width", Math.Max(1, Math.Abs(x - LevelAt))),
                 ("height", RowHeight - 6), ("fill", row.Ratio >= 1 ? "#2b6cb0" : "#c05621")),
-            Text(Math.Max(x, LevelAt) + 6, y + 15, "start", string.Create(CultureInfo.InvariantCulture, $"{row.Ratio:0.0}× {peer}")),
+            Text(
+                Math.Max(x, LevelAt) + 6, y + 15, "start",
+                string.Create(CultureInfo.InvariantCulture, $"{row.Ratio:0.0}× {peer}")),
         ];
     }
 

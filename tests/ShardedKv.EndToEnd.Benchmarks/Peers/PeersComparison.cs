@@ -113,14 +113,16 @@ internal sealed class PeersComparison(PeersOptions options, TestFolder folder, T
         {
             await TransactionsComparison.RunOursAsync(SettingsOf(cluster.Addresses, BenchOperation.Get), pairs);
             return ContenderOf(
-                name, cluster.Addresses, BenchOperation.Get, settings => TransactionsComparison.RunOursAsync(settings, pairs), costs);
+                name, cluster.Addresses, BenchOperation.Get,
+                settings => TransactionsComparison.RunOursAsync(settings, pairs), costs);
         }
     }
 
     private async Task CompareClientAsync(RunningCluster cluster, EtcdStore etcd, Func<Task<ProcessCosts>> costs)
     {
         using var client = await StartAsync(["client", .. cluster.Addresses.Select(address => address.ToString())]);
-        foreach (var (workload, name, operation) in new[] { ("Put", "put", BenchOperation.Put), ("Get", "get", BenchOperation.Get) })
+        var workloads = new[] { ("Put", "put", BenchOperation.Put), ("Get", "get", BenchOperation.Get) };
+        foreach (var (workload, name, operation) in workloads)
         {
             await _rounds.MeasureAsync(
                 $"{workload} from one process", [256], client.As("KvClient", name) with { CostsAsync = costs },

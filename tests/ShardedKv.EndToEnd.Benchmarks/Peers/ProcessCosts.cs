@@ -4,16 +4,14 @@ namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
 /// <summary>What some processes and their descendants have used since they started, as Linux counts it.</summary>
 /// <param name="Allocated">Bytes, on the heaps of .NET and Go.</param>
-/// <param name="Written">Bytes that were sent to the disk.</param>
 /// <param name="Resident">Bytes of memory, now.</param>
-internal readonly record struct ProcessCosts(double Microseconds, long Allocated, long Written, long Resident)
+internal readonly record struct ProcessCosts(double Microseconds, long Allocated, long Resident)
 {
     /// <summary>Linux reports processor time in hundredths of a second.</summary>
     private const double MicrosecondsPerTick = 10_000;
 
     public static ProcessCosts operator +(ProcessCosts one, ProcessCosts other) => new(
-        one.Microseconds + other.Microseconds, one.Allocated + other.Allocated, one.Written + other.Written,
-        one.Resident + other.Resident);
+        one.Microseconds + other.Microseconds, one.Allocated + other.Allocated, one.Resident + other.Resident);
 
     public static ProcessCosts Of(params IEnumerable<int> processes) =>
         processes.Aggregate(default(ProcessCosts), (sum, process) => sum + OfTree(process));
@@ -22,10 +20,9 @@ internal readonly record struct ProcessCosts(double Microseconds, long Allocated
     {
         // The fields follow the program's name, which can contain spaces. The times include children that have ended.
         var fields = File.ReadAllText($"/proc/{process}/stat").Split(") ")[^1].Split(' ');
-        var written = File.ReadLines($"/proc/{process}/io").First(line => line.StartsWith("write_bytes", StringComparison.Ordinal));
         return new ProcessCosts(
             fields[11..15].Sum(Number) * MicrosecondsPerTick, StartupHook.AllocatedBy(process),
-            Number(written.Split(' ')[1]), Number(fields[21]) * Environment.SystemPageSize);
+            Number(fields[21]) * Environment.SystemPageSize);
     }
 
     private static ProcessCosts OfTree(int process)

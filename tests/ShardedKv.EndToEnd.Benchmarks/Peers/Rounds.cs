@@ -56,7 +56,7 @@ internal sealed class Rounds(PeersOptions options, TextWriter progress)
         Median(own.Select(sample => sample.Load.P99Milliseconds)),
         Median(own.Select(sample => sample.PerRequest(costs => costs.Microseconds))),
         Median(own.Select(sample => sample.PerRequest(costs => costs.Allocated))),
-        Median(own.Select(sample => sample.PerRequest(costs => costs.Written))),
+        Median(own.Select(sample => (double)sample.Written / sample.Load.Requests)),
         own.Sum(sample => sample.Load.Errors));
 
     private static double Median(IEnumerable<double> figures)
@@ -81,12 +81,12 @@ internal sealed class Rounds(PeersOptions options, TextWriter progress)
     private async Task<Sample> SampleAsync(Contender contender, int callers)
     {
         await contender.RunAsync(callers, LeadIn);
-        var before = await contender.CostsAsync();
+        var (before, written) = (await contender.CostsAsync(), DiskWrites.BytesSoFar());
         var load = await contender.RunAsync(callers, options.Time);
-        return new Sample(load, before, await contender.CostsAsync());
+        return new Sample(load, before, await contender.CostsAsync(), DiskWrites.BytesSoFar() - written);
     }
 
-    private sealed record Sample(LoadResult Load, ProcessCosts Before, ProcessCosts After)
+    private sealed record Sample(LoadResult Load, ProcessCosts Before, ProcessCosts After, long Written)
     {
         public double PerRequest(Func<ProcessCosts, double> cost) => (cost(After) - cost(Before)) / Load.Requests;
     }

@@ -24,26 +24,26 @@ internal readonly record struct BatchedCall(
 
     public const int BodyBytesMax = 256 * 1024;
 
-    private enum Kind
-    {
-        Unknown,
-        Get,
-        LeaseGet,
-        EventualGet,
-        Put,
-        Delete,
-    }
+    /// <summary>A call's kind is its place in this list, counted from 1. New kinds go at the end.</summary>
+    private static readonly (RequestType Type, ReadTier? Tier)[] Kinds =
+    [
+        (RequestTypes.Get, ReadTier.Linearizable),
+        (RequestTypes.Get, ReadTier.Lease),
+        (RequestTypes.Get, ReadTier.Eventual),
+        (RequestTypes.Put, null),
+        (RequestTypes.Delete, null),
+    ];
 
     private long ExpiresAfter => ContractJson.MillisecondsOf(Request!.Operands.ExpiresAfter) ?? 0;
 
     private long TimeoutMilliseconds => (long)Timeout.GetValueOrDefault().TotalMilliseconds;
 
-    private int Size => WireWriter.SizeOfNumber((long)KindOf(Request!))
+    private int Size => WireWriter.SizeOfNumber(KindOf(Request!))
         + WireWriter.SizeOfBytes(Request!.Key.Memory.Length) + WireWriter.SizeOfBytes(Request.Operands.Value.Length)
         + WireWriter.SizeOfNumber(ExpiresAfter) + WireWriter.SizeOfBytes(IdempotencyKey?.Length ?? 0)
         + WireWriter.SizeOfBytes(WriteNumber?.Length ?? 0) + WireWriter.SizeOfNumber(TimeoutMilliseconds);
 
-    public static bool Fits(KvRequest request) => KindOf(request) != Kind.Unknown && request.Holding is null
+    public static bool Fits(KvRequest request) => KindOf(request) != 0 && request.Holding is null
         && request.Key.Memory.Length is > 0 and <= ItemBytesMax && request.Operands.Value.Length <= ItemBytesMax
         && (request.Operands.ExpiresAfter is not { } after || ExpiryBounds.Hold(after));
 
@@ -54,7 +54,7 @@ internal readonly record struct BatchedCall(
         var bytes = new byte[WireWriter.SizeOfMessage(size)];
         var writer = new WireWriter(bytes);
         writer.Message(1, size);
-        writer.Number(1, (long)KindOf(Request!));
+        writer.Number(1, KindOf(Request!));
         writer.Bytes(2, Request!.Key.Span);
         writer.Bytes(3, Request.Operands.Value.Span);
         writer.Number(4, ExpiresAfter);
@@ -131,24 +131,20 @@ internal readonly record struct BatchedCall(
     private static TimeSpan? DurationOf(long milliseconds) =>
         milliseconds == 0 ? null : TimeSpan.FromMilliseconds(milliseconds);
 
-    private static KvRequest? RequestOf(long kind, Key key, ReadOnlyMemory<byte> value, TimeSpan? expiresAfter) => kind switch
+    private static KvRequest? RequestOf(long kind, Key key, ReadOnlyMemory<byte> value, TimeSpan? expiresAfter)
     {
-        (long)Kind.Put => new Put(key, value) { ExpiresAfter = expiresAfter },
-        _ when !value.IsEmpty || expiresAfter is not null => null,
-        (long)Kind.Get => new Get(key),
-        (long)Kind.LeaseGet => new Get(key) { Tier = ReadTier.Lease },
-        (long)Kind.EventualGet => new Get(key) { Tier = ReadTier.Eventual },
-        (long)Kind.Delete => new Delete(key),
-        _ => null,
-    };
+        if (kind < 1 || kind > Kinds.Length)
+        {
+            return null;
+        }
 
-    private static Kind KindOf(KvRequest request) => request switch
-    {
-        Get { Tier: ReadTier.LinearizableTier } => Kind.Get,
-        Get { Tier: ReadTier.LeaseTier } => Kind.LeaseGet,
-        Get { Tier: ReadTier.EventualTier } => Kind.EventualGet,
-        Put => Kind.Put,
-        Delete => Kind.Delete,
-        _ => Kind.Unknown,
-    };
+        var (type, tier) = Kinds[kind - 1];
+        return (!value.IsEmpty && !type.Has(OperandKinds.Value))
+            || (expiresAfter is not null && !type.Has(OperandKinds.Expiry)) ? null
+            : tier is not null ? new Get(key) { Tier = tier }
+            : type.Create!(key, new Operands(value, ExpiresAfter: expiresAfter));
+    }
+
+    /// <returns>0 if it is of none of the kinds.</returns>
+    private static int KindOf(KvRequest request) => Array.IndexOf(Kinds, (request.Type, request.ReadAt)) + 1;
 }

@@ -28,7 +28,7 @@ internal sealed class CallsEndpoint(HttpSettings settings)
             return;
         }
 
-        var gets = calls.Count(static call => call.Request is Get);
+        var gets = calls.Count(static call => call.Request is { Type.ReturnsValue: true });
         if (!exchange.Memory.TryHoldReply((calls.Count * CallBytes) + (gets * BatchedCall.ItemBytesMax)))
         {
             await exchange.ProblemAsync(BusyProblems.NoMemory).ConfigureAwait(false);
@@ -95,12 +95,17 @@ internal sealed class CallsEndpoint(HttpSettings settings)
                     SessionToken = token,
                 };
             case Done done:
-                return new CallAnswer(place, StatusCodes.Status204NoContent) { Revision = done.Revision.Value, SessionToken = token };
+                return new CallAnswer(place, StatusCodes.Status204NoContent)
+                {
+                    Revision = done.Revision.Value,
+                    SessionToken = token,
+                };
             default:
                 var problem = ReplyProblems.Of(reply, isIdentified);
                 return new CallAnswer(place, problem.Status, problem.Body)
                 {
-                    RetryAfterSeconds = problem.RetryAfter is null ? 0 : long.Parse(problem.RetryAfterText, CultureInfo.InvariantCulture),
+                    RetryAfterSeconds = problem.RetryAfter is null ? 0
+                        : long.Parse(problem.RetryAfterText, CultureInfo.InvariantCulture),
                     SessionToken = token,
                 };
         }

@@ -80,7 +80,12 @@ internal sealed class StatusEndpoint(IStoreDoor door)
             }
         }
 
-        return new() { Leads = [.. bounds], HashesTags = hashing == KeyHashing.Tag, TakesCalls = exchange.Caller.RateLimit is null };
+        return new()
+        {
+            Leads = [.. bounds],
+            HashesTags = hashing == KeyHashing.Tag,
+            TakesCalls = exchange.Caller.RateLimit is null,
+        };
     }
 
     private async Task<byte[]> MetricsAsync(CancellationToken gone)

@@ -8,6 +8,7 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Http;
+using ShardedKv.Core.Http.Calls;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
@@ -96,6 +97,9 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
             new RestoreId(Guid.NewGuid()), new ShardId(3), new RoutingRange(0, RoutingRange.EndMax), new Revision(9), 0, false, [new BackupRow(Key.FromText("k"), new Revision(7), "v"u8.ToArray())]))));
         await AskAsync(302, "GET", "/", headers: [("Accept", "text/html")]);
         await AskAsync(302, "GET", "/console");
+        var call = new BatchedCall(new Get(Key.FromText("cart/17")), null, null, null);
+        await AskAsync(200, "POST", "/v1/calls", Encoding.Latin1.GetString(call.Encode()));
+        await AskAsync(400, "POST", "/v1/calls", "no calls");
 
         // Logins need a meta group, so SecuredNodes compares their answers with the document.
         var operations = OpenApiDocument.Operations.ExceptBy(AuthRoutes.All.Select(route => route.Id), one => one.Id);
