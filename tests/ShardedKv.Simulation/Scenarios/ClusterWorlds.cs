@@ -11,7 +11,8 @@ internal static class ClusterWorlds
 {
     public static Scenario Of(ulong seed)
     {
-        var mixed = MixedWorlds.Of(seed);
+        // These worlds need several founders, and their operator replaces machines.
+        var mixed = MixedWorlds.Of(seed, allowsSoleVoters: false);
         var random = Chance.Source(seed, "cluster");
         return mixed with
         {

@@ -10,7 +10,7 @@ internal static class MixedWorlds
     private const int TickMilliseconds = 50;
     private const int ElectionTicks = 8;
 
-    public static Scenario Of(ulong seed)
+    public static Scenario Of(ulong seed, bool allowsSoleVoters = true)
     {
         var moves = MoveWorlds.Of(seed);
         var random = Chance.Source(seed, "mixed");
@@ -70,7 +70,7 @@ internal static class MixedWorlds
             < 12 => Calm(world),
             < 27 => Upgraded(world, random),
             >= 85 => SmallPieces(world),
-            >= 77 => world with { Kind = "mixed, sole voters", Replicas = 1, Spares = 2 },
+            >= 77 when allowsSoleVoters => world with { Kind = "mixed, sole voters", Replicas = 1, Spares = 2 },
             _ => world,
         };
     }

@@ -212,6 +212,7 @@ internal static class KeyRoutes
             new(200, "An answer to each call, sent as soon as it is ready.")
             {
                 Contents = [new(Http.Calls.BatchedCall.MediaType, ValueForms.Bytes)],
+                Headers = [ResponseHeaders.NoBuffering],
             },
             Responses.Malformed, Responses.BodyStalled, Responses.TooLarge, Responses.BodyNotTaken,
             Responses.NothingDone,

@@ -52,7 +52,7 @@ internal static class ResponseHeaders
 
     public static readonly Parameter NoBuffering = new(
         Place.Header, StoreHeaders.XAccelBuffering, ValueForms.Text with { Words = ["no"] },
-        "Tells proxies not to buffer the events.");
+        "Tells proxies not to buffer the response.");
 
     public static readonly Parameter ExportLocation = new(
         Place.Header, "Location", ValueForms.Text, "The URL of the export on that node.");
