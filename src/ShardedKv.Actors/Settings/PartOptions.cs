@@ -86,12 +86,12 @@ internal static class PartOptions
     private static int SleepTicks(SettingsReader read)
     {
         const string setting = "raft.sleep-after";
-        var after = read.Text(setting) switch
+        var after = read.OneOf(setting, "auto, off or a duration such as 2s", text => text switch
         {
             "off" => TimeSpan.Zero,
             "auto" => AutoSleepAfter,
             _ => read.Duration(setting),
-        };
+        });
         return int.CreateSaturating(Math.Ceiling(after / read.Duration("raft.tick")));
     }
 

@@ -33,9 +33,9 @@ internal sealed record RegionSettings(RouterOptions Router, TimeSpan Deadline, T
         read.Duration("request.deadline"),
         read.Duration("region.tick"))
     {
-        Partitions = read.Text("region.partitions") == "auto"
+        Partitions = read.OneOf("region.partitions", $"auto or 1 to {RegionPartitions.CountMax}", text => text == "auto"
             ? Math.Clamp(Environment.ProcessorCount / ProcessorsPerPartition, 1, RegionPartitions.CountMax)
-            : read.Int("region.partitions", 1, RegionPartitions.CountMax),
+            : read.Int("region.partitions", 1, RegionPartitions.CountMax)),
         RefuseWhenQuarantined = read.Text("region.refuse-when-quarantined") == "auto" ? null : read.Switch("region.refuse-when-quarantined"),
     };
 }

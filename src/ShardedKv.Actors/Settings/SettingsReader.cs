@@ -28,6 +28,21 @@ internal sealed class SettingsReader(Config config, string section, bool isSecti
 
     public string Text(string key) => Read(key, c => c.GetString(Place(key), string.Empty)).Trim();
 
+    /// <summary>Reads a setting that also takes words, which an error then has to name.</summary>
+    /// <param name="allowed">All that the setting takes, such as "auto, or a number".</param>
+    public T OneOf<T>(string key, string allowed, Func<string, T> read)
+    {
+        var text = Text(key);
+        try
+        {
+            return read(text);
+        }
+        catch (SettingsException)
+        {
+            throw new SettingsException(Path(key), $"must be {allowed}, but is '{text}'");
+        }
+    }
+
     /// <summary>on or off.</summary>
     public bool Switch(string key) => Text(key) switch
     {
