@@ -2,7 +2,7 @@
 # Runs the store beside etcd, Kahuna and PostgreSQL, and prints the table in src/docs/benchmarks.md.
 #
 #   tests/benchmarks/peers.sh [http] [transactions] [client] [embedded] [cluster] [persist] [start] [idle]
-#                             [--rounds 3] [--seconds 3] [--warm-up 30] [--chart src/docs/peers.svg]
+#                             [--rounds 3] [--seconds 3] [--warm-up 18] [--chart src/docs/peers.svg]
 #
 # It needs Linux, etcd and PostgreSQL (Debian: etcd-server, postgresql). Data goes to a new folder below the current
 # one, which is removed at the end.

@@ -3,7 +3,7 @@ using System.Globalization;
 namespace ShardedKv.EndToEnd.Benchmarks.Peers;
 
 /// <param name="Time">Of one contender in one round.</param>
-/// <param name="WarmUp">Of one contender in one workload.</param>
+/// <param name="WarmUp">Of one contender in one workload. It takes longer while the rate still rises.</param>
 /// <param name="Kahuna">The program of ShardedKv.Kahuna.Benchmarks.</param>
 /// <param name="Chart">The SVG file to write; null for none.</param>
 internal sealed record PeersOptions(
@@ -11,7 +11,7 @@ internal sealed record PeersOptions(
 {
     public const string Usage = """
         peers [http] [transactions] [client] [embedded] [cluster] [persist] [start] [idle]
-              [--rounds 3] [--seconds 3] [--warm-up 30] [--kahuna PROGRAM] [--chart FILE.svg]
+              [--rounds 3] [--seconds 3] [--warm-up 18] [--kahuna PROGRAM] [--chart FILE.svg]
         Runs the store beside etcd, Kahuna and PostgreSQL, warm and in turn. Without the name of a part it runs all.
         tests/benchmarks/peers.sh builds what this needs, and calls it.
         """;
@@ -24,7 +24,7 @@ internal sealed record PeersOptions(
     {
         string[] parts = [.. arguments.Where(AllParts.Contains)];
         PeersOptions? options = new(
-            parts.Length > 0 ? parts : AllParts, 3, TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(30), null, null);
+            parts.Length > 0 ? parts : AllParts, 3, TimeSpan.FromSeconds(3), TimeSpan.FromSeconds(18), null, null);
         foreach (var pair in arguments.Where(argument => !AllParts.Contains(argument)).Chunk(2))
         {
             options = options is null ? null : pair switch

@@ -16,6 +16,7 @@ internal sealed record Row(
 internal sealed class Rounds(PeersOptions options, TextWriter progress)
 {
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan WarmUpMax = TimeSpan.FromSeconds(90);
 
     /// <summary>Connections are opened, and threads woken, before a measurement.</summary>
     private static readonly TimeSpan LeadIn = TimeSpan.FromMilliseconds(300);
@@ -65,11 +66,14 @@ internal sealed class Rounds(PeersOptions options, TextWriter progress)
         return (sorted[(sorted.Length - 1) / 2] + sorted[sorted.Length / 2]) / 2;
     }
 
+    private static bool IsRising(List<double> rates) =>
+        rates.Count >= 6 && rates[^3..].Sum() > 1.1 * rates[^6..^3].Sum();
+
     private async Task WarmUpAsync(string workload, Contender contender, int callers)
     {
-        // A process that is still compiling is slow, but steadily so.
+        // A process that is still compiling can be steadily slow for a while, so there is a least time as well.
         List<double> rates = [];
-        while (rates.Count * Window < options.WarmUp)
+        while (rates.Count * Window < options.WarmUp || (IsRising(rates) && rates.Count * Window < WarmUpMax))
         {
             rates.Add((await contender.RunAsync(callers, Window)).PerSecond);
         }
