@@ -5,7 +5,9 @@ using System.Text.Json;
 namespace ShardedKv.EndToEnd.Tests.Overload;
 
 /// <summary>Clients that hold short locks through one node, and must not lose them whatever others do.</summary>
-/// <remarks>Each has a thread of its own, because a flood that this process sends also fills its thread pool.</remarks>
+/// <remarks>Each has a thread of its own, because a flood that this process sends also fills its thread pool. Each also
+/// keeps the connection on which it acquired its lock, as the manual asks: a new one would wait behind the flood's.
+/// </remarks>
 internal static class LockHolders
 {
     /// <summary>Enough for every group to have one.</summary>
@@ -21,12 +23,12 @@ internal static class LockHolders
     public static async Task<string> KeepTheirLocksAsync(Uri node, Func<Task> load)
     {
         using var end = new CancellationTokenSource();
-        using var http = new HttpClient { BaseAddress = node };
         var run = Guid.NewGuid();
-        string[] names = [.. Enumerable.Range(0, Locks).Select(number => $"held/{number}/{run}")];
-        Assert.All(names, name => Assert.True(Ask(http, "acquire", name)));
-        var holders = Task.WhenAll(names.Select(name => Task.Factory.StartNew(
-            () => Hold(http, name, end.Token), CancellationToken.None, TaskCreationOptions.LongRunning,
+        (HttpClient Http, string Name)[] locks =
+            [.. Enumerable.Range(0, Locks).Select(number => (new HttpClient { BaseAddress = node }, $"held/{number}/{run}"))];
+        Assert.All(locks, held => Assert.True(Ask(held.Http, "acquire", held.Name)));
+        var holders = Task.WhenAll(locks.Select(held => Task.Factory.StartNew(
+            () => Hold(held.Http, held.Name, end.Token), CancellationToken.None, TaskCreationOptions.LongRunning,
             TaskScheduler.Default)));
         try
         {
@@ -36,6 +38,7 @@ internal static class LockHolders
         {
             await end.CancelAsync();
             await ((Task)holders).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            Array.ForEach(locks, held => held.Http.Dispose());
         }
 
         return $"the longest renewal of a lock took {(await holders).Max()} ms";
