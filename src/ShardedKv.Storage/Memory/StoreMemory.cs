@@ -19,6 +19,9 @@ public sealed class StoreMemory
     /// </summary>
     public const long CacheBytesPerConnectionMin = 16 * StoreFile.PageBytes;
 
+    /// <summary>The <see cref="RowCache"/> adds an eighth to the bound on pages.</summary>
+    private const int RowCacheShare = 8;
+
     private readonly object gate = new();
     private readonly List<MemtableAccount> accounts = [];
     private readonly RocksCache blockCache;
@@ -35,6 +38,7 @@ public sealed class StoreMemory
         CacheBytesMax = cacheBytesMax;
         cacheBytesPerConnection = cacheBytesMax;
         blockCache = new RocksCache(cacheBytesMax);
+        Rows = new RowCache(cacheBytesMax / RowCacheShare);
     }
 
     public long MemtableBytesMax { get; }
@@ -46,6 +50,8 @@ public sealed class StoreMemory
 
     /// <summary>Each connection's share, in powers of two, so that an opening seldom changes it.</summary>
     public long CacheBytesPerConnection => Volatile.Read(ref cacheBytesPerConnection);
+
+    internal RowCache Rows { get; }
 
     /// <summary>The native memory that the block cache of the RocksDB stores holds now.</summary>
     internal long BlockCacheBytes => blockCache.Bytes;

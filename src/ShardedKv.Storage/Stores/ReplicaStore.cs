@@ -18,11 +18,13 @@ internal sealed class ReplicaStore : IOrderedStore
     private readonly string openedPath;
     private readonly MemtableQueue queue;
     private readonly StoreFlusher flusher;
+    private readonly RowCache rows;
 
     private ReplicaStore(string path, OrderedStoreOptions options)
     {
         openedPath = path;
         var memory = options.Memory ?? StoreMemory.OfOneStore();
+        rows = memory.Rows;
         var isRocksDb = StorePaths.IsRocksDb(path)
             || (!File.Exists(path) && !File.Exists(path + "-wal") && options.Engine() == StoreEngine.RocksDb);
         IStoreBase opened = isRocksDb
@@ -112,7 +114,7 @@ internal sealed class ReplicaStore : IOrderedStore
     /// <summary>For threads that must not wait for the disk; see <see cref="ResidentSnapshot"/>.</summary>
     /// <returns>Null once the store is being closed.</returns>
     public IResidentSnapshot? SnapshotInMemory(int rowBytesMax) =>
-        queue.IsClosing ? null : ResidentSnapshot.Of(queue.State, rowBytesMax);
+        queue.IsClosing ? null : ResidentSnapshot.Of(queue.State, rows, rowBytesMax);
 
     /// <summary>Blocks while the disk is behind: the active memtable is full and
     /// <see cref="OrderedStoreOptions.FrozenMax"/> wait, or the node's memtables are at their limit.</summary>

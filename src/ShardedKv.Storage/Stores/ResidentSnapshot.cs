@@ -5,8 +5,8 @@ using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Storage.Stores;
 
-/// <summary>A snapshot that never waits for the disk. It reads the memtables and the engine's cache, and notes when a
-/// row is in neither.</summary>
+/// <summary>A snapshot that never waits for the disk. It reads the memtables and the caches, and notes when a row
+/// is in none of them.</summary>
 /// <remarks>Each thread reuses one object, so a snapshot must be disposed on the thread that took it, before that
 /// thread takes another.</remarks>
 internal sealed class ResidentSnapshot : IResidentSnapshot
@@ -15,6 +15,7 @@ internal sealed class ResidentSnapshot : IResidentSnapshot
     private static ResidentSnapshot? ofThread;
 
     private StoreState? state;
+    private RowCache? cache;
     private int rowBytesMax;
 
     public LogPosition Applied { get; private set; }
@@ -22,19 +23,20 @@ internal sealed class ResidentSnapshot : IResidentSnapshot
     public bool IsIncomplete { get; private set; }
 
     /// <param name="rowBytesMax">A longer row counts as one that is not in memory.</param>
-    public static ResidentSnapshot Of(StoreState state, int rowBytesMax)
+    public static ResidentSnapshot Of(StoreState state, RowCache cache, int rowBytesMax)
     {
         var snapshot = ofThread ??= new();
         Invariant.Holds(snapshot.state is null, "a thread has one resident snapshot at a time");
-        (snapshot.state, snapshot.rowBytesMax) = (state, rowBytesMax);
+        (snapshot.state, snapshot.cache, snapshot.rowBytesMax) = (state, cache, rowBytesMax);
         (snapshot.Applied, snapshot.IsIncomplete) = (state.Active.Applied, false);
         return snapshot;
     }
 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {
-        ObjectDisposedException.ThrowIf(state is null, this);
-        if (state.FindInMemory(key, Applied.Index.Value) is { } version)
+        ObjectDisposedException.ThrowIf(state is null || cache is null, this);
+        var hash = KeyHash.Of(key);
+        if (state.FindInMemory(key, hash, Applied.Index.Value) is { } version)
         {
             IsIncomplete |= version.Length > rowBytesMax;
             var read = version.Read();
@@ -42,7 +44,18 @@ internal sealed class ResidentSnapshot : IResidentSnapshot
             return read.HasValue;
         }
 
+        if (cache.TryGet(state.View.Number, key, hash, out value))
+        {
+            IsIncomplete |= value.Length > rowBytesMax;
+            return true;
+        }
+
         IsIncomplete |= !state.View.TryGetCached(key, rowBytesMax, out var stored);
+        if (stored is not null)
+        {
+            cache.Offer(state.View.Number, key, hash, stored);
+        }
+
         value = stored;
         return stored is not null;
     }
@@ -54,5 +67,5 @@ internal sealed class ResidentSnapshot : IResidentSnapshot
         return [];
     }
 
-    public void Dispose() => state = null;
+    public void Dispose() => (state, cache) = (null, null);
 }

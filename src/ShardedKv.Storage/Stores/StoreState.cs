@@ -19,9 +19,12 @@ internal sealed class StoreState(Memtable[] tables, BaseView view)
 
     /// <summary>The newest version of a key at or below a sequence.</summary>
     /// <returns>Null if only the disk can tell.</returns>
-    public MemtableVersion? FindInMemory(ReadOnlySpan<byte> key, long sequence)
+    public MemtableVersion? FindInMemory(ReadOnlySpan<byte> key, long sequence) =>
+        FindInMemory(key, KeyHash.Of(key), sequence);
+
+    /// <inheritdoc cref="FindInMemory(ReadOnlySpan{byte}, long)"/>
+    public MemtableVersion? FindInMemory(ReadOnlySpan<byte> key, int hash, long sequence)
     {
-        var hash = KeyHash.Of(key);
         foreach (var table in Tables)
         {
             if (table.Find(key, hash, sequence) is { } version)
