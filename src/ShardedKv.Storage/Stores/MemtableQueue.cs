@@ -23,6 +23,9 @@ internal sealed class MemtableQueue
     private bool savesSpace;
     private bool closing;
 
+    // Not null while the flusher has no thread.
+    private Action? resume;
+
     // Set without allocating, in case there is not even memory to record the failure.
     private bool isTorn;
 
@@ -53,13 +56,19 @@ internal sealed class MemtableQueue
     private bool IsWorthFlushing =>
         state.View.Engine == StoreEngine.Sqlite && state.Active.IsWorthFlushing(options.MemtableBytesMax);
 
+    private bool IsIdle =>
+        state is { FrozenCount: 0, Active.IsEmpty: true } && !closing && !trimAsked && !tidyAsked && failure is null;
+
     public void SaveSpace(bool isOn)
     {
         lock (gate)
         {
-            tidyAsked |= isOn && !savesSpace;
-            Volatile.Write(ref savesSpace, isOn);
-            Monitor.PulseAll(gate);
+            if (isOn != savesSpace)
+            {
+                tidyAsked |= isOn;
+                Volatile.Write(ref savesSpace, isOn);
+                Wake();
+            }
         }
     }
 
@@ -102,7 +111,7 @@ internal sealed class MemtableQueue
             if (state.Active.IsEmpty || batch.DeletedRanges.Count > 0)
             {
                 activeSince = state.Active.IsEmpty ? Environment.TickCount64 : activeSince;
-                Monitor.PulseAll(gate);
+                Wake();
             }
 
             var before = state.Active.Bytes;
@@ -117,6 +126,23 @@ internal sealed class MemtableQueue
         }
 
         memory.FlushLargestWhenDue();
+    }
+
+    /// <summary>Waits for <see cref="OrderedStoreOptions.FlusherIdleMax"/>, in case the flusher gets something to do.
+    /// </summary>
+    /// <param name="start">If it gets nothing, this is called once when there may be work again.</param>
+    /// <returns>True if the flusher's thread is to end.</returns>
+    public bool TryPark(Action start)
+    {
+        lock (gate)
+        {
+            while (IsIdle && Monitor.Wait(gate, options.FlusherIdleMax))
+            {
+            }
+
+            resume = IsIdle ? start : null;
+            return IsIdle;
+        }
     }
 
     /// <summary>The oldest frozen table, frozen first when size, age or somebody asks for it.</summary>
@@ -224,7 +250,7 @@ internal sealed class MemtableQueue
             var before = state.View;
             account.Flushed(state.Oldest.Bytes);
             Volatile.Write(ref state, state.WithoutOldest(view));
-            Monitor.PulseAll(gate);
+            Wake();
             return before;
         }
     }
@@ -265,7 +291,7 @@ internal sealed class MemtableQueue
             }
 
             flushAsked = true;
-            Monitor.PulseAll(gate);
+            Wake();
             return waiting.Add(applied);
         }
     }
@@ -288,7 +314,7 @@ internal sealed class MemtableQueue
 
             Volatile.Write(ref failure, reason);
             waiting.Fail(reason);
-            Monitor.PulseAll(gate);
+            Wake();
             return true;
         }
     }
@@ -305,7 +331,7 @@ internal sealed class MemtableQueue
             }
 
             Volatile.Write(ref closing, true);
-            Monitor.PulseAll(gate);
+            Wake();
             return true;
         }
     }
@@ -321,13 +347,24 @@ internal sealed class MemtableQueue
         memory.Leave(account);
     }
 
+    /// <summary>To be called with the lock held, whenever the flusher or the writer may have something to do.</summary>
+    private void Wake()
+    {
+        Monitor.PulseAll(gate);
+        if (resume is { } start)
+        {
+            start();
+            resume = null;
+        }
+    }
+
     // From other stores' threads, which hold no lock of theirs.
     private Action Ask(Action mark) => () =>
     {
         lock (gate)
         {
             mark();
-            Monitor.PulseAll(gate);
+            Wake();
         }
     };
 
@@ -359,7 +396,7 @@ internal sealed class MemtableQueue
 
         account.Froze();
         Volatile.Write(ref state, state.WithActive(new Memtable(state.Active.Applied)));
-        Monitor.PulseAll(gate);
+        Wake();
         return true;
     }
 

@@ -55,6 +55,10 @@ public sealed record OrderedStoreOptions
     /// </summary>
     internal TimeSpan? RocksDbMemtableAgeMax { get; init; }
 
+    /// <summary>The flusher's thread ends when it has had nothing to do for so long. The next write starts another.
+    /// </summary>
+    internal TimeSpan FlusherIdleMax { get; init; } = TimeSpan.FromSeconds(5);
+
     /// <summary>Whether RocksDB keeps each shard in files of its own. Only for a data group's store: other keys would
     /// get a file each.</summary>
     internal bool CutsFilesAtShards { get; init; }

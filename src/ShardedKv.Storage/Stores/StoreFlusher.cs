@@ -5,7 +5,7 @@ using ShardedKv.Storage.Memory;
 namespace ShardedKv.Storage.Stores;
 
 /// <summary>A store's own thread, the only one that writes to its base. Flushes go first; tidying up and converting are
-/// done in steps between them.</summary>
+/// done in steps between them. An idle store has no thread, because a node may have a thousand stores.</summary>
 /// <param name="opened">The base that the store begins with. The flusher closes it.</param>
 /// <param name="change">Null if the store keeps its engine.</param>
 /// <param name="advanced">Hears each new durable position, on this thread.</param>
@@ -36,7 +36,7 @@ internal sealed class StoreFlusher(
     {
         var replica = Path.GetFileName(Path.GetDirectoryName(current.Path));
         thread = new Thread(Run) { IsBackground = true, Name = $"store-flush {replica}" };
-        thread.Start();
+        thread.UnsafeStart();
     }
 
     /// <summary>Waits for the thread's end, which a closed queue brings once all is flushed, and closes the base.
@@ -63,6 +63,11 @@ internal sealed class StoreFlusher(
                 if (queue.Recover())
                 {
                     options.Probe?.Invoke(FlushStep.Recovered);
+                }
+
+                if (pause == Timeout.InfiniteTimeSpan && queue.TryPark(Start))
+                {
+                    return;
                 }
             }
             catch (StoreException failure) when (failure.Failure == StoreFailure.DiskFull)
