@@ -23,6 +23,7 @@ internal sealed class ReplicaStarter(
     private readonly Action<Action> _onDisk = DiskThreads.Of(context.System);
     private readonly Action<Action> _onScan = new FewAtOnce(DiskThreads.Of(context.System), ScansAtOnce).Do;
     private readonly Dictionary<GroupId, ReplicaLocations> _locations = [];
+    private readonly AwakeReplicas _awake = new();
     private MetaState? _meta;
 
     /// <summary>Before the replicas are told of it.</summary>
@@ -59,6 +60,7 @@ internal sealed class ReplicaStarter(
             OnScan = _onScan,
             Room = room,
             Engines = engines,
+            Awake = _awake,
         };
         if (replica.Restarts > 0)
         {

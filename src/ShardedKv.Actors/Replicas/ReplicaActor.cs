@@ -263,7 +263,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
             _replica.Campaign();
         }
 
-        _ticks = new ReplicaTicks(Timers, _spec.Settings.TickInterval, Self);
+        _ticks = new ReplicaTicks(Timers, _spec, Self);
         CarryOut();
     }
 

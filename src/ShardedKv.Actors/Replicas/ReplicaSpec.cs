@@ -38,6 +38,9 @@ internal sealed record ReplicaSpec(
     /// <summary>Gives a SQLite store its turn to be converted. Null: none is converted.</summary>
     public StoreEngines? Engines { get; init; }
 
+    /// <summary>Shared by all replicas of a node.</summary>
+    public AwakeReplicas Awake { get; init; } = new();
+
     public GroupReplicaOptions Options => OptionsOf(Settings);
 
     /// <summary>The persistence id: one journal stream per replica number, which is never given twice.</summary>

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Threads;
+using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Replicas;
 
@@ -15,25 +16,28 @@ internal sealed class ReplicaTicks
     private static readonly TimeSpan SleepingInterval = TimeSpan.FromSeconds(10);
 
     private readonly ITimerScheduler _timers;
-    private readonly TimeSpan _interval;
+    private readonly ReplicaSpec _spec;
     private readonly IActorRef _replica;
+    private int _stretch;
 
     // Null while the group sleeps.
     private BackupTicks? _backup;
 
-    public ReplicaTicks(ITimerScheduler timers, TimeSpan interval, IActorRef replica)
+    public ReplicaTicks(ITimerScheduler timers, ReplicaSpec spec, IActorRef replica)
     {
-        (_timers, _interval, _replica) = (timers, interval, replica);
+        (_timers, _spec, _replica) = (timers, spec, replica);
         Follow(isResting: false);
     }
+
+    private int Stretch => TickStretch.Of(_spec.Awake.Count, Environment.ProcessorCount, _spec.Settings.Raft);
 
     /// <summary>To be called after each input.</summary>
     public void Follow(bool isResting)
     {
         if (!isResting && _backup is null)
         {
-            _timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, _interval);
-            _backup = new BackupTicks(_interval, () => _replica.Tell(Tick.Backup, ActorRefs.NoSender));
+            _spec.Awake.Add();
+            Start();
         }
         else if (isResting && _backup is not null)
         {
@@ -50,12 +54,31 @@ internal sealed class ReplicaTicks
         {
             _backup?.TimerHasTicked();
         }
+
+        // Only at a tick: a timer that was started anew with each input might never be due.
+        if (_backup is not null && _stretch != Stretch)
+        {
+            _backup.Stop();
+            Start();
+        }
     }
 
     public void Stop()
     {
-        _backup?.Stop();
-        _backup = null;
+        if (_backup is not null)
+        {
+            _spec.Awake.Remove();
+            _backup.Stop();
+            _backup = null;
+        }
+    }
+
+    private void Start()
+    {
+        _stretch = Stretch;
+        var interval = _spec.Settings.TickInterval * _stretch;
+        _timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, interval);
+        _backup = new BackupTicks(interval, () => _replica.Tell(Tick.Backup, ActorRefs.NoSender));
     }
 
     internal sealed class Tick : IDeadLetterSuppression

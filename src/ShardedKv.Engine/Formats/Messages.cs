@@ -3,6 +3,7 @@ using Google.Protobuf;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Formats;
@@ -69,7 +70,7 @@ internal static class Messages
 
     public static Configuration Read(ConfigurationMessage? message) => message is null
         ? throw new CoreFormatException("the configuration is missing")
-        : new Configuration(new ConfigNumber(message.Number), message.Epoch, Read(message.Shards));
+        : SharedConfiguration.Of(new Configuration(new ConfigNumber(message.Number), message.Epoch, Read(message.Shards)));
 
     public static NodeMessage Write(NodeRecord node) => new()
     {

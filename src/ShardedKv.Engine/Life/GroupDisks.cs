@@ -19,6 +19,10 @@ public sealed class GroupDisks(ImmutableDictionary<ReplicaId, DiskReport> report
     /// <summary>None is full or slow by any other's measure.</summary>
     public bool AreFine { get; } = reports.Values.All(report => !report.IsWorseThan(DiskReport.Fine));
 
+    /// <summary>A disk is full or its node is stopping, so even an idle group may have to change its leader. A slow disk
+    /// matters only once the group is written to.</summary>
+    internal bool NeedLeadersMoved { get; } = reports.Values.Any(report => !report.HasRoom || report.IsStopping);
+
     /// <summary>An entry needs a majority's disks, whoever leads; so one that is full keeps nobody from writing while the others are there. One that cannot be heard
     /// helps with no entry: taken for one with room, it would have a full disk written to its last byte, where votes need some.</summary>
     public bool HaveRoom(Membership members) => members.IsQuorum(replica => reports.TryGetValue(replica, out var report) && report.HasRoom);

@@ -245,7 +245,7 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
             return;
         }
 
-        foreach (var hosted in disk.Replicas.Where(hosted => disk.IsLeaving(hosted) || ReplicaRemovals.IsOver(meta, hosted)).ToList())
+        foreach (var hosted in disk.Replicas.Where(hosted => IsMarkedLeaving(hosted) || ReplicaRemovals.IsOver(meta, hosted)).ToList())
         {
             Part(hosted);
         }
@@ -255,6 +255,10 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
             placed.Enqueue(placement);
         }
     }
+
+    /// <summary>A replica is marked only after it has stopped, so the disk is not asked about those that run.</summary>
+    private bool IsMarkedLeaving(HostedReplica hosted) =>
+        Replicas.Find(hosted.Group)?.Actor is null && disk.IsLeaving(hosted);
 
     /// <summary>Ends what nobody needs any more, as far as it can be ended now.</summary>
     private void Part(HostedReplica hosted)
@@ -275,7 +279,8 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
 
     private void HostOwn(Placement placement)
     {
-        if (placement.Replicas.FirstOrDefault(placed => placed.Node == self && placed.Incarnation == incarnation) is { } own)
+        if (Replicas.Find(placement.Group) is null
+            && placement.Replicas.FirstOrDefault(placed => placed.Node == self && placed.Incarnation == incarnation) is { } own)
         {
             // Also one that comes later begins with the founders: its log tells it how the members have changed since.
             Host(

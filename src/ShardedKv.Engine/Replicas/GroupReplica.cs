@@ -38,6 +38,7 @@ internal sealed class GroupReplica<TOrigin>
     private readonly LateHeartbeats? heartbeats;
     private readonly GroupHandOffs<TOrigin> handOffs;
     private readonly GroupRecovery recovery;
+    private readonly SleepRules sleep;
     private readonly CatchUp catchUp = new();
     private readonly ExpirySweep expired = new();
     private readonly TransactionSweep unfinished = new();
@@ -46,8 +47,6 @@ internal sealed class GroupReplica<TOrigin>
     private HandOffView? shards;
     private MetaState? cluster;
     private ReadPermit? permit;
-    private bool needsTicks;
-    private bool hasUnfinished;
     private MonotonicTime now;
     private MonotonicTime? tickedAt;
     private LifeEnd end = LifeEnd.Broken;
@@ -68,6 +67,7 @@ internal sealed class GroupReplica<TOrigin>
         heartbeats = options.HeartbeatInterval is { } interval ? new((long)interval.TotalMilliseconds) : null;
         handOffs = new GroupHandOffs<TOrigin>(life, options);
         recovery = new GroupRecovery(group, life, Propose);
+        sleep = new SleepRules(options.SleepsFromGroups);
     }
 
     public ReplicaStatus Status => life.Status;
@@ -79,7 +79,7 @@ internal sealed class GroupReplica<TOrigin>
     public bool IsAsleep => life.IsAsleep;
 
     /// <summary>The group sleeps, and nothing here waits for a tick.</summary>
-    public bool IsResting => life.IsAsleep && !needsTicks && Waiting == 0;
+    public bool IsResting => life.IsAsleep && !sleep.NeedsTicks && Waiting == 0;
 
     /// <summary>As in <see cref="ReplicaLife"/>.</summary>
     public (TimeSpan Time, MonotonicTime At) JournalPace => life.JournalPace;
@@ -138,12 +138,9 @@ internal sealed class GroupReplica<TOrigin>
         }
 
         tickedAt = now;
-        if (options.SleepsFromGroups is { } groupsMin)
+        if (sleep.Tick(cluster, shards, nodes.Disks, isWaiting: firstExpiry is not null || !catchUp.IsDone) is { } maySleep)
         {
-            // Log time stands still while ticks are left out, so nothing may be waiting for it.
-            needsTicks = !SleepRules.AllowsSleep(cluster, groupsMin) || shards is null || firstExpiry is not null
-                || hasUnfinished || !catchUp.IsDone || !nodes.Disks.AreFine || SleepRules.IsChanging(shards, cluster);
-            life.AllowSleep(!needsTicks);
+            life.AllowSleep(maySleep);
         }
 
         life.Tick(now, applied);
@@ -183,7 +180,7 @@ internal sealed class GroupReplica<TOrigin>
     public void Follow(MetaState newest)
     {
         cluster = newest;
-        needsTicks |= options.SleepsFromGroups is not null && shards is not null && SleepRules.IsChanging(shards, newest);
+        sleep.ClusterIs(newest, shards);
         members.Follow(newest.Placements.GetValueOrDefault(group));
         var status = life.Status;
         FollowMembers(status);
@@ -200,7 +197,7 @@ internal sealed class GroupReplica<TOrigin>
     public void DisksAre(ImmutableDictionary<NodeName, DiskReport> reports)
     {
         nodes.DisksAre(reports);
-        needsTicks |= options.SleepsFromGroups is not null && !nodes.Disks.AreFine;
+        sleep.DisksAre(nodes.Disks);
     }
 
     /// <inheritdoc cref="ReplicaLife.BeginBatch"/>
@@ -336,7 +333,7 @@ internal sealed class GroupReplica<TOrigin>
     /// <param name="first">As in ShardGroupMachine.FirstUnfinished.</param>
     public void FinishTransactions(LogTime? first)
     {
-        hasUnfinished = first is not null;
+        sleep.HasUnfinished = first is not null;
         if (first <= life.LogTime && life.Status.Role == ReplicaRole.Leader && unfinished.IsDue(first.Value, now))
         {
             effects.Enqueue(new FindUnfinished(life.LogTime.Value));

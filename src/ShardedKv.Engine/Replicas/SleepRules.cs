@@ -1,12 +1,14 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
+using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Replicas;
 
-/// <summary>When an idle group may stop its heartbeats and most of its ticks.</summary>
-internal static class SleepRules
+/// <summary>Decides whether a replica needs its ticks, or its idle group may stop them and its heartbeats.</summary>
+/// <param name="groupsMin">The data groups that the cluster must have; null if no group ever sleeps.</param>
+internal sealed class SleepRules(int? groupsMin)
 {
     /// <summary>A sleeping group notices later that its leader is cut off, which only many groups make worthwhile.
     /// </summary>
@@ -16,12 +18,36 @@ internal static class SleepRules
     /// knows this level.</summary>
     private const int LevelMin = FeatureLevels.Logins;
 
-    /// <param name="groupsMin">The data groups that the cluster must have.</param>
-    public static bool AllowsSleep(MetaState? cluster, int groupsMin) =>
-        cluster is { FeatureLevel: >= LevelMin } && cluster.Placements.Count > groupsMin;
+    /// <summary>As of the last tick, or of what has become known since.</summary>
+    public bool NeedsTicks { get; private set; }
+
+    /// <summary>The group has a transaction that somebody may have to finish.</summary>
+    public bool HasUnfinished { get; set; }
+
+    /// <summary>To be called on each tick.</summary>
+    /// <param name="shards">Null for the meta group, which never sleeps.</param>
+    /// <param name="isWaiting">Something has yet to expire, or the replica is catching up. Log time stands still while
+    /// ticks are left out.</param>
+    /// <returns>Whether the group may sleep; null if these rules do not decide it.</returns>
+    public bool? Tick(MetaState? cluster, HandOffView? shards, GroupDisks disks, bool isWaiting)
+    {
+        if (groupsMin is not { } groups)
+        {
+            return null;
+        }
+
+        NeedsTicks = cluster is not { FeatureLevel: >= LevelMin } || cluster.Placements.Count <= groups
+            || shards is null || isWaiting || HasUnfinished || disks.NeedLeadersMoved || IsChanging(shards, cluster);
+        return !NeedsTicks;
+    }
+
+    public void ClusterIs(MetaState cluster, HandOffView? shards) =>
+        NeedsTicks |= groupsMin is not null && shards is not null && IsChanging(shards, cluster);
+
+    public void DisksAre(GroupDisks disks) => NeedsTicks |= groupsMin is not null && disks.NeedLeadersMoved;
 
     /// <summary>Whether the group is moving a shard, or has yet to follow a configuration.</summary>
-    public static bool IsChanging(HandOffView shards, MetaState? cluster) =>
+    private static bool IsChanging(HandOffView shards, MetaState cluster) =>
         !shards.Staging.IsEmpty || !shards.Frozen.IsEmpty || !shards.Duties.IsEmpty
-        || (cluster?.Configurations is [.., var newest] && newest.Number > shards.Configuration.Number);
+        || (cluster.Configurations is [.., var newest] && newest.Number > shards.Configuration.Number);
 }
