@@ -22,10 +22,6 @@ switch (args)
             return 0;
         }
 
-    case ["etcd", .. var rest] when EtcdOptions.Read(rest, 1, 64, 256) is { } options:
-        await EtcdComparison.RunAsync(options, Console.Out, Console.Error);
-        return 0;
-
     case ["peers", .. var rest] when PeersOptions.Read(rest) is { } options:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
@@ -88,10 +84,6 @@ switch (args)
 
     case ["watch", .. var rest] when EtcdOptions.Read(rest) is { } options:
         await WatchComparison.RunAsync(options, Console.Out, Console.Error);
-        return 0;
-
-    case ["transactions", .. var rest] when EtcdOptions.Read(rest, 1, 16, 64) is { } options:
-        await TransactionsComparison.RunAsync(options, Console.Out, Console.Error);
         return 0;
 
     case ["locks", .. var rest] when EtcdOptions.Read(rest, 2, 16) is { } options:
@@ -208,8 +200,8 @@ switch (args)
 
     default:
         Console.Error.WriteLine(string.Join(
-            "\n\n", "One of these:", MovesOptions.Usage, EtcdOptions.Usage, BuildsComparison.Usage, DoorsMeasurement.Usage, ScanComparison.Usage, WatchComparison.Usage,
-            TransactionsComparison.Usage, LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, SteadyExpiryMeasurement.Usage,
+            "\n\n", "One of these:", MovesOptions.Usage, BuildsComparison.Usage, DoorsMeasurement.Usage, ScanComparison.Usage, WatchComparison.Usage,
+            LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, SteadyExpiryMeasurement.Usage,
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage,
             IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, JournalComparison.Usage,

@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
-# Puts and linearizable gets per second of three nodes of ours (by HTTP) beside three etcd members (by gRPC), all on loopback and on one disk, under the same clients.
-# Both are warmed up until their figures stand still, for at most 90 s each with puts and with gets. Each round runs both, in turn; printed are the rounds' medians.
+# Compares three of our nodes (by HTTP) with three etcd members (by gRPC), all on loopback and on one disk. Both are
+# warmed up and then run in turn. peers.sh compares puts, gets and transactions.
 #
-#   tests/benchmarks/etcd.sh [rounds=3] [seconds=5] [clients="1 64 256"] [warm-up-max=90]
-#   tests/benchmarks/etcd.sh scan [rounds=3]       one client reads 100,000 keys instead
+#   tests/benchmarks/etcd.sh scan [rounds=3]       one client reads 100,000 keys
 #   tests/benchmarks/etcd.sh watch [rounds=3]      1,000 clients watch what one puts
-#   tests/benchmarks/etcd.sh transactions [rounds=3] [seconds=5] [clients="1 16 64"] [warm-up-max=90]
 #   tests/benchmarks/etcd.sh locks [rounds=3] [seconds=5] [clients="2 16"] [warm-up-max=90]
 #
 # Needs etcd (Debian: etcd-server). Data goes to a new folder below the current one and is removed at the end.
 set -euo pipefail
-measure=etcd
-case "${1:-}" in scan | watch | transactions | locks) measure=$1; shift ;; esac
+case "${1:-}" in
+  scan | watch | locks) measure=$1; shift ;;
+  *) echo "Name a workload: scan, watch or locks." >&2; exit 2 ;;
+esac
 rounds=${1:-3} seconds=${2:-5} clients=${3:-} warmup=${4:-90}
 root=$(cd "$(dirname "$0")/../.." && pwd)
 command -v etcd >/dev/null || { echo "etcd is not installed (Debian: apt-get install etcd-server)" >&2; exit 1; }

@@ -8,13 +8,6 @@ namespace ShardedKv.EndToEnd.Benchmarks.Etcd;
 internal sealed record EtcdOptions(
     IReadOnlyList<Uri> Ours, IReadOnlyList<Uri> Etcd, IReadOnlyList<int> Clients, int Rounds, TimeSpan Time, TimeSpan WarmupMax)
 {
-    public const string Usage = """
-        etcd --ours URL,URL,URL --etcd URL,URL,URL [--clients 1,64,256] [--rounds 3] [--seconds 5] [--warm-up-max 90]
-
-        Loads running nodes and running etcd members (by gRPC) in turn, both warmed up until their figures stand still, and prints medians and ratios.
-        tests/benchmarks/etcd.sh starts both and calls this.
-        """;
-
     /// <param name="clients">Unless the arguments say otherwise.</param>
     /// <returns>Null: the arguments are none of these.</returns>
     public static EtcdOptions? Read(string[] arguments, params int[] clients)
