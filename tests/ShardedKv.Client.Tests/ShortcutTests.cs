@@ -156,6 +156,31 @@ public sealed class ShortcutTests : IAsyncLifetime
         }
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_leader_that_falls_silent_is_left_sooner_than_a_node_that_was_not_chosen_as_one(bool batches)
+    {
+        await using var second = await StoreInProcess.StartAsync(4);
+        second.Leads = [new RoutingRange(Middle, RoutingRange.EndMax)];
+        var isAskedAtSecond = false;
+        second.Instead = _ =>
+        {
+            isAskedAtSecond = true;
+            return null;
+        };
+        var options = new KvClientOptions([_node.Address, second.Address]) { Handler = _network, BatchesCalls = batches };
+        using var client = new KvClient(options);
+        using var usual = new KvClient(new KvClientOptions([second.Address, _node.Address]) { Handler = _network });
+        await UntilAsync(client, () => isAskedAtSecond);
+
+        _network.Silent = second.Address;
+        var waiting = usual.AskAsync(new Get(Keys[0]));
+        var answers = await Task.WhenAll(Keys.Take(40).Select(key => client.AskAsync(new Put(key, default))));
+
+        Assert.All(answers, answer => Assert.IsType<Done>(answer.Reply));
+        await waiting;
+        Assert.NotEqual(HttpMethod.Get, _network.GivenUp.First());
+    }
+
     /// <summary>Reads all keys at once, again and again.</summary>
     private static async Task UntilAsync(KvClient client, Func<bool> isDone)
     {
@@ -185,6 +210,12 @@ public sealed class ShortcutTests : IAsyncLifetime
 
         public HttpStatusCode? Refusal { get; set; }
 
+        /// <summary>A node that takes requests and never answers.</summary>
+        public Uri? Silent { get; set; }
+
+        /// <summary>The calls for keys that clients have stopped waiting for.</summary>
+        public ConcurrentQueue<HttpMethod> GivenUp { get; } = new();
+
         /// <summary>The next batch is carried out, but its connection breaks.</summary>
         public bool LosesResponses { get; set; }
 
@@ -194,6 +225,17 @@ public sealed class ShortcutTests : IAsyncLifetime
             var isBatch = request.RequestUri!.AbsolutePath == Calls;
             Paths.Enqueue(request.RequestUri.AbsolutePath);
             await (Start?.Task ?? Task.CompletedTask);
+            if (request.RequestUri.Port == Silent?.Port)
+            {
+                await Task.Delay(Timeout.Infinite, cancellationToken).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                if (isBatch || request.RequestUri.AbsolutePath == "/v1/kv")
+                {
+                    GivenUp.Enqueue(request.Method);
+                }
+
+                cancellationToken.ThrowIfCancellationRequested();
+            }
+
             if (isBatch && Refusal is { } status)
             {
                 return new HttpResponseMessage(status) { Content = new StringContent("<html>no</html>") };

@@ -26,10 +26,11 @@ internal sealed class CallBatches(NodeHttp http, NodeOffers offers, TimeProvider
 
     /// <returns>Null if nothing was done, and the call has to be sent by itself.</returns>
     /// <exception cref="OperationCanceledException">The caller gave up.</exception>
-    public async Task<NodeAnswer?> SendAsync(BatchedCall call, TimeSpan answerTime, CancellationToken cancellation)
+    public async Task<NodeAnswer?> SendAsync(
+        BatchedCall call, bool isShortcut, TimeSpan answerTime, CancellationToken cancellation)
     {
         // Encoded now, because a caller that has given up may reuse the memory of its value.
-        var waiting = new WaitingCall(call.Encode());
+        var waiting = new WaitingCall(call.Encode()) { IsShortcut = isShortcut };
         lock (_gate)
         {
             _gathered.Add(waiting);
@@ -177,6 +178,7 @@ internal sealed class CallBatches(NodeHttp http, NodeOffers offers, TimeProvider
         var request = NodeRequest.To(KeyRoutes.Calls, calls.WrittenMemory) with
         {
             IsRepeatable = true,
+            IsShortcut = batch.TrueForAll(static call => call.IsShortcut),
             ReadStream = (body, cancellation) => ReadAnswersAsync(body, batch, cancellation),
         };
         var answer = await http.SendAsync(offers.Node, request, NodeHttp.AnswerTimeMax, default).ConfigureAwait(false);
@@ -201,6 +203,8 @@ internal sealed class CallBatches(NodeHttp http, NodeOffers offers, TimeProvider
         : TaskCompletionSource<NodeAnswer?>(TaskCreationOptions.RunContinuationsAsynchronously)
     {
         public byte[] Bytes => bytes;
+
+        public bool IsShortcut { get; init; }
 
         public Tally? Tally { get; set; }
     }

@@ -24,10 +24,12 @@ internal sealed class ClusterHttp : IDisposable
 
     /// <summary>Asks until an attempt settles it, or the time has run out.</summary>
     /// <param name="first">Null: the node that helped last.</param>
+    /// <param name="isShortcut">The first attempt gives up early, so it does not use up its node's turn.</param>
     /// <returns>The last attempt's verdict, which is not settled when the time has run out.</returns>
     /// <exception cref="OperationCanceledException">The caller gave up.</exception>
     public async Task<Verdict<T>> AskAsync<T>(
-        TimeSpan patience, Func<Attempt, Task<Verdict<T>>> ask, CancellationToken cancellation, Uri? first = null)
+        TimeSpan patience, Func<Attempt, Task<Verdict<T>>> ask, CancellationToken cancellation, Uri? first = null,
+        bool isShortcut = false)
     {
         var time = TimeProvider.System;
         var began = time.GetTimestamp();
@@ -51,7 +53,7 @@ internal sealed class ClusterHttp : IDisposable
                 return verdict;
             }
 
-            unasked = [.. unasked.Where(other => other != node)];
+            unasked = isShortcut && asked == 1 ? unasked : [.. unasked.Where(other => other != node)];
             if (verdict is Verdict<T>.Elsewhere)
             {
                 Nodes.Avoid(node);
@@ -96,6 +98,8 @@ internal sealed class ClusterHttp : IDisposable
     public async Task<NodeAnswer> SendAsync(NodeRequest request, TimeSpan patience, CancellationToken cancellation)
     {
         var retries = new Retries(request, Nodes.Only, _waitsForConnection);
+        var leader = _shortcuts.FirstNodeFor(request.Keyed);
+        var next = leader is null ? request : request with { IsShortcut = true };
         var verdict = await AskAsync<NodeAnswer>(
             patience,
             async attempt =>
@@ -105,7 +109,8 @@ internal sealed class ClusterHttp : IDisposable
                     return new Verdict<NodeAnswer>.Elsewhere("the timeout expired");
                 }
 
-                var answer = await _shortcuts.SendAsync(attempt.Node, request, attempt.Left, cancellation).ConfigureAwait(false);
+                var answer = await _shortcuts.SendAsync(attempt.Node, next, attempt.Left, cancellation).ConfigureAwait(false);
+                next = request;
                 if (answer is NodeAnswer.Answered && !_waitsForConnection)
                 {
                     _waitsForConnection = true;
@@ -121,7 +126,8 @@ internal sealed class ClusterHttp : IDisposable
                     : new Verdict<NodeAnswer>.Elsewhere("the request is being retried");
             },
             cancellation,
-            _shortcuts.FirstNodeFor(request.Keyed)).ConfigureAwait(false);
+            leader,
+            isShortcut: leader is not null).ConfigureAwait(false);
         return verdict is Verdict<NodeAnswer>.Settled settled ? settled.Value : retries.Outcome;
     }
 

@@ -24,6 +24,10 @@ internal sealed class NodeHttp : IDisposable
     /// <summary>A node that lives says so at once, whatever else it is at.</summary>
     private static readonly TimeSpan AliveTimeMax = TimeSpan.FromSeconds(1);
 
+    /// <summary>Replaces both of those for a shortcut. Together they are as long as the others take to elect a leader.
+    /// </summary>
+    private static readonly TimeSpan ShortcutAliveTime = TimeSpan.FromMilliseconds(500);
+
     /// <summary>The longest answer that is held in memory: eight MiB of values of many keys, of signs that JSON writes as six each.</summary>
     private const int AnswerBytesMax = 64 * 1024 * 1024;
 
@@ -112,7 +116,7 @@ internal sealed class NodeHttp : IDisposable
             var sending = request.ReadStream is { } read
                 ? StreamAsync(message, read, time.Token)
                 : _http.SendAsync(message, time.Token);
-            using var response = await (request.IsRead || request.IsRepeatable ? WhileAliveAsync(node, sending, time) : sending).ConfigureAwait(false);
+            using var response = await (request.IsRead || request.IsRepeatable ? WhileAliveAsync(node, request, sending, time) : sending).ConfigureAwait(false);
             return request.ReadStream is not null && IsStream(response)
                 ? new NodeAnswer.Answered((int)response.StatusCode, default)
                 : ForeignAnswers.Judge(
@@ -234,27 +238,32 @@ internal sealed class NodeHttp : IDisposable
     }
 
     /// <summary>A process that stands still, or is cut off, keeps its connections and says nothing: others can answer meanwhile.</summary>
-    private async Task<HttpResponseMessage> WhileAliveAsync(Uri node, Task<HttpResponseMessage> sending, CancellationTokenSource time)
+    private async Task<HttpResponseMessage> WhileAliveAsync(
+        Uri node, NodeRequest request, Task<HttpResponseMessage> sending, CancellationTokenSource time)
     {
+        var (interval, patience) = request.IsShortcut ? (ShortcutAliveTime, ShortcutAliveTime) : (AliveInterval, AliveTimeMax);
         while (!sending.IsCompleted)
         {
-            await ((Task)sending).WaitAsync(AliveInterval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            await ((Task)sending).WaitAsync(interval).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
 
             // The answer may come at any moment, also while the node is asked whether it lives.
-            if (!sending.IsCompleted && !await IsAliveAsync(node, time.Token).ConfigureAwait(false)
+            if (!sending.IsCompleted && !await IsAliveAsync(node, patience, time.Token).ConfigureAwait(false)
                 && !sending.IsCompleted)
             {
                 await time.CancelAsync().ConfigureAwait(false);
             }
+
+            // A node that has just been found alive is slow, and more checks would only add to its load.
+            (interval, patience) = (AliveInterval, AliveTimeMax);
         }
 
         return await sending.ConfigureAwait(false);
     }
 
-    private async Task<bool> IsAliveAsync(Uri node, CancellationToken cancellation)
+    private async Task<bool> IsAliveAsync(Uri node, TimeSpan patience, CancellationToken cancellation)
     {
         using var time = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        time.CancelAfter(AliveTimeMax);
+        time.CancelAfter(patience);
         try
         {
             var live = NodeAddress.Resolve(node, NodeRoutes.Live.Path);

@@ -38,6 +38,9 @@ internal sealed record NodeRequest(HttpMethod Method, string Target, ReadOnlyMem
     /// <summary>The caller sends it again by itself, and has to hear of an outage without delay.</summary>
     public bool IsPolled { get; init; }
 
+    /// <summary>It goes to its key's leader only to save a hop, so it soon gives up on a node that is silent.</summary>
+    public bool IsShortcut { get; init; }
+
     /// <summary>The request to the store, if it goes to the shard of its key.</summary>
     public KvRequest? Keyed { get; init; }
 
