@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Akka.Dispatch;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Replicas;
+using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
@@ -62,11 +64,12 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
         return routes.WithCluster(reply);
     }
 
+    /// <summary>The reserve thread completes the task if the pool is starved, but must not go on with the caller.
+    /// </summary>
     private static Task<KvReply> LaterAsync(KvReply reply)
     {
-        var later = new TaskCompletionSource<KvReply>();
-        ThreadPool.UnsafeQueueUserWorkItem(
-            static turn => turn.later.SetResult(turn.reply), (later, reply), preferLocal: false);
+        var later = new TaskCompletionSource<KvReply>(TaskCreationOptions.RunContinuationsAsynchronously);
+        RequestThreads.RunLater(new ActionRunnable(() => later.SetResult(reply)));
         return later.Task;
     }
 }
