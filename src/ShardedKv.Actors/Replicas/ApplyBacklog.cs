@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Replicas;
 
 namespace ShardedKv.Actors.Replicas;
@@ -13,9 +12,6 @@ internal sealed class ApplyBacklog(IActorRef applier)
     private const int EntriesMax = 32;
     private const int BytesMax = 128 * 1024;
 
-    /// <summary>Applying so much takes a few milliseconds.</summary>
-    private const int BriefBytesMax = 2 * BytesMax;
-
     private List<ApplyEntry<Caller>>? _held;
     private int _bytes;
     private bool _isBusy;
@@ -26,7 +22,7 @@ internal sealed class ApplyBacklog(IActorRef applier)
         if (!mayWait || !_isBusy)
         {
             Flush();
-            Hand(entry, entry.Entry.Payload.Length);
+            applier.Tell(entry);
             _isBusy = true;
             return;
         }
@@ -49,15 +45,9 @@ internal sealed class ApplyBacklog(IActorRef applier)
     {
         if (_held is not null)
         {
-            Hand(new ApplyEntries(_held), _bytes);
+            applier.Tell(new ApplyEntries(_held));
             (_held, _bytes) = (null, 0);
         }
-    }
-
-    private void Hand(object entries, int bytes)
-    {
-        using var turn = BriefTurns.Expect(isBrief: bytes <= BriefBytesMax);
-        applier.Tell(entries);
     }
 }
 

@@ -19,7 +19,6 @@ internal sealed class DiskExecutor(Config config, IDispatcherPrerequisites prere
 
         private readonly Queue<IRunnable> _work = [];
         private readonly Action<Thread> _start;
-        private readonly BriefTurns _brief;
         private bool _isOver;
         private int _sleeping;
         private bool _isOneWaking;
@@ -28,15 +27,20 @@ internal sealed class DiskExecutor(Config config, IDispatcherPrerequisites prere
             : base(id)
         {
             _start = start;
-            _brief = new BriefTurns(turn => TryEnqueue(turn), Environment.ProcessorCount / 2, TimeProvider.System);
             _ = StartAsync(threads);
         }
 
         public override void Execute(IRunnable run)
         {
-            if (!_brief.TryTake(run) && !TryEnqueue(run))
+            lock (_work)
             {
-                throw new RejectedExecutionException("The threads of this dispatcher have stopped.");
+                if (_isOver)
+                {
+                    throw new RejectedExecutionException("The threads of this dispatcher have stopped.");
+                }
+
+                _work.Enqueue(run);
+                WakeOne();
             }
         }
 
@@ -47,20 +51,6 @@ internal sealed class DiskExecutor(Config config, IDispatcherPrerequisites prere
             {
                 _isOver = true;
                 Monitor.PulseAll(_work);
-            }
-        }
-
-        private bool TryEnqueue(IRunnable run)
-        {
-            lock (_work)
-            {
-                if (!_isOver)
-                {
-                    _work.Enqueue(run);
-                    WakeOne();
-                }
-
-                return !_isOver;
             }
         }
 
