@@ -5,8 +5,8 @@ using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Replicas;
 
-/// <summary>Sends a replica its ticks: at the Raft interval while it is awake, and seldom while its group sleeps.
-/// </summary>
+/// <summary>Sends a replica its ticks: at the Raft interval while it is awake, more slowly on a crowded node
+/// (<see cref="TickStretch"/>), and seldom while its group sleeps.</summary>
 internal sealed class ReplicaTicks
 {
     /// <summary>A sleeping follower asks its leader whether it is alive after this many slow ticks. That finds a leader

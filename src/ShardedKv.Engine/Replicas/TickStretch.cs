@@ -8,7 +8,7 @@ namespace ShardedKv.Engine.Replicas;
 /// heartbeats and elections, so they cannot affect safety.</remarks>
 internal static class TickStretch
 {
-    /// <summary>At the default tick, so many replicas take about a twentieth of a processor.</summary>
+    /// <summary>Up to so many awake replicas for each processor tick at the configured interval.</summary>
     public const int ReplicasPerProcessor = 64;
 
     /// <returns>The factor for the tick interval. It keeps a leader's heartbeats within the shortest election timeout

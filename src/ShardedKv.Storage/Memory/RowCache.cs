@@ -5,8 +5,8 @@ namespace ShardedKv.Storage.Memory;
 
 /// <summary>Small durable rows that gets have read repeatedly. All stores of a node share it. Thread-safe.</summary>
 /// <remarks>A row is kept under the number of the view that it was read from. A view never changes, so nothing has to
-/// be invalidated: the rows of older views are no longer found, and make room in time. A lookup here costs a tenth of
-/// one in RocksDB's block cache.</remarks>
+/// be invalidated: the rows of older views are no longer found, and make room in time. A lookup here needs no call
+/// into native code, unlike one in RocksDB's block cache.</remarks>
 internal sealed class RowCache
 {
     /// <summary>With longer rows, the lookup is a small part of a get's time.</summary>

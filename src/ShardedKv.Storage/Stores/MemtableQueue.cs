@@ -23,8 +23,8 @@ internal sealed class MemtableQueue
     private bool savesSpace;
     private bool closing;
 
-    // Not null while the flusher has no thread.
-    private Action? resume;
+    // Null until the flusher has begun.
+    private FlusherThread? flusher;
 
     // Set without allocating, in case there is not even memory to record the failure.
     private bool isTorn;
@@ -58,6 +58,16 @@ internal sealed class MemtableQueue
 
     private bool IsIdle =>
         state is { FrozenCount: 0, Active.IsEmpty: true } && !closing && !trimAsked && !tidyAsked && failure is null;
+
+    /// <summary>Starts the flusher's thread, now and whenever there is work after it has parked.</summary>
+    public void Begin(FlusherThread thread)
+    {
+        lock (gate)
+        {
+            flusher = thread;
+            Wake();
+        }
+    }
 
     public void SaveSpace(bool isOn)
     {
@@ -130,9 +140,8 @@ internal sealed class MemtableQueue
 
     /// <summary>Waits for <see cref="OrderedStoreOptions.FlusherIdleMax"/>, in case the flusher gets something to do.
     /// </summary>
-    /// <param name="start">If it gets nothing, this is called once when there may be work again.</param>
     /// <returns>True if the flusher's thread is to end.</returns>
-    public bool TryPark(Action start)
+    public bool TryPark()
     {
         lock (gate)
         {
@@ -140,7 +149,11 @@ internal sealed class MemtableQueue
             {
             }
 
-            resume = IsIdle ? start : null;
+            if (IsIdle)
+            {
+                flusher?.Park();
+            }
+
             return IsIdle;
         }
     }
@@ -351,10 +364,9 @@ internal sealed class MemtableQueue
     private void Wake()
     {
         Monitor.PulseAll(gate);
-        if (resume is { } start)
+        if (!closing)
         {
-            start();
-            resume = null;
+            flusher?.Wake();
         }
     }
 

@@ -59,6 +59,9 @@ public sealed record OrderedStoreOptions
     /// </summary>
     internal TimeSpan FlusherIdleMax { get; init; } = TimeSpan.FromSeconds(5);
 
+    /// <summary>Starts the flusher's thread. Tests make it fail.</summary>
+    internal Action<Thread> StartThread { get; init; } = thread => thread.UnsafeStart();
+
     /// <summary>Whether RocksDB keeps each shard in files of its own. Only for a data group's store: other keys would
     /// get a file each.</summary>
     internal bool CutsFilesAtShards { get; init; }

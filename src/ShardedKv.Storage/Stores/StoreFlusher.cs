@@ -21,7 +21,7 @@ internal sealed class StoreFlusher(
     private volatile IStoreBase current = opened;
     private PublishedPosition durable = new(queue.State.View.Applied);
     private long flushes;
-    private Thread? thread;
+    private FlusherThread? thread;
 
     /// <summary>From any thread.</summary>
     public IStoreBase Base => current;
@@ -35,15 +35,14 @@ internal sealed class StoreFlusher(
     public void Start()
     {
         var replica = Path.GetFileName(Path.GetDirectoryName(current.Path));
-        thread = new Thread(Run) { IsBackground = true, Name = $"store-flush {replica}" };
-        thread.UnsafeStart();
+        thread = new FlusherThread($"store-flush {replica}", Run, options.StartThread);
+        queue.Begin(thread);
     }
 
-    /// <summary>Waits for the thread's end, which a closed queue brings once all is flushed, and closes the base.
-    /// </summary>
+    /// <summary>Waits until the queue, which must be closed, is flushed, and closes the base.</summary>
     public void Close()
     {
-        thread?.Join();
+        thread?.Finish();
         change?.Dispose();
         current.Close(hasFailed: queue.Failure is not null);
     }
@@ -65,7 +64,7 @@ internal sealed class StoreFlusher(
                     options.Probe?.Invoke(FlushStep.Recovered);
                 }
 
-                if (pause == Timeout.InfiniteTimeSpan && queue.TryPark(Start))
+                if (pause == Timeout.InfiniteTimeSpan && queue.TryPark())
                 {
                     return;
                 }

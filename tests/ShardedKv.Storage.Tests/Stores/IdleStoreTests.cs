@@ -55,11 +55,80 @@ public abstract class IdleStoreTests(bool isRocksDb) : EngineTests(isRocksDb), I
         }
     }
 
+    [Fact]
+    public async Task A_flush_waits_while_no_thread_can_start_and_is_done_when_one_can()
+    {
+        var threads = new ScarceThreads();
+        using var store = Open(StorePath, threads.Options);
+        threads.RunOut();
+
+        Write(store, 1);
+        var flushed = store.FlushAsync();
+        Assert.True(SpinWait.SpinUntil(() => threads.Refusals > 1, Patience));
+        Assert.False(flushed.IsCompleted);
+        threads.AreShort = false;
+
+        await flushed.WaitAsync(Patience);
+        Assert.Equal(1, store.Durable.Index.Value);
+    }
+
+    [Fact]
+    public void A_store_is_flushed_and_closed_while_no_thread_can_start()
+    {
+        var threads = new ScarceThreads();
+        using (var store = Open(StorePath, threads.Options))
+        {
+            threads.RunOut();
+            Write(store, 1);
+        }
+
+        using var again = Open(StorePath, new OrderedStoreOptions());
+        Assert.NotEqual(0, threads.Refusals);
+        Assert.Equal(1, again.Durable.Index.Value);
+    }
+
     private static void Write(SqliteOrderedStore store, long index)
     {
         var batch = new StoreBatch(new LogPosition(new LogIndex(index), new Term(1)));
         batch.Put([1], BitConverter.GetBytes(index));
         store.Write(batch);
+    }
+
+    private sealed class ScarceThreads
+    {
+        private Thread? last;
+        private int refusals;
+        private volatile bool areShort;
+
+        public bool AreShort
+        {
+            set => areShort = value;
+        }
+
+        public int Refusals => Volatile.Read(ref refusals);
+
+        public OrderedStoreOptions Options => new() { FlusherIdleMax = TimeSpan.Zero, StartThread = Start };
+
+        /// <summary>Waits until the flusher has parked, and refuses its next thread.</summary>
+        public void RunOut()
+        {
+            areShort = true;
+            Assert.True(last!.Join(Patience));
+        }
+
+        private void Start(Thread thread)
+        {
+            if (areShort)
+            {
+                Interlocked.Increment(ref refusals);
+#pragma warning disable CA2201 // The runtime throws this when it cannot start a thread.
+                throw new OutOfMemoryException();
+#pragma warning restore CA2201
+            }
+
+            last = thread;
+            thread.Start();
+        }
     }
 
     public sealed class OnRocksDb() : IdleStoreTests(isRocksDb: true);
