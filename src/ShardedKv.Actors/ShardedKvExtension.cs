@@ -86,7 +86,7 @@ public sealed class ShardedKvExtension : IExtension
             var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
             var gate = _gate = new NodeGate(fence);
             Partitions = RegionPartitions.Start(system, settings.Region, settings.Node, clock, meter.Requests, gate);
-            var region = Region = Partitions.First;
+            var (region, reads) = (Region = Partitions.First, Partitions.Shared);
             Store = new RegionStore(Partitions, system, settings.Region.Deadline);
             Operator = new NodeOperator(
                 this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))));
@@ -100,7 +100,7 @@ public sealed class ShardedKvExtension : IExtension
 
             IActorRef Start(ShardedKvSettings with) => system.SystemActorOf(
                 Props.Create(() => new NodeActor(new NodeSpec(with, directory, clock, region, fence, meter, end, opened,
-                    placement, condition, calls))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
+                    placement, condition, calls, reads))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
         }
         catch
         {

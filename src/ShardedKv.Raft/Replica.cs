@@ -47,12 +47,15 @@ public sealed class Replica
     /// <summary>The group is idle and asleep here: ticks may be left out, all of them or most, until an input wakes this replica.</summary>
     public bool IsAsleep => _state.Sleep.IsAsleep;
 
-    /// <summary>The commit index of a leader that has committed in its term, and why it may trust that index without a
-    /// round of confirmation. Null for any other replica.</summary>
-    public (LogIndex Commit, bool IsSoleVoter, MonotonicTime? LeaseEnd)? Authority =>
+    /// <summary>The commit index of a leader that has committed in its term, its members, and why it may trust that
+    /// index without a round of confirmation. Null for any other replica.</summary>
+    public (LogIndex Commit, Membership Members, bool IsSoleVoter, MonotonicTime? LeaseEnd)? Authority =>
         _state is { Leadership: { } leadership, HasCommittedInTerm: true }
-            ? (_state.Cursor.Commit, IsSoleVoter, leadership.Lease.Until)
+            ? (_state.Cursor.Commit, _state.Members.Current, IsSoleVoter, leadership.Lease.Until)
             : null;
+
+    /// <summary>The current term, which may not be durable yet.</summary>
+    public Term Term => _state.Term;
 
     private bool IsSoleVoter => _state.Members.Current is { IsJoint: false, Voters: [var only] } && only == _state.Self;
 

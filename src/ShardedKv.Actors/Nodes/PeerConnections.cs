@@ -3,6 +3,7 @@ using Akka.Event;
 using Akka.Remote;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Configurations;
@@ -30,6 +31,9 @@ internal sealed class PeerConnections(
 
     private bool _isOver;
 
+    /// <summary>Null on a client node.</summary>
+    public SharedReads? Reads { get; init; }
+
     /// <param name="address">Of the node's actor system.</param>
     /// <param name="linkAddress">As in <see cref="NodeRecord.LinkAddress"/>.</param>
     /// <param name="isClient">It takes no links.</param>
@@ -47,6 +51,7 @@ internal sealed class PeerConnections(
             LinkAddress = isClient || linkAddress.Length > 0 ? linkAddress : links?.AddressOf(address) ?? "",
             IsClient = isClient,
             Replies = settings.Memory.Replies,
+            Reads = Reads,
             Reconnect = Reconnecting(remote),
         };
         var link = context.ActorOf(Props.Create(() => new PeerLink(options)).OnRequestThreads(), PeerLink.NameFor(node));

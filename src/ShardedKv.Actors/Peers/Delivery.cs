@@ -57,6 +57,11 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
             return;
         }
 
+        for (var i = 0; i < batch.TermChecks.Count; i++)
+        {
+            options.Reads?.Receive(TermChecks.Read(batch.TermChecks[i]), link);
+        }
+
         HandOn(batch.Raft, hosted);
         if (batch.Snapshots.Count + batch.HandOffs.Count > 0)
         {
@@ -120,10 +125,28 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
     private void HandOn(RepeatedField<RequestItem> items, HostedReplicas hosted)
     {
         var groups = default(Bundles<uint, ReplicaRequest>);
+        var hasSharedReads = false;
         for (var i = 0; i < items.Count; i++)
         {
-            var item = items[i];
-            groups.Add(item.Group, new ReplicaRequest(new Correlation((long)item.Correlation), item.Read, item.Body.Memory) { Parent = item.Parent.Length > 0 ? item.Parent : null });
+            var (item, group) = (items[i], new GroupId((int)items[i].Group));
+            var request = new ReplicaRequest(new Correlation((long)item.Correlation), item.Read, item.Body.Memory)
+            {
+                Parent = item.Parent.Length > 0 ? item.Parent : null,
+            };
+            if (item.Read && hosted.Groups.TryGetValue(group, out var replica)
+                && options.Reads?.TryTake(group, request, link, replica.Actor) == true)
+            {
+                hasSharedReads = true;
+            }
+            else
+            {
+                groups.Add(item.Group, request);
+            }
+        }
+
+        if (hasSharedReads)
+        {
+            options.Reads!.Flush();
         }
 
         groups.ForEach((hosted, link), static (with, group, requests) =>

@@ -83,6 +83,9 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
     public bool TryAdd(PeerMessageKind kind, ReadOnlyMemory<byte> body) =>
         _waiting.TryAdd(new NodeItem { Kind = (uint)kind, Body = UnsafeByteOperations.UnsafeWrap(body) }, body.Length, isReserved: true);
 
+    /// <summary>False: the queue is full and they are dropped; the reads then go to their replicas.</summary>
+    public bool TryAdd(TermChecks checks) => checks.Write() is var item && _waiting.TryAdd(item, item.CalculateSize(), isReserved: true);
+
     /// <summary>Bulk. False: its queue is full and it is dropped; who fetches asks again.</summary>
     public bool TryAdd(SendSnapshot snapshot)
     {
@@ -209,6 +212,9 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
             case ReplyItem reply:
                 batch.Replies.Add(reply);
                 Release(reply);
+                break;
+            case TermChecksItem checks:
+                batch.TermChecks.Add(checks);
                 break;
             case NodeItem node:
                 batch.Node.Add(node);

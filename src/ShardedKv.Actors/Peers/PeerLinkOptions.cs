@@ -1,6 +1,7 @@
 using Akka.Actor;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Memory;
+using ShardedKv.Actors.Regions;
 using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Peers;
@@ -22,6 +23,9 @@ internal sealed record PeerLinkOptions(
 
     /// <summary>The node's account for large replies.</summary>
     public RepliesInTransit Replies { get; init; } = NodeMemory.Default().Replies;
+
+    /// <summary>Null on a client node.</summary>
+    public SharedReads? Reads { get; init; }
 
     /// <summary>The peer takes no links: it connects by itself.</summary>
     public bool IsClient { get; init; }

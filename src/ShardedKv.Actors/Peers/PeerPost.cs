@@ -29,6 +29,9 @@ internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef
             case SendRaft raft:
                 SendIf(isUp && _outbox.TryAdd(raft));
                 return true;
+            case TermChecks checks:
+                SendIf(isUp && _outbox.TryAdd(checks));
+                return true;
             case SendRequest request:
                 Forward(request, isUp && trust == PeerTrust.All);
                 return true;

@@ -37,6 +37,8 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
     /// <summary>The port takes the place of that of the group's previous replica.</summary>
     public void Add(ReadPort port) => _ports[port.Group] = port;
 
+    public ReadPort? PortOf(GroupId group) => _ports.GetValueOrDefault(group);
+
     /// <returns>Null if the request has to go to the region.</returns>
     public Task<KvReply>? TryAsk(KvRequest request, RequestDoor door) =>
         TryRead(request, door, isOnCallersThread: true) is not { } reply ? null

@@ -11,9 +11,13 @@ internal sealed class OutgoingRequests
     private const int MessagesMax = 32;
 
     private Bundles<IActorRef, ReplicaRequest> _bundles;
+    private SharedReads? _reads;
     private int _messages;
 
     public void Add(IActorRef replica, in ReplicaRequest request) => _bundles.Add(replica, request);
+
+    /// <summary>A read waits there for a round, which leaves with the requests.</summary>
+    public void Add(SharedReads reads) => _reads = reads;
 
     /// <summary>To be called after each of the region's messages.</summary>
     /// <param name="hasMore">Another message is waiting, so there will be another call soon.</param>
@@ -22,7 +26,8 @@ internal sealed class OutgoingRequests
         if (!hasMore || ++_messages >= MessagesMax)
         {
             var due = _bundles;
-            (_bundles, _messages) = (default, 0);
+            _reads?.Flush();
+            (_bundles, _reads, _messages) = (default, null, 0);
             due.ForEach(region, static (region, replica, requests) => replica.Tell(new Requests(region, requests)));
         }
     }

@@ -130,6 +130,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             case Tick:
                 _router.Tick(_clock.Now);
                 _admission.Tick(_clock.Now);
+                _partitions.Shared?.Tick();
                 CountWaiting();
                 break;
             case LeaderIs leader:
@@ -348,7 +349,14 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         var request = new ReplicaRequest(pending.Correlation, !pending.IsWrite, pending.Bytes) { Parent = pending.Client.Span.Parent() };
         if (target == _self && _hosted.Groups.TryGetValue(pending.Group, out var hosted))
         {
-            _outgoing.Add(hosted.Actor, request);
+            if (_partitions.Shared?.TryTake(pending.Group, request, Self, hosted.Actor) == true)
+            {
+                _outgoing.Add(_partitions.Shared);
+            }
+            else
+            {
+                _outgoing.Add(hosted.Actor, request);
+            }
         }
         else if (_links.TryGetValue(target, out var link))
         {

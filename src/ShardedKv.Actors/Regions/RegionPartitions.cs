@@ -30,8 +30,10 @@ internal sealed class RegionPartitions
     private readonly int[] _waiting;
 
     /// <param name="start">Starts the actor of a partition.</param>
-    public RegionPartitions(int count, DirectReads direct, Func<RegionPartitions, int, IActorRef> start)
+    public RegionPartitions(
+        int count, DirectReads direct, Func<RegionPartitions, int, IActorRef> start, NodeClock? clock = null)
     {
+        Shared = clock is null ? null : new SharedReads(direct, clock);
         (Direct, _actors, _inboxes, _waiting) = (direct, new IActorRef[count], new RegionInbox[count], new int[count]);
 
         // The first one is last, because it uses the others.
@@ -48,6 +50,9 @@ internal sealed class RegionPartitions
 
     public DirectReads Direct { get; }
 
+    /// <summary>Null where the region has no replicas to read from.</summary>
+    public SharedReads? Shared { get; }
+
     public IActorRef this[int place] => _actors[place];
 
     public static RegionPartitions Start(
@@ -57,7 +62,8 @@ internal sealed class RegionPartitions
         new DirectReads(gate, instruments),
         (all, place) => system.SystemActorOf(
             Props.Create(() => new RegionActor(settings, self, clock, instruments, gate, all, place)).OnRequestThreads(),
-            place == 0 ? RegionActor.ActorName : $"{RegionActor.ActorName}-{place}"));
+            place == 0 ? RegionActor.ActorName : $"{RegionActor.ActorName}-{place}"),
+        clock);
 
     /// <summary>It is random, so that late replies to an earlier process are not taken for answers.</summary>
     public static long FirstNumberOf(int place) =>

@@ -3,6 +3,7 @@ using Akka.Event;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
@@ -10,14 +11,16 @@ namespace ShardedKv.Actors.Replicas;
 
 /// <summary>Lets other threads read a replica's store under its <see cref="ReadPermit"/>. The replica sends it to the
 /// region when it starts.</summary>
-internal sealed class ReadPort(GroupId group, GroupStore store, NodeClock clock)
+internal sealed class ReadPort(ReplicaSpec spec, GroupStore store)
     : IDeadLetterSuppression, INoSerializationVerificationNeeded
 {
     private volatile GroupStore? _store = store;
     private volatile ReadPermit? _permit;
     private volatile bool _wasUsed;
 
-    public GroupId Group => group;
+    public GroupId Group => spec.Group;
+
+    public ReplicaLocations Locations => spec.ReplicaLocations;
 
     /// <summary>To be called before each of the replica's effects, and after the last.</summary>
     public void Publish(ReadPermit? permit)
@@ -34,18 +37,26 @@ internal sealed class ReadPort(GroupId group, GroupStore store, NodeClock clock)
     /// <returns>Whether a read was answered since the last call.</returns>
     public bool TakeUse() => _wasUsed && Interlocked.Exchange(ref _wasUsed, false);
 
-    /// <returns>Null if the read has to go to a replica's actor.</returns>
-    public KvReply? TryRead(Get request, ClusterId cluster)
-    {
-        if (_permit is not { } permit || _store is not { } open)
-        {
-            return null;
-        }
+    public bool Agrees(TermCheck check) => _permit is { } permit && _store is not null && permit.Agrees(spec.Replica, check);
 
-        var now = clock.Now;
-        var reply = permit.IndexFor(request.Tier, now) is { } index
-            ? open.ReadFromMemory(request, index, permit.LogTimeAt(now), cluster)
+    /// <returns>Null if the read has to go to a replica's actor.</returns>
+    public KvReply? TryRead(Get request, ClusterId cluster) =>
+        _permit is { } permit && spec.Clock.Now is var now && permit.IndexFor(request.Tier, now) is { } index
+            ? Read(request, index, permit.LogTimeAt(now), cluster)
             : null;
+
+    /// <returns>A reply that must not be shown before a round has confirmed the claim; null if the read has to go to
+    /// the replica's actor.</returns>
+    public (LeadClaim Claim, KvReply Reply)? TryReadUnconfirmed(Get request) =>
+        _permit is { } permit && spec.Clock.Now is var now
+        && permit.ClaimFor(Group, spec.Replica, request.Tier, now) is { } claim
+        && Read(request, permit.Standing.Commit, permit.LogTimeAt(now), cluster: null) is { } reply
+            ? (claim, reply)
+            : null;
+
+    private KvReply? Read(Get request, LogIndex reached, LogTime time, ClusterId? cluster)
+    {
+        var reply = _store?.ReadFromMemory(request, reached, time, cluster);
         if (reply is not null && !_wasUsed)
         {
             _wasUsed = true;

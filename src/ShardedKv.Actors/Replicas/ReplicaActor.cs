@@ -247,7 +247,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         _events = ReplicaLog.Of((ExtendedActorSystem)Context.System, _spec.Settings.Journal, PersistenceId, Self);
         _replica.StoreDurable(store.Durable);
         _work = new ReplicaWork(_spec, _opened, Context, Timers, _log);
-        _port = new ReadPort(_spec.Group, store, _spec.Clock);
+        _port = new ReadPort(_spec, store);
         _spec.Region.Tell(_port);
         if (store.Meta is { } meta)
         {

@@ -143,7 +143,10 @@ public static class FeatureLevels
     /// <summary>The meta group keeps users, roles and tokens, and a read can ask which user holds a lock.</summary>
     internal const int Logins = 42;
 
+    /// <summary>Nodes answer a round that confirms the reads of many groups at once. No entry needs it.</summary>
+    internal const int SharedRounds = 43;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = Logins;
+    public const int Known = SharedRounds;
 #pragma warning restore RS0016
 }

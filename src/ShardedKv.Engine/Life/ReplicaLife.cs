@@ -58,9 +58,9 @@ public sealed class ReplicaLife
 
     /// <summary>Null while the replica takes no part in its group, or knows no leader.</summary>
     internal ReadStanding? ReadStanding => !TakesPart || !parts.Clock.Runs ? null
-        : replica.Authority is ({ } commit, var isSoleVoter, var leaseEnd) && (isSoleVoter || leaseEnd is not null)
-            ? new ReadStanding(commit, isSoleVoter, leaseEnd, parts.Reads.FreshAt)
-            : new ReadStanding(LogIndex.Zero, IsSoleVoter: false, LeaseEnd: null, parts.Reads.FreshAt);
+        : replica.Authority is ({ } commit, var members, var isSoleVoter, var leaseEnd)
+            ? new ReadStanding(commit, isSoleVoter, leaseEnd, parts.Reads.FreshAt, replica.Term, members)
+            : new ReadStanding(LogIndex.Zero, IsSoleVoter: false, LeaseEnd: null, parts.Reads.FreshAt, replica.Term);
 
     private bool TakesPart => !resetting && !stopped;
 

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
@@ -39,6 +40,18 @@ internal sealed record ReadPermit(ReadStanding Standing, MonotonicTime IssuedAt,
             ReadTier.BoundedTier bounded when IsFresh(bounded.StalenessMax, now) => LogIndex.Zero,
             _ => null,
         };
+
+    /// <returns>What a round has to confirm for a read from a snapshot that has reached the standing's commit index;
+    /// null if the read needs no round, or has to ask the replica.</returns>
+    public LeadClaim? ClaimFor(GroupId group, ReplicaId self, ReadTier tier, MonotonicTime now) =>
+        now.Milliseconds - IssuedAt.Milliseconds < LifeMilliseconds
+        && Standing is { Leads: { } members, IsSoleVoter: false }
+        && (tier is ReadTier.LinearizableTier || (tier is ReadTier.LeaseTier && Standing.LeaseEnd is null))
+            ? new LeadClaim(group, self, Standing.Term, members)
+            : null;
+
+    /// <summary>The permit's age does not matter here: the replica replaces it before it acts in a later term.</summary>
+    public bool Agrees(ReplicaId self, TermCheck check) => check.Voter == self && check.Term == Standing.Term;
 
     private bool IsFresh(TimeSpan ageMax, MonotonicTime now) =>
         now.Milliseconds - Standing.FreshAt?.Milliseconds <= ageMax.TotalMilliseconds;

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Snapshots;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Simulation.Network;
@@ -33,3 +34,6 @@ internal sealed record ReadPacket(int Region, long Id, GroupId To, ReadOnlyMemor
 
 /// <param name="Reply">Null: refused.</param>
 internal sealed record ReadReplyPacket(long Id, byte[]? Reply) : Packet(default(GroupId?));
+
+/// <summary>One node's part of a round that confirms reads, or its answer.</summary>
+internal sealed record TermChecksPacket(int From, long Round, bool IsAnswer, TermCheck[] Checks) : Packet(default(GroupId?));

@@ -55,6 +55,30 @@ internal sealed class KeyReader(ReplicaContext context)
         return true;
     }
 
+    /// <summary>In mixed worlds, reads most linearizable gets at once, and shows them when a round of the
+    /// whole node has confirmed them.</summary>
+    /// <param name="ask">Brings the read to the replica if no round does.</param>
+    /// <returns>False if the read has to go to the replica.</returns>
+    public bool TryShareRound(Packet packet, Action<Packet> ask)
+    {
+        var (now, store) = (context.Node.Clock.Now, context.Disk.Store);
+        if (context.World.Scenario.Mixed is null || packet is not RequestPacket { IsWrite: false } asked
+            || Permit is not { } permit || Read(packet, asked.Bytes) is not { Request: Get { Holding: null } get } read
+            || permit.ClaimFor(context.Disk.Group, context.Disk.Replica, get.Tier, now) is not { } claim)
+        {
+            return false;
+        }
+
+        using var snapshot = new PartlyResident(store, missing: _gets % 7);
+        if (context.Machine.ServeFromMemory(get, snapshot, permit.Standing.Commit, permit.LogTimeAt(now), null) is not { } reply)
+        {
+            return false;
+        }
+
+        var (value, state) = (new ServedValue(get, reply, Revision(get)), store.Applied.Index);
+        return context.Node.Reads!.TryAdd(claim, () => Show(new ReadKeys<Caller>([read], Lease: null), [value], state), () => ask(packet));
+    }
+
     public void Ask(RequestPacket request) => context.Replica.Read(Read(request, request.Bytes).Origin, request.Bytes);
 
     public void Ask(ReadPacket packet)

@@ -9,6 +9,7 @@ using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Recoveries;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Disks;
@@ -151,11 +152,15 @@ internal sealed class ReplicaShell
 
     public void Receive(Packet packet)
     {
-        if (!_context.IsOver && !_reads.TryAnswerDirectly(packet))
+        if (!_context.IsOver && !_reads.TryAnswerDirectly(packet) && !_reads.TryShareRound(packet, Take))
         {
             Take(packet);
         }
     }
+
+    public bool Agrees(TermCheck check) => _reads.Permit?.Agrees(Disk.Replica, check) == true;
+
+    public SimulatedNode? NodeOf(ReplicaId replica) => _context.NodeOf(replica);
 
     private void Take(Packet packet) => Input(() =>
     {

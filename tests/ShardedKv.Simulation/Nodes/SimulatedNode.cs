@@ -49,6 +49,9 @@ internal sealed class SimulatedNode
     /// <summary>Of the running process. Null while the node is down, and where the meta group is a stand-in.</summary>
     public ClusterShell? Cluster { get; private set; }
 
+    /// <summary>Of the running process.</summary>
+    public NodeReads? Reads { get; private set; }
+
     public bool IsUp { get; private set; }
 
     /// <summary>It is lost for good, until another comes under its name.</summary>
@@ -103,6 +106,7 @@ internal sealed class SimulatedNode
         _boot++;
         _world.Trace.Line($"{Name}", $"starts, incarnation {Directory.Incarnation}");
 
+        Reads = new NodeReads(_world, this, firstRound: (long)_boot << 32);
         _replicas.Start();
         if (_world.Cluster is { } cluster)
         {
@@ -130,7 +134,7 @@ internal sealed class SimulatedNode
         _backlog.Clear();
         EffectsLeft = null;
         _replicas.Crash();
-        Cluster = null;
+        (Cluster, Reads) = (null, null);
 
         _world.Crashed(this);
     }
@@ -213,6 +217,9 @@ internal sealed class SimulatedNode
         {
             case { Group: { } group } when Find(group) is { } shell:
                 shell.Receive(packet);
+                break;
+            case TermChecksPacket checks:
+                Reads!.Receive(checks);
                 break;
             case NodePacket fromNode:
                 Cluster!.Receive(fromNode);
@@ -346,6 +353,8 @@ internal sealed class SimulatedNode
         {
             shell.Tick();
         }
+
+        Reads?.Tick();
     }
 
     private NodeDirectory NewDirectory() => new(new IncarnationId(new Guid(Number + 1, (short)++_incarnations, 0, new byte[8])));

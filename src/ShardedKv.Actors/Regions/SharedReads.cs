@@ -1,0 +1,110 @@
+using Akka.Actor;
+using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Replicas;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Replicas;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Replicas;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Actors.Regions;
+
+/// <summary>Serves the linearizable gets of all groups that this node leads from memory, and has them confirmed in
+/// <see cref="SharedRounds{TRead}"/>. It also answers other nodes' rounds. Thread-safe.</summary>
+internal sealed class SharedReads(DirectReads direct, NodeClock clock)
+{
+    private readonly Lock _gate = new();
+    private readonly SharedRounds<WaitingRead> _rounds = new(Random.Shared.NextInt64(long.MaxValue / 2));
+
+    /// <summary>Call <see cref="Flush"/> after the last request of a batch.</summary>
+    /// <param name="origin">Gets the reply.</param>
+    /// <param name="replica">Gets the request if it is not confirmed in time.</param>
+    /// <returns>False if the request has to go to the replica.</returns>
+    public bool TryTake(GroupId group, in ReplicaRequest request, IActorRef origin, IActorRef replica)
+    {
+        if (!request.IsRead || direct.Routes is not { Meta.FeatureLevel: >= FeatureLevels.SharedRounds }
+            || direct.PortOf(group) is not { } port
+            || PendingReads<Caller>.Decode(request.Body)?.AsPlainRead is not { } get
+            || port.TryReadUnconfirmed(get) is not var (claim, reply))
+        {
+            return false;
+        }
+
+        lock (_gate)
+        {
+            return _rounds.TryAdd(claim, new WaitingRead(origin, replica, request, reply), (reply as Found)?.Value.Length ?? 0);
+        }
+    }
+
+    /// <summary>Sends a round for the reads that wait, if it is time for one.</summary>
+    public void Flush()
+    {
+        (long Round, List<TermCheck> Questions)? begun;
+        lock (_gate)
+        {
+            begun = _rounds.Begin(clock.Now);
+        }
+
+        if (begun is not var (round, questions))
+        {
+            return;
+        }
+
+        var links = default(Bundles<IActorRef, TermCheck>);
+        foreach (var question in questions)
+        {
+            if (direct.PortOf(question.Group)?.Locations.LinkTo(question.Voter) is { } link)
+            {
+                links.Add(link, question);
+            }
+        }
+
+        links.ForEach(round, static (round, link, checks) => link.Tell(new TermChecks(round, IsAnswer: false, checks)));
+    }
+
+    /// <param name="link">The link that has brought them.</param>
+    public void Receive(TermChecks received, IActorRef link)
+    {
+        if (!received.IsAnswer)
+        {
+            var agreed = received.Checks.FindAll(check => direct.PortOf(check.Group)?.Agrees(check) == true);
+            link.Tell(new TermChecks(received.Round, IsAnswer: true, agreed));
+            return;
+        }
+
+        List<WaitingRead> confirmed = [];
+        lock (_gate)
+        {
+            _rounds.Answered(received.Round, received.Checks, confirmed);
+        }
+
+        Flush();
+        var callers = default(CallerReplies);
+        foreach (var read in confirmed)
+        {
+            callers.Add(new Caller(read.Origin, read.Request.Correlation), read.Reply);
+        }
+
+        callers.Send();
+    }
+
+    public void Tick()
+    {
+        List<WaitingRead> unconfirmed = [];
+        lock (_gate)
+        {
+            _rounds.GiveUpLate(clock.Now, unconfirmed);
+        }
+
+        foreach (var reads in unconfirmed.GroupBy(read => (read.Origin, read.Replica), read => read.Request))
+        {
+            reads.Key.Replica.Tell(new Requests(reads.Key.Origin, [.. reads]));
+        }
+
+        Flush();
+    }
+
+    private readonly record struct WaitingRead(IActorRef Origin, IActorRef Replica, ReplicaRequest Request, KvReply Reply);
+}

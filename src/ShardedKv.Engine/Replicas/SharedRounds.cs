@@ -1,0 +1,143 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Replicas;
+
+/// <summary>A replica on this node believes that it leads its group in this term, with these members.</summary>
+internal readonly record struct LeadClaim(GroupId Group, ReplicaId Leader, Term Term, Membership Members);
+
+/// <summary>Asks a voter whether it is still in this term. Sent back, it says that the voter is.</summary>
+internal readonly record struct TermCheck(GroupId Group, ReplicaId Voter, Term Term);
+
+/// <summary>Confirms the reads of all groups that a node leads, with one message to each other node.</summary>
+/// <remarks>
+/// This is Raft's ReadIndex without a turn of any replica. A value is read first, under the leader's
+/// <see cref="ReadPermit"/>. It is shown once a majority has said, in answer to a round that began after that, that it
+/// is still in the leader's term. No later leader can then have existed when the permit was taken. Voters answer from
+/// their own permits, which they publish before they vote. A read that is not confirmed goes to its replica.
+/// </remarks>
+/// <param name="firstRound">Random, so that an answer to an earlier process matches no round.</param>
+internal sealed class SharedRounds<TRead>(long firstRound)
+{
+    /// <summary>The memory of all reads that wait here, with their values.</summary>
+    public const int BytesMax = 4 << 20;
+
+    /// <summary>A round that takes longer has lost a message or a majority. The replicas deal with both.</summary>
+    public const long RoundMillisecondsMax = 250;
+
+    /// <summary>Reads gather until the last round has its first answer, but no longer than this, because that round may
+    /// have gone only to nodes that are down.</summary>
+    public const long GatheringMillisecondsMax = 10;
+
+    private const int BytesPerRead = 256;
+
+    private readonly List<Round> rounds = [];
+    private Dictionary<GroupId, Claimed> waiting = [];
+    private long lastRound = firstRound;
+    private MonotonicTime? gathersSince;
+    private int bytes;
+
+    /// <param name="valueBytes">The size of the value that was read.</param>
+    /// <returns>False if the read has to go to its replica.</returns>
+    public bool TryAdd(in LeadClaim claim, TRead read, int valueBytes)
+    {
+        var size = BytesPerRead + valueBytes;
+        if (bytes + size > BytesMax || (waiting.TryGetValue(claim.Group, out var claimed) && claimed.Claim != claim))
+        {
+            return false;
+        }
+
+        claimed ??= waiting[claim.Group] = new Claimed(claim);
+        claimed.Reads.Add(read);
+        claimed.Bytes += size;
+        bytes += size;
+        return true;
+    }
+
+    /// <summary>Begins a round for the reads that wait, if it is time for one.</summary>
+    /// <returns>The round's number and its questions; null if no round begins.</returns>
+    public (long Round, List<TermCheck> Questions)? Begin(MonotonicTime now)
+    {
+        if (waiting.Count == 0 || now.Milliseconds - gathersSince?.Milliseconds < GatheringMillisecondsMax)
+        {
+            return null;
+        }
+
+        var questions = new List<TermCheck>(2 * waiting.Count);
+        foreach (var (group, leader, term, members) in waiting.Values.Select(static claimed => claimed.Claim))
+        {
+            foreach (var member in members.Members)
+            {
+                if (member != leader && members.HasVoter(member))
+                {
+                    questions.Add(new TermCheck(group, member, term));
+                }
+            }
+        }
+
+        rounds.Add(new Round(++lastRound, now, waiting));
+        (waiting, gathersSince) = ([], now);
+        return (lastRound, questions);
+    }
+
+    /// <param name="agreed">The questions that one node has answered with yes.</param>
+    /// <param name="confirmed">Gets the reads that may now be shown.</param>
+    public void Answered(long number, IReadOnlyList<TermCheck> agreed, List<TRead> confirmed)
+    {
+        gathersSince = number == lastRound ? null : gathersSince;
+        if (rounds.Find(round => round.Number == number) is not { } round)
+        {
+            return;
+        }
+
+        foreach (var check in agreed)
+        {
+            if (round.Groups.TryGetValue(check.Group, out var claimed) && claimed.Claim.Term == check.Term)
+            {
+                claimed.Agreed.Add(check.Voter);
+                if (claimed.Claim.Members.IsQuorum(claimed.Agreed.Contains))
+                {
+                    round.Groups.Remove(check.Group);
+                    End(claimed, confirmed);
+                }
+            }
+        }
+
+        if (round.Groups.Count == 0)
+        {
+            rounds.Remove(round);
+        }
+    }
+
+    /// <param name="unconfirmed">Gets the reads that have to go to their replicas.</param>
+    public void GiveUpLate(MonotonicTime now, List<TRead> unconfirmed)
+    {
+        while (rounds is [var oldest, ..] && now.Milliseconds - oldest.BegunAt.Milliseconds >= RoundMillisecondsMax)
+        {
+            rounds.RemoveAt(0);
+            foreach (var claimed in oldest.Groups.Values)
+            {
+                End(claimed, unconfirmed);
+            }
+        }
+    }
+
+    private void End(Claimed claimed, List<TRead> reads)
+    {
+        reads.AddRange(claimed.Reads);
+        bytes -= claimed.Bytes;
+    }
+
+    private sealed record Round(long Number, MonotonicTime BegunAt, Dictionary<GroupId, Claimed> Groups);
+
+    private sealed class Claimed(LeadClaim claim)
+    {
+        public LeadClaim Claim => claim;
+
+        public List<ReplicaId> Agreed { get; } = [claim.Leader];
+
+        public List<TRead> Reads { get; } = [];
+
+        public int Bytes { get; set; }
+    }
+}

@@ -1,0 +1,53 @@
+using ShardedKv.Engine.Replicas;
+using ShardedKv.Simulation.Network;
+
+namespace ShardedKv.Simulation.Nodes;
+
+/// <summary>The rounds in which one process confirms the gets of all groups that it leads.</summary>
+internal sealed class NodeReads(World world, SimulatedNode node, long firstRound)
+{
+    private readonly SharedRounds<(Action Show, Action GiveUp)> _rounds = new(firstRound);
+
+    public bool TryAdd(LeadClaim claim, Action show, Action giveUp)
+    {
+        var isAdded = _rounds.TryAdd(claim, (show, giveUp), valueBytes: 0);
+        Flush();
+        return isAdded;
+    }
+
+    public void Receive(TermChecksPacket packet)
+    {
+        if (!packet.IsAnswer)
+        {
+            Send(packet.From, packet.Round, isAnswer: true, [.. packet.Checks.Where(check => node.Find(check.Group)?.Agrees(check) == true)]);
+            return;
+        }
+
+        List<(Action Show, Action GiveUp)> confirmed = [];
+        _rounds.Answered(packet.Round, packet.Checks, confirmed);
+        Flush();
+        confirmed.ForEach(read => read.Show());
+    }
+
+    public void Tick()
+    {
+        List<(Action Show, Action GiveUp)> unconfirmed = [];
+        _rounds.GiveUpLate(node.Clock.Now, unconfirmed);
+        Flush();
+        unconfirmed.ForEach(read => read.GiveUp());
+    }
+
+    private void Flush()
+    {
+        if (_rounds.Begin(node.Clock.Now) is var (round, questions))
+        {
+            foreach (var checks in questions.GroupBy(check => node.Find(check.Group)?.NodeOf(check.Voter)).Where(checks => checks.Key is not null))
+            {
+                Send(checks.Key!.Number, round, isAnswer: false, [.. checks]);
+            }
+        }
+    }
+
+    private void Send(int to, long round, bool isAnswer, TermCheck[] checks) =>
+        world.Send(node, to, new TermChecksPacket(node.Number, round, isAnswer, checks));
+}
