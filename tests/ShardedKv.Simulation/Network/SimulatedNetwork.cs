@@ -17,18 +17,20 @@ internal sealed class SimulatedNetwork(VirtualTime time, SeededRandom random, in
 
     public long Sent { get; private set; }
 
-    public void Send(int from, int to, Packet packet)
+    /// <param name="chances">Not null for a packet that must not change the fate of any other.</param>
+    public void Send(int from, int to, Packet packet, SeededRandom? chances = null)
     {
-        Sent++;
-        if (IsCut(from, to) || random.Chance(Profile.LossPercent))
+        Sent += chances is null ? 1 : 0;
+        chances ??= random;
+        if (IsCut(from, to) || chances.Chance(Profile.LossPercent))
         {
             return;
         }
 
-        Carry(from, to, packet);
-        if (random.Chance(Profile.DuplicatePercent))
+        Carry(from, to, packet, chances);
+        if (chances.Chance(Profile.DuplicatePercent))
         {
-            Carry(from, to, packet);
+            Carry(from, to, packet, chances);
         }
     }
 
@@ -39,13 +41,13 @@ internal sealed class SimulatedNetwork(VirtualTime time, SeededRandom random, in
 
     public void Heal() => Array.Clear(_cut);
 
-    private void Carry(int from, int to, Packet packet)
+    private void Carry(int from, int to, Packet packet, SeededRandom chances)
     {
-        var arrival = time.Now + (random.Chance(Profile.LatePercent)
-            ? random.UpTo(Profile.LateMax)
-            : random.Between(Profile.DelayMin, Profile.DelayMax));
+        var arrival = time.Now + (chances.Chance(Profile.LatePercent)
+            ? chances.UpTo(Profile.LateMax)
+            : chances.Between(Profile.DelayMin, Profile.DelayMax));
         var link = (from * endpoints) + to;
-        if (Profile.InOrder)
+        if (Profile.InOrder && chances == random)
         {
             arrival = arrival > _lastArrival[link] ? arrival : _lastArrival[link];
             _lastArrival[link] = arrival;

@@ -29,7 +29,7 @@ internal sealed class KeyReader(ReplicaContext context)
     /// <returns>False if the read has to go to the replica.</returns>
     public bool TryAnswerDirectly(Packet packet)
     {
-        var bytes = (packet as ReadPacket)?.Bytes ?? (packet is RequestPacket { IsWrite: false } asked ? asked.Bytes : default);
+        var bytes = ReadIn(packet);
         if (bytes.IsEmpty || Permit is not { } permit || Read(packet, bytes) is not { Request: Get get } read)
         {
             return false;
@@ -55,15 +55,14 @@ internal sealed class KeyReader(ReplicaContext context)
         return true;
     }
 
-    /// <summary>In mixed worlds, reads most linearizable gets at once, and shows them when a round of the
-    /// whole node has confirmed them.</summary>
-    /// <param name="ask">Brings the read to the replica if no round does.</param>
+    /// <summary>Reads a linearizable get at once, and judges the value when a round of the whole node has confirmed it.
+    /// In mixed worlds, that value is also the client's answer.</summary>
+    /// <param name="ask">Brings the read to the replica if no round confirms it.</param>
     /// <returns>False if the read has to go to the replica.</returns>
     public bool TryShareRound(Packet packet, Action<Packet> ask)
     {
-        var (now, store) = (context.Node.Clock.Now, context.Disk.Store);
-        if (context.World.Scenario.Mixed is null || packet is not RequestPacket { IsWrite: false } asked
-            || Permit is not { } permit || Read(packet, asked.Bytes) is not { Request: Get { Holding: null } get } read
+        var (now, store, bytes) = (context.Node.Clock.Now, context.Disk.Store, ReadIn(packet));
+        if (bytes.IsEmpty || Permit is not { } permit || Read(packet, bytes) is not { Request: Get { Holding: null } get } read
             || permit.ClaimFor(context.Disk.Group, context.Disk.Replica, get.Tier, now) is not { } claim)
         {
             return false;
@@ -75,8 +74,14 @@ internal sealed class KeyReader(ReplicaContext context)
             return false;
         }
 
-        var (value, state) = (new ServedValue(get, reply, Revision(get)), store.Applied.Index);
-        return context.Node.Reads!.TryAdd(claim, () => Show(new ReadKeys<Caller>([read], Lease: null), [value], state), () => ask(packet));
+        var (value, state, rounds) = (new ServedValue(get, reply, Revision(get)), store.Applied.Index, context.Node.Reads!);
+        if (context.World.Scenario.Mixed is null)
+        {
+            rounds.TryAdd(claim, () => CurrentReadCheck.Served(context.Disk, read.Origin.Known, state), () => { });
+            return false;
+        }
+
+        return rounds.TryAdd(claim, () => Show(new ReadKeys<Caller>([read], Lease: null), [value], state), () => ask(packet));
     }
 
     public void Ask(RequestPacket request) => context.Replica.Read(Read(request, request.Bytes).Origin, request.Bytes);
@@ -143,6 +148,10 @@ internal sealed class KeyReader(ReplicaContext context)
 
     /// <summary>A read that was refused is not asked again by who asks any one replica.</summary>
     public void Refuse(Caller caller, KvReply reply) => Send(caller.Packet, reply, isRefusal: true);
+
+    /// <returns>Empty if the packet is no read.</returns>
+    private static ReadOnlyMemory<byte> ReadIn(Packet packet) =>
+        (packet as ReadPacket)?.Bytes ?? (packet is RequestPacket { IsWrite: false } asked ? asked.Bytes : default);
 
     private KeyRead<Caller> Read(Packet packet, ReadOnlyMemory<byte> bytes)
     {

@@ -1,4 +1,5 @@
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Raft;
 using ShardedKv.Simulation.Network;
 
 namespace ShardedKv.Simulation.Nodes;
@@ -7,6 +8,7 @@ namespace ShardedKv.Simulation.Nodes;
 internal sealed class NodeReads(World world, SimulatedNode node, long firstRound)
 {
     private readonly SharedRounds<(Action Show, Action GiveUp)> _rounds = new(firstRound);
+    private readonly SeededRandom _chances = world.Source($"rounds {node.Number} {firstRound}");
 
     public bool TryAdd(LeadClaim claim, Action show, Action giveUp)
     {
@@ -48,6 +50,8 @@ internal sealed class NodeReads(World world, SimulatedNode node, long firstRound
         }
     }
 
+    /// <summary>The messages have chances of their own, so that a round that is only judged changes nothing else.
+    /// </summary>
     private void Send(int to, long round, bool isAnswer, TermCheck[] checks) =>
-        world.Send(node, to, new TermChecksPacket(node.Number, round, isAnswer, checks));
+        world.Network.Send(node.Number, to, new TermChecksPacket(node.Number, round, isAnswer, checks), _chances);
 }
