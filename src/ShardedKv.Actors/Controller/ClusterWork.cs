@@ -177,7 +177,7 @@ internal sealed class ClusterWork
     private void See(LocalReplica<IActorRef>? local) => _node.See(new ClusterView(
         _clock.Now,
         _peers.There,
-        [.. _peers.All],
+        [.. _peers.AllNodes],
         _peers.Clients,
         local?.AsMetaReplica(),
         _directory.Bootstrap));

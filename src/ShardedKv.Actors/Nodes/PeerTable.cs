@@ -42,6 +42,9 @@ internal sealed class PeerTable(NodeClock clock)
 
     public IEnumerable<NodeName> All => _peers.Keys;
 
+    /// <summary>The same without clients.</summary>
+    public IEnumerable<NodeName> AllNodes => Nodes.Select(node => node.Key);
+
     public int Count => _peers.Count;
 
     public bool Contains(NodeName node) => _peers.ContainsKey(node);

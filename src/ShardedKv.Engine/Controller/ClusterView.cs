@@ -6,7 +6,7 @@ namespace ShardedKv.Core.Controller;
 
 /// <summary>What a node sees around it when something happens.</summary>
 /// <param name="There">The other nodes that can be heard.</param>
-/// <param name="Known">Other nodes with which it has a link, up or not.</param>
+/// <param name="Known">Other nodes with which it has a link, up or not. Clients are not among them.</param>
 /// <param name="Clients">Nodes without replicas that can be heard.</param>
 /// <param name="Local">This node's replica of g0; null: it has none.</param>
 /// <param name="Bootstrap">The record that this node keeps; null: it belongs to no cluster yet.</param>

@@ -80,7 +80,9 @@ internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects
     {
         if (known is not null && known.Version > BinaryPrimitives.ReadInt64BigEndian(question.Span))
         {
-            effects.Enqueue(new ClusterEffect.Tell(asker, ClusterMessageKind.State, MetaStateCodec.Encode(view.Clients.Contains(asker) ? OfClients(known) : known)));
+            // A client's question can arrive while its link does not count as up, so it is not always among the clients.
+            var state = view.Known.Contains(asker) ? known : OfClients(known);
+            effects.Enqueue(new ClusterEffect.Tell(asker, ClusterMessageKind.State, MetaStateCodec.Encode(state)));
         }
     }
 

@@ -121,7 +121,9 @@ internal sealed class ClusterShell
         }
 
         Input(() => _cluster.Follow(meta));
-        if (_node.IsUp && _isSaved && _world.Checks.AreOn)
+
+        // A node that has not entered the cluster yet serves nobody, and begins anew after a restart.
+        if (_node is { IsUp: true, Directory.Bootstrap: not null } && _isSaved && _world.Checks.AreOn)
         {
             _world.Checks.Meta.Access.Enforced(_node.Record, meta.Access);
         }
@@ -246,7 +248,7 @@ internal sealed class ClusterShell
         _cluster.See(new ClusterView(
             _node.Clock.Now,
             Links.There,
-            [.. Links.All],
+            Links.AllNodes,
             Links.Clients,
             MetaReplica?.AsMetaReplica(),
             _node.Directory.Bootstrap));

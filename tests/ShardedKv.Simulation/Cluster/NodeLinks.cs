@@ -28,6 +28,8 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
 
     public IReadOnlyCollection<NodeName> All => _links.Keys;
 
+    public IReadOnlyList<NodeName> AllNodes => Where(link => !link.IsClient);
+
     public bool Has(NodeName peer) => _links.ContainsKey(peer);
 
     /// <summary>Whether the replicas of this incarnation of the peer are heard.</summary>
