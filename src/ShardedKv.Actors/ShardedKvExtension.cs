@@ -85,8 +85,8 @@ public sealed class ShardedKvExtension : IExtension
             var (placement, condition, calls) = (_placement, _condition, new NodeCalls(settings.Node));
             var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
             var gate = _gate = new NodeGate(fence);
-            Partitions = RegionPartitions.Start(system, settings.Region, settings.Node, clock, meter.Requests, gate);
-            var (region, reads) = (Region = Partitions.First, Partitions.Shared);
+            var regions = Partitions = RegionPartitions.Start(system, settings, clock, meter.Requests, gate);
+            var region = Region = regions.First;
             Store = new RegionStore(Partitions, system, settings.Region.Deadline);
             Operator = new NodeOperator(
                 this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))));
@@ -100,7 +100,7 @@ public sealed class ShardedKvExtension : IExtension
 
             IActorRef Start(ShardedKvSettings with) => system.SystemActorOf(
                 Props.Create(() => new NodeActor(new NodeSpec(with, directory, clock, region, fence, meter, end, opened,
-                    placement, condition, calls, reads))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
+                    placement, condition, calls, regions))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
         }
         catch
         {
@@ -160,7 +160,7 @@ public sealed class ShardedKvExtension : IExtension
     public Task<string> Ended { get; }
 
     /// <summary>Why only a restart of the process can help this node; null: nothing calls for one.</summary>
-    internal string? RestartReason => Ended.IsCompletedSuccessfully ? Ended.Result : _condition.RestartReason;
+    internal string? RestartReason => Ended.IsCompletedSuccessfully ? Ended.Result : _gate.Death ?? _condition.RestartReason;
 
     /// <summary>Completes when a process that runs only this node should end, so that it is started again.</summary>
     internal Task<string> EndedOrGaveUp => Task.WhenAny(Ended, _condition.GaveUp).Unwrap();

@@ -12,6 +12,15 @@ internal static class DowningAdvice
     /// <returns>What is wrong and the setting that mends it; null: nothing is.</returns>
     public static string? Of(Config settings, string? role, IEnumerable<string> own)
     {
+        // The store then decides itself.
+        if (settings.GetBoolean("sharded-kv.failover.enabled"))
+        {
+            return settings.GetString("akka.cluster.downing-provider-class", "").StartsWith("ShardedKv.", StringComparison.Ordinal)
+                ? null
+                : "Failover is on, but akka.cluster.downing-provider-class is not the store's, so entities come back no "
+                    + "sooner. Call WithShardedKvFailover() after WithClustering(), and set no other downing provider";
+        }
+
         var strategy = settings.GetString($"{Resolver}.active-strategy", "");
         if (settings.GetString("akka.cluster.downing-provider-class", "").Length == 0 || strategy is "" or "off")
         {

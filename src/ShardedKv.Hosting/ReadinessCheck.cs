@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using ShardedKv.Actors;
+using ShardedKv.Actors.Failover;
 using ShardedKv.Actors.Status;
 
 namespace ShardedKv.Hosting;
@@ -24,6 +25,8 @@ internal sealed class ReadinessCheck : IAkkaHealthCheck
             {
                 NodeHealth.NotServing missing => Missing(context, missing.Reason),
                 NodeHealth.Serving { Warning: { } warning } => HealthCheckResult.Degraded($"serving, but {warning}"),
+                _ when system.HasExtension<SystemMember>() && SystemMember.Get(system).LastVerdict is { } verdict =>
+                    HealthCheckResult.Healthy($"serving; member {verdict}"),
                 _ => HealthCheckResult.Healthy("serving"),
             };
         }

@@ -41,7 +41,11 @@ internal sealed class NodeParts : IDisposable
         Entry = new EntryWork(
             new ClusterEntry(record, [.. settings.BootstrapNodes.Select(n => n.Name)], directory.Bootstrap, new ClusterId(Guid.NewGuid()), directory.Path),
             directory, Peers, _log, Enter, Withdraw);
-        Connections = new PeerConnections(context, settings, clock, region, Peers, spec.Door?.Links, _log) { Reads = spec.Reads };
+        Connections = new PeerConnections(context, settings, clock, region, Peers, spec.Door?.Links, _log)
+        {
+            Reads = spec.Regions.Shared,
+            Failover = spec.Regions.Failover,
+        };
         _placements = new PlacementFeed((ExtendedActorSystem)context.System, spec.Placement, region, clock);
         _leaders = new OwnLeaders(settings.Node, Peers, _placements);
         Cluster = new ClusterWork(record, settings, directory, Peers, clock, _log, group => Replicas!.Replicas.Find(group)?.Actor, Keep);

@@ -17,4 +17,4 @@ namespace ShardedKv.Actors.Nodes;
 /// <param name="Condition">Written by the node, read by health checks and by the cleaning of large values.</param>
 internal sealed record NodeSpec(
     ShardedKvSettings Settings, DataDirectory Directory, NodeClock Clock, IActorRef Region, SharedFence Fence, NodeMeter Meter, NodeEnd End, LinkDoor? Door, SharedPlacement Placement,
-    NodeCondition Condition, NodeCalls Calls, SharedReads? Reads);
+    NodeCondition Condition, NodeCalls Calls, RegionPartitions Regions);

@@ -34,6 +34,8 @@ internal sealed class PeerConnections(
     /// <summary>Null on a client node.</summary>
     public SharedReads? Reads { get; init; }
 
+    public IActorRef? Failover { get; init; }
+
     /// <param name="address">Of the node's actor system.</param>
     /// <param name="linkAddress">As in <see cref="NodeRecord.LinkAddress"/>.</param>
     /// <param name="isClient">It takes no links.</param>
@@ -52,6 +54,7 @@ internal sealed class PeerConnections(
             IsClient = isClient,
             Replies = settings.Memory.Replies,
             Reads = Reads,
+            Failover = Failover,
             Reconnect = Reconnecting(remote),
         };
         var link = context.ActorOf(Props.Create(() => new PeerLink(options)).OnRequestThreads(), PeerLink.NameFor(node));

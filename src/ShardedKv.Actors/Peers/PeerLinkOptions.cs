@@ -27,6 +27,9 @@ internal sealed record PeerLinkOptions(
     /// <summary>Null on a client node.</summary>
     public SharedReads? Reads { get; init; }
 
+    /// <summary>Gets the messages about membership leases.</summary>
+    public IActorRef? Failover { get; init; }
+
     /// <summary>The peer takes no links: it connects by itself.</summary>
     public bool IsClient { get; init; }
 

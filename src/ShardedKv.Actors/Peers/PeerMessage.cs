@@ -37,4 +37,10 @@ internal enum PeerMessageKind
 
     /// <summary>The call's number, 0 and the answer, or 1 and the reason for a failure in UTF-8.</summary>
     CallAnswer = 12,
+
+    /// <summary>A RenewalMessage of the engine's failover.proto. It and its answer go to the failover actor.</summary>
+    Renewal = 13,
+
+    /// <summary>A RenewalAnswerMessage of the engine's failover.proto.</summary>
+    RenewalAnswer = 14,
 }

@@ -6,6 +6,7 @@ using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
@@ -27,6 +28,9 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
 
     private readonly ConcurrentDictionary<GroupId, ReadPort> _ports = [];
     private volatile RoutingView? _routes;
+
+    /// <summary>Whether this member's lease lets it use a shard now. Null without failover.</summary>
+    public Func<ShardId, bool>? MayUse { get; init; }
 
     /// <summary>Null while the cluster is not known.</summary>
     public RoutingView? Routes => _routes;
@@ -56,7 +60,8 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
         }
 
         var (arrivedAt, place) = (Stopwatch.GetTimestamp(), routes.ShardOf(get));
-        if (!_ports.TryGetValue(place.Group, out var port) || port.TryRead(get, routes.Meta.Cluster) is not { } reply)
+        if (MayUse?.Invoke(place.Shard) == false || !_ports.TryGetValue(place.Group, out var port)
+            || port.TryRead(get, routes.Meta.Cluster) is not { } reply)
         {
             return null;
         }

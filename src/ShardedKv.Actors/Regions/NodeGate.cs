@@ -26,6 +26,7 @@ internal sealed class NodeGate(SharedFence fence)
     public const int CallsMax = 4_096;
 
     private volatile string? _closed;
+    private volatile string? _death;
     private int _calls;
 
     public SharedFence Fence => fence;
@@ -35,6 +36,13 @@ internal sealed class NodeGate(SharedFence fence)
     {
         get => _closed;
         set => _closed = value;
+    }
+
+    /// <summary>Null unless the store has declared this member dead.</summary>
+    public string? Death
+    {
+        get => _death;
+        set => _death = value;
     }
 
     /// <summary>A node that refuses requests still answers operators, who need to find out why.</summary>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
+using ShardedKv.Actors.Failover;
 using ShardedKv.Actors.Memory;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
@@ -91,6 +92,11 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             _partitions.TellOthers(message);
         }
 
+        if (_place == 0 && message is MetaState or HostedReplicas or PeerLinks)
+        {
+            _partitions.Failover?.Tell(message);
+        }
+
         switch (message)
         {
             case KvRequest request:
@@ -166,6 +172,10 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 break;
             case ThisActorSystemQuarantinedEvent { RemoteAddress: var by }:
                 Fence(_gate.Fence.Now.QuarantinedAt(by.System, $"{by.Host}:{by.Port}"));
+                break;
+            case LeaseIs lease:
+                _gate.Death = lease.IsDead ? lease.Lapse : null;
+                Fence(_gate.Fence.Now with { AwaitsLease = false, Lapse = lease.IsDead ? $"{lease.Lapse}; restart this process" : lease.Lapse });
                 break;
             case NodeDowned:
                 Fence(_gate.Fence.Now.Downed());
@@ -264,7 +274,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             _log.Error("Requests from this process are refused: {0}", refusal);
             Close(refusal);
         }
-        else
+        else if (fence.Fault is not null)
         {
             _log.Warning("Requests are served, but {0}", fence.Fault);
         }

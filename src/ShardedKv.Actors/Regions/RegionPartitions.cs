@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ShardedKv.Actors.Failover;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Settings;
@@ -6,6 +7,7 @@ using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Regions;
@@ -53,17 +55,29 @@ internal sealed class RegionPartitions
     /// <summary>Null where the region has no replicas to read from.</summary>
     public SharedReads? Shared { get; }
 
+    /// <summary>The first partition passes on to it what it learns of the cluster.</summary>
+    public IActorRef? Failover { get; private set; }
+
     public IActorRef this[int place] => _actors[place];
 
+    /// <summary>Starts the regions, and the actor that keeps the lease under which they serve.</summary>
     public static RegionPartitions Start(
-        ExtendedActorSystem system, RegionSettings settings, NodeName self, NodeClock clock,
-        RequestInstruments instruments, NodeGate gate) => new(
-        settings.Partitions,
-        new DirectReads(gate, instruments),
-        (all, place) => system.SystemActorOf(
-            Props.Create(() => new RegionActor(settings, self, clock, instruments, gate, all, place)).OnRequestThreads(),
-            place == 0 ? RegionActor.ActorName : $"{RegionActor.ActorName}-{place}"),
-        clock);
+        ExtendedActorSystem system, ShardedKvSettings settings, NodeClock clock, RequestInstruments instruments, NodeGate gate)
+    {
+        var member = settings.Failover is null ? null : SystemMember.Get(system);
+        Func<MemberStanding>? standing = member is null ? null : () => member.Standing;
+        var (self, region) = (settings.Node, settings.Region with { Router = settings.Region.Router with { Standing = standing } });
+        gate.Fence.Now = gate.Fence.Now with { AwaitsLease = member is not null };
+        var regions = new RegionPartitions(
+            region.Partitions,
+            new DirectReads(gate, instruments) { MayUse = member is null ? null : shard => member.Standing.MayUse(shard, clock.Now) },
+            (all, place) => system.SystemActorOf(
+                Props.Create(() => new RegionActor(region, self, clock, instruments, gate, all, place)).OnRequestThreads(),
+                place == 0 ? RegionActor.ActorName : $"{RegionActor.ActorName}-{place}"),
+            clock);
+        regions.Failover = FailoverActor.Start(system, settings, clock, regions.First);
+        return regions;
+    }
 
     /// <summary>It is random, so that late replies to an earlier process are not taken for answers.</summary>
     public static long FirstNumberOf(int place) =>

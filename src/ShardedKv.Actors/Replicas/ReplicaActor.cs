@@ -3,6 +3,7 @@ using Akka.Event;
 using Akka.Persistence;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
+using ShardedKv.Actors.Failover;
 using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Recoveries;
@@ -144,6 +145,9 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 break;
             case ConfirmMeta confirm:
                 _replica.Read(new MetaRead(confirm, _opened.Store, Context.Parent));
+                break;
+            case ReadVerdicts read:
+                _replica.Read(new VerdictsQuestion(read.Number, _opened.Store, Sender));
                 break;
             case FindingsQuery:
                 using (var held = _opened.Store.Hold())

@@ -60,6 +60,9 @@ internal sealed record ShardedKvSettings
 
     public required RegionSettings Region { get; init; }
 
+    /// <summary>Null if failover is off.</summary>
+    internal FailoverSettings? Failover { get; init; }
+
     public required PeerSettings Peer { get; init; }
 
     public required LinkSettings Links { get; init; }
@@ -134,6 +137,7 @@ internal sealed record ShardedKvSettings
             Journal = JournalKind.Read(config, read),
             Memory = memory,
             Region = RegionSettings.Read(read) with { Memory = memory },
+            Failover = FailoverSettings.Read(read),
             Peer = PeerSettings.Read(read),
             Links = LinkSettings.Read(config),
             Raft = PartOptions.Raft(read),

@@ -10,6 +10,8 @@ namespace ShardedKv.Actors.Status;
 /// <summary>Makes one picture of the cluster from the reports of the nodes that answered.</summary>
 internal static class StatusMerge
 {
+    private const int DeadMembersMax = 20;
+
     /// <param name="meta">Null while this node knows no state of the meta group.</param>
     /// <param name="known">All nodes by name with the address of their actor system and, where known, of their HTTP interface.</param>
     public static ClusterStatus Of(
@@ -54,6 +56,8 @@ internal static class StatusMerge
             PendingOperations = meta.Operations.Count(operation => operation.IsPending),
             Load = LoadReport.RowOf([.. Loads(reports)]),
             Recovery = RecoveryOf(meta, reports),
+            DeadMembers = meta.Verdicts.Latest.IsEmpty ? null : [.. meta.Verdicts.Latest.Reverse().Take(DeadMembersMax)
+                .Select(verdict => new DeadMemberRow(verdict.Address, verdict.At, verdict.Reason))],
         };
     }
 

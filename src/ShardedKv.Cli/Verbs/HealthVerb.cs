@@ -1,3 +1,4 @@
+using System.Globalization;
 using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Operations;
 using ShardedKv.Client;
@@ -9,6 +10,8 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary><c>skv health</c>: a verdict and an exit code for monitoring, and a line for each reason.</summary>
 internal static class HealthVerb
 {
+    private const int DeadMembersMax = 3;
+
     private static NodeRequest Ready => NodeRequest.To(NodeRoutes.Ready);
 
     public static Command Create()
@@ -91,6 +94,9 @@ internal static class HealthVerb
             .. status.Nodes.Where(node => node.SecurityWarning is not null)
                 .GroupBy(node => node.SecurityWarning, node => node.Name)
                 .Select(names => $"warning: {string.Join(", ", names)}: {names.Key}"),
+            .. (status.DeadMembers ?? []).Take(DeadMembersMax).Select(dead => string.Create(
+                CultureInfo.InvariantCulture,
+                $"note: {dead.Address} was declared dead at {dead.At.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, because {dead.Reason}")),
         ];
         return (code, string.Join(Environment.NewLine, lines) + Environment.NewLine);
     }

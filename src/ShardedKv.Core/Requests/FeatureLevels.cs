@@ -146,7 +146,11 @@ public static class FeatureLevels
     /// <summary>Nodes answer a round that confirms the reads of many groups at once. No entry needs it.</summary>
     internal const int SharedRounds = 43;
 
+    /// <summary>The meta group keeps verdicts on members of Akka.Cluster. A write can name its member, and a shard can
+    /// revoke a member's writes.</summary>
+    internal const int Failover = 44;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = SharedRounds;
+    public const int Known = Failover;
 #pragma warning restore RS0016
 }

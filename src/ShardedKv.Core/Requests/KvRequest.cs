@@ -57,6 +57,9 @@ public abstract record KvRequest
     /// <summary>This request, if one row in a replica's memory can answer it; otherwise null.</summary>
     internal virtual Get? AsPlainRead => null;
 
+    /// <inheritdoc cref="ReleaseLock.RevokesWriter"/>
+    internal virtual Guid? RevokedWriter => null;
+
     /// <summary>A replica may keep it until there is something to tell.</summary>
     internal virtual bool MayBeHeld => false;
 

@@ -78,6 +78,12 @@ public sealed record ReleaseLock(Key Key, LockHolder Holder) : KvRequest(Key)
 {
     public override bool IsWrite => true;
 
+    /// <summary>The holder is a writer that the key's shard is to refuse from now on. No such lock exists, so the
+    /// request changes nothing else. Only the node's own router sees this, and puts it into the command.</summary>
+    internal bool RevokesWriter { get; init; }
+
+    internal override Guid? RevokedWriter => RevokesWriter ? Holder.Value : null;
+
     internal override RequestType Type => RequestTypes.ReleaseLock;
 
     internal override Operands Operands => new(Holder: Holder);

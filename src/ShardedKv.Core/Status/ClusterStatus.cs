@@ -31,6 +31,10 @@ public sealed record ClusterStatus(
     /// <summary>What is left to do after a recovery from a lost majority, or null if nothing is.</summary>
     public RecoveryRow? Recovery { get; init; }
 
+    /// <summary>The members of Akka.Cluster that were declared dead last, the newest first. Null if none ever was.
+    /// </summary>
+    public IReadOnlyList<DeadMemberRow>? DeadMembers { get; init; }
+
     /// <summary>The request load on all nodes together, or null if there is none or it is unknown.</summary>
     public LoadRow? Load { get; init; }
 }

@@ -41,10 +41,15 @@ internal static class ShardCommands
             : reply.ToReply().At(shard.Shard, shard.Revision, time);
     }
 
-    /// <summary>Answers after which the router sends the write again under the same id.</summary>
+    /// <summary>Answers that are not kept, because the write may be sent again under the same id.</summary>
     /// <returns>Null: the write can be decided now.</returns>
     private static KvReply? Undecided(in CommandView command, ShardGeneration shard, GroupState state, ApplyScope scope)
     {
+        if (shard.Sessions(scope).IsRevoked(command))
+        {
+            return Rejections.Revoked;
+        }
+
         if (!shard.Sessions(scope).IsInOrder(command))
         {
             return new OutOfOrder();

@@ -4,6 +4,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
@@ -19,6 +20,7 @@ public static class MetaCommandCodec
         InitializeMeta initialize => initialize.FeatureLevel,
         RestoreMeta restore => restore.State.FeatureLevel,
         ReplaceAccess => FeatureLevels.Logins,
+        ReplaceVerdicts => FeatureLevels.Failover,
         AcquireEpoch { Expected: not null } or FormGroup { Part: not null } or PutConfiguration { Operation: not null } =>
             FeatureLevels.HandOff,
         PlaceReplica or RemoveReplica or SubmitOperation { Body: Drain } => FeatureLevels.Members,
@@ -51,6 +53,9 @@ public static class MetaCommandCodec
                     Expected = change.Expected,
                     Content = ByteString.CopyFrom(change.Content.Span),
                 };
+                break;
+            case ReplaceVerdicts verdicts:
+                message.ReplaceVerdicts = verdicts.Next.ToMessage();
                 break;
             case RegisterNode register:
                 message.RegisterNode = Messages.Write(register.Node);
@@ -116,6 +121,8 @@ public static class MetaCommandCodec
                 new RestoreMeta(request, MetaStateCodec.Decode(message.RestoreState.Memory)),
             MetaCommandMessage.CommandOneofCase.ReplaceAccess =>
                 new ReplaceAccess(request, message.ReplaceAccess.Expected, message.ReplaceAccess.Content.Memory),
+            MetaCommandMessage.CommandOneofCase.ReplaceVerdicts =>
+                new ReplaceVerdicts(request, VerdictRecord.Of(message.ReplaceVerdicts)),
             MetaCommandMessage.CommandOneofCase.RegisterNode =>
                 new RegisterNode(request, Messages.Read(message.RegisterNode)),
             MetaCommandMessage.CommandOneofCase.AcquireEpoch => Read(request, message.AcquireEpoch),

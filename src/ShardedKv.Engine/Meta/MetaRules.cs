@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
+using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
@@ -45,6 +46,7 @@ internal static class MetaRules
             RemoveReplica remove => PlacementSteps.Remove(state, remove),
             RaiseLevel raise => Raise(state, raise),
             ReplaceAccess change => Replace(state, change),
+            ReplaceVerdicts change => Replace(state, change.Next),
             _ => throw new InvariantException("every type of meta command is handled"),
         };
         return (ReferenceEquals(next, state) ? state : Changed(next, index), reply);
@@ -140,6 +142,9 @@ internal static class MetaRules
             ? (state, ConflictAt(state))
             : (state with { Access = access }, new MetaAccepted());
     }
+
+    private static (MetaState, MetaReply) Replace(MetaState state, VerdictRecord next) =>
+        next.Version == state.Verdicts.Version + 1 ? (state with { Verdicts = next }, new MetaAccepted()) : (state, ConflictAt(state));
 
     private static (MetaState, MetaReply) Form(MetaState state, FormGroup command)
     {

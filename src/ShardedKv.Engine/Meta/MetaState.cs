@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
@@ -64,6 +65,8 @@ public sealed record MetaState(
     internal RecoveryRecord? Recovery { get; init; }
 
     internal AccessRecord Access { get; init; } = AccessRecord.None;
+
+    internal VerdictRecord Verdicts { get; init; } = VerdictRecord.None;
 
     /// <summary>Short: it stands in logs.</summary>
     public override string ToString() => $"state {Version} of cluster {Cluster}";

@@ -4,6 +4,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
@@ -61,6 +62,7 @@ public static class MetaStateCodec
         message.Drained.AddRange(state.Drained.Select(Write));
         message.Recovery = state.Recovery?.ToMessage();
         message.Access = state.Access.ToMessage();
+        message.Verdicts = state.Verdicts.ToMessage();
         if (state.Planned is { } planned && state.PlannedFor is { } operation)
         {
             message.Planned = ConfigurationChanges.Write(planned, state.LastConfiguration());
@@ -101,6 +103,7 @@ public static class MetaStateCodec
             Drained = [.. message.Drained.Select(Read)],
             Recovery = message.Recovery is null ? null : RecoveryRecord.Of(message.Recovery),
             Access = AccessRecord.Of(message.Access),
+            Verdicts = VerdictRecord.Of(message.Verdicts),
             PlannedFor = message.PlannedFor.IsEmpty ? null : new RequestId(Ids.Read(message.PlannedFor)),
         };
     }

@@ -45,5 +45,8 @@ internal static class HealthRules
     public static NodeHealth Behind(this NodeHealth health, ApplicationFence fence) =>
         fence.Refusal is { } refusal ? new NodeHealth.NotServing(refusal)
         : health is NodeHealth.NotServing missing && fence.Fault is { } fault ? new NodeHealth.NotServing($"{missing.Reason}; {fault}")
+        : health is NodeHealth.Serving && fence.AwaitsLease ? new NodeHealth.NotServing(
+            "waiting for a membership lease from the meta group (g0), which needs a majority of its nodes, and all nodes "
+            + "upgraded to a version with failover")
         : health;
 }

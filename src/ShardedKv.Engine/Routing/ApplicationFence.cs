@@ -4,7 +4,7 @@ namespace ShardedKv.Engine.Routing;
 
 /// <summary>
 /// Whether the actors of this node's application may use the store. When others have given its actor system up, they may run again on another node, and two of each would write
-/// to the same keys. Immutable; it never opens again, since such an actor system does not come back: a new one does.
+/// to the same keys. Immutable; only a lapse of the membership lease can end, since a downed actor system does not come back.
 /// </summary>
 /// <remarks>
 /// <para>Downed by Akka.Cluster, an actor system has certainly been replaced. Quarantined, it depends. With Akka.Cluster only a member that is downed, or is about to be, is quarantined by the
@@ -26,9 +26,16 @@ internal sealed record ApplicationFence(string System, bool ClosesWhenQuarantine
 
     private bool IsDowned { get; init; }
 
+    /// <summary>Failover is on, and this member has had no membership lease yet. Requests wait for it.</summary>
+    public bool AwaitsLease { get; init; }
+
+    /// <summary>Why this member has lost its membership lease; null if it has not.</summary>
+    public string? Lapse { get; init; }
+
     /// <summary>Why requests are refused, and the remedy; null: they are served.</summary>
     public string? Refusal =>
-        IsDowned ? $"Akka.Cluster has downed this node, and its actors may have been started on another: {Remedy}"
+        Lapse is not null ? Lapse
+        : IsDowned ? $"Akka.Cluster has downed this node, and its actors may have been started on another: {Remedy}"
         : ClosesWhenQuarantined && Quarantine is { } quarantine
             ? $"{quarantine}, and its actors may have been started on another: {Remedy}"
         : null;

@@ -1,3 +1,4 @@
+using ShardedKv.Engine.Failover;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -114,6 +115,9 @@ public sealed class PendingRequest<TClient>
         _ => false,
     };
 
+    /// <summary>Its last attempt was held back by <see cref="MemberStanding.MayUse"/>.</summary>
+    internal bool WaitsForLease { get; set; }
+
     /// <summary>Redirects followed since the last pause: a redirect costs no pause, a circle of them does.</summary>
     internal int Redirects { get; set; }
 
@@ -130,6 +134,9 @@ public sealed class PendingRequest<TClient>
     {
         { MayBeDone: true } => new OutcomeUnknown("the deadline passed while a replica may still apply the write"),
         { Overloaded: { } busy } => new Busy(busy.RetryAfter),
+        { WaitsForLease: true } => new Unavailable(
+            "the deadline passed while this member waited for its membership lease, or for the key's group to revoke the "
+            + "writes of a member that was replaced; this attempt did nothing"),
         { WasTooStale: true } => new TooStale(null),
         { Request: KvWrite { Id: not null } } => new Unavailable(
             "no leader answered for the key's group before the deadline; this attempt did nothing"

@@ -32,6 +32,14 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             return true;
         }
 
+        if (request.Request.RevokedWriter is { } revoked)
+        {
+            request.OpenedAt = _times.Of(request.Shard, now);
+            var stamp = new SessionStamp(new SessionId(revoked), request.OpenedAt, 1, 0) { Digest = new RequestDigest(revoked) };
+            request.Bytes = Encode(stamp, request.Request, level);
+            return true;
+        }
+
         if (request.Request is KvWrite { Id: { } id } write)
         {
             // Of no session of this region's: another region must be able to ask the same.
@@ -147,7 +155,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
 
     /// <summary>Some levels change what an ordinary write does, so from the first of them on every write names the
     /// cluster's level (<see cref="ApplyScope.Level"/>).</summary>
-    private static byte[] Encode(SessionStamp stamp, KvRequest write, int level, long after = 0)
+    private byte[] Encode(SessionStamp stamp, KvRequest write, int level, long after = 0)
     {
         var checksToken = write.Holding is not null && level >= FeatureLevels.CheckedTokens;
         var check = write.Holding is { IsRefuted: true } ? TokenCheck.Refuted : TokenCheck.Unchecked;
@@ -156,6 +164,7 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
             Level = level > FeatureLevels.TransactionParts ? Math.Min(level, FeatureLevels.Known) : 0,
             TokenCheck = checksToken ? check : TokenCheck.Trusted,
             After = after,
+            Writer = write.RevokedWriter ?? options.Standing?.Invoke().Writer,
         });
     }
 }

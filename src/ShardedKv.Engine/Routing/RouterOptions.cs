@@ -1,4 +1,5 @@
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Core.Routing;
@@ -9,6 +10,9 @@ public sealed record RouterOptions
 {
     private const int DoublingsMax = 4;
     private const int EagerAttemptsMax = 8;
+
+    /// <summary>Reads the current standing of this process's membership lease. Null without failover.</summary>
+    internal Func<MemberStanding>? Standing { get; init; }
 
     /// <summary>Requests that may wait at once; the next one is answered Busy.</summary>
     public int RequestsMax { get; init; } = 65_536;
@@ -68,7 +72,7 @@ public sealed record RouterOptions
     internal TimeSpan TimeoutOf(KvRequest request, int bytes, int attempt) => request switch
     {
         // Copies at a fixed rate would keep a slow group busy for good.
-        _ when request.Type.Has(RequestTraits.LoggedPerCopy) =>
+        _ when request.Type.Has(RequestTraits.LoggedPerCopy) || request.RevokedWriter is not null =>
             AttemptTimeout * (1 << Math.Min(attempt - 1, DoublingsMax)),
         { IsLongRead: true } => ScanTimeout,
         { MayBeHeld: true } => WatchTimeout,

@@ -159,6 +159,13 @@ internal sealed class ShardCaller<TClient>(
     private void Attempt(PendingRequest<TClient> request, MonotonicTime now)
     {
         var assignment = routes.ShardOf(request.Request);
+        request.WaitsForLease = request.Request.RevokedWriter is null && options.Standing?.Invoke().MayUse(assignment.Shard, now) == false;
+        if (request.WaitsForLease)
+        {
+            Pause(request, now);
+            return;
+        }
+
         if (request.Attempts == 0)
         {
             request.Shard = assignment.Shard;

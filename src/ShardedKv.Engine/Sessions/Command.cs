@@ -13,6 +13,10 @@ public sealed record Command(SessionStamp Stamp, KvRequest Request)
     /// <summary>The sequence of the same session that the shard must have decided first; 0 if there is none.</summary>
     internal long After { get; init; }
 
+    /// <summary>The member of Akka.Cluster that has sent it (<see cref="Engine.Failover.MemberId"/>); null without
+    /// failover. A command whose session has this id revokes that writer.</summary>
+    internal Guid? Writer { get; init; }
+
     /// <summary>The feature level whose rules are to apply, if that is higher than the request itself needs.</summary>
     internal int Level { get; init; }
 }

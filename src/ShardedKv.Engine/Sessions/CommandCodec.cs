@@ -14,6 +14,7 @@ public static class CommandCodec
     internal const int NameField = 7;
     internal const int TokenCheckField = 8;
     internal const int AfterField = 9;
+    internal const int WriterField = 10;
 
     public static byte[] Encode(Command command)
     {
@@ -27,7 +28,8 @@ public static class CommandCodec
             + (stamp.Digest is null ? 0 : WireWriter.SizeOfMessage(16))
             + (stamp.Name is null ? 0 : WireWriter.SizeOfMessage(16))
             + WireWriter.SizeOfNumber((long)command.TokenCheck)
-            + WireWriter.SizeOfNumber(command.After);
+            + WireWriter.SizeOfNumber(command.After)
+            + (command.Writer is null ? 0 : WireWriter.SizeOfMessage(16));
 
         var level = CommandLevel.Of(command);
         var bytes = GC.AllocateUninitializedArray<byte>(
@@ -53,6 +55,11 @@ public static class CommandCodec
 
         writer.Number(TokenCheckField, (long)command.TokenCheck);
         writer.Number(AfterField, command.After);
+        if (command.Writer is { } member)
+        {
+            writer.Id(WriterField, member);
+        }
+
         CommandLevel.Write(ref writer, level);
         return bytes;
     }

@@ -39,13 +39,14 @@ internal static class CommandLevel
 
     public static int Of(Command command) => Math.Max(
         Math.Max(Of(command.Request), Of(command.Stamp.Digest, command.Stamp.Name)),
-        Math.Max(Of(command.TokenCheck, command.After), command.Level));
+        Math.Max(Of(command.TokenCheck, command.After, command.Writer), command.Level));
 
     public static int Of(in CommandView write) =>
-        Math.Max(Math.Max(Of(write.Request), Of(write.Digest, write.Name)), Of(write.TokenCheck, write.After));
+        Math.Max(Math.Max(Of(write.Request), Of(write.Digest, write.Name)), Of(write.TokenCheck, write.After, write.Writer));
 
-    private static int Of(TokenCheck check, long after) =>
-        after != 0 ? FeatureLevels.OrderedWrites
+    private static int Of(TokenCheck check, long after, Guid? writer) =>
+        writer is not null ? FeatureLevels.Failover
+        : after != 0 ? FeatureLevels.OrderedWrites
         : check == TokenCheck.Trusted ? FeatureLevels.First
         : FeatureLevels.CheckedTokens;
 

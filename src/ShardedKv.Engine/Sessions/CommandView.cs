@@ -25,6 +25,11 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
     /// <summary>As <see cref="Command.After"/>.</summary>
     public long After { get; init; }
 
+    /// <summary>As <see cref="Command.Writer"/>.</summary>
+    public Guid? Writer { get; init; }
+
+    public bool IsRevocation => Writer == Session.Session.Value;
+
     public static CommandView Of(ReadOnlyMemory<byte> bytes)
     {
         Guid session = default;
@@ -34,6 +39,7 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
         var after = 0L;
         RequestDigest? digest = null;
         SessionId? name = null;
+        Guid? writer = null;
         var check = TokenCheck.Trusted;
         ReadOnlyMemory<byte> request = default;
         var reader = new WireReader(bytes);
@@ -68,6 +74,9 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
                 case CommandCodec.AfterField:
                     after = reader.ReadNumber(type);
                     break;
+                case CommandCodec.WriterField:
+                    writer = reader.ReadId(type);
+                    break;
                 default:
                     reader.Skip(type);
                     break;
@@ -79,6 +88,7 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
         {
             TokenCheck = check,
             After = after,
+            Writer = writer,
         };
     }
 
@@ -87,5 +97,6 @@ internal readonly struct CommandView(SessionKey session, long sequence, long low
         {
             TokenCheck = TokenCheck,
             After = After,
+            Writer = Writer,
         };
 }

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Core.Sessions;
@@ -148,6 +149,11 @@ internal sealed class SessionTable(byte[] prefix)
         || (sessions.TryGetValue(command.Session, out var session)
             && (command.After <= session.LowWater || session.TryGet(command.After, out _)));
 
+    /// <summary>A revocation is remembered as a request with the writer's id. So it moves with the shard, and is
+    /// kept for as long as a session lives. No connection holds a write for that long.</summary>
+    public bool IsRevoked(in CommandView command) => command is { Writer: { } writer, IsRevocation: false }
+        && (identified.ContainsKey(new SessionId(writer)) || identified.ContainsKey(new SessionId(MemberId.OfWriter(writer).Value)));
+
     public void Remember(in CommandView command, StoredReply reply)
     {
         if (command is { Digest: { } digest, Name: null })
@@ -207,7 +213,9 @@ internal sealed class SessionTable(byte[] prefix)
     /// Those of clients are never kept out by them: each kind has a bound.</summary>
     private KvReply? JudgeIdentified(in CommandView command, RequestDigest digest, LogTime now, StoreLimits limits) =>
         Known(command.Request, command.Session.Session, digest, now, limits)
-            ?? (identifiedCount >= limits.SessionsMax || identifiedValueBytes >= IdentifiedValueBytesMax ? new Busy(IdentifiedRetryAfter) : null);
+            ?? (!command.IsRevocation && (identifiedCount >= limits.SessionsMax || identifiedValueBytes >= IdentifiedValueBytesMax)
+                ? new Busy(IdentifiedRetryAfter)
+                : null);
 
     /// <summary>A client's session is known by the client alone, as it comes from any node; the shard has one of it at a time.</summary>
     /// <returns>Null: the command goes on to be judged as one of a session.</returns>

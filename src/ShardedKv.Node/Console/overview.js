@@ -23,6 +23,7 @@ export function showOverview(target) {
     loadOf(status.load),
     movesOf(status),
     nodesOf(status),
+    deadMembersOf(status),
     groupsOf(status),
     h('div', { key: 'shards', class: 'beside' },
       rankOf(status, 'Busiest shards', 'Requests/s', 'requestsPerSecond', figure),
@@ -59,6 +60,16 @@ function nodesOf(status) {
         h('td', { class: 'wide' }, status.groups.filter(group => group.leaderNode === node.name).map(group => `g${group.group}`).join(', ') || unknown),
         h('td', { class: 'wide' }, node.self ? 'this page' : consoleOf(node))))))));
 }
+
+const deadMembersOf = status => status.deadMembers && h('section', { key: 'dead', 'aria-labelledby': 'dead' },
+  h('h2', { id: 'dead' }, 'Members declared dead'),
+  h('p', { class: 'hint' }, 'Akka.Cluster has moved their entities to other members. A restart is all that such a member needs.'),
+  h('div', { class: 'scroll' }, h('table', null,
+    h('thead', null, h('tr', null, h('th', null, 'Member'), h('th', null, 'When'), h('th', null, 'Why'))),
+    h('tbody', null, status.deadMembers.map(dead => h('tr', null,
+      h('th', { scope: 'row' }, dead.address),
+      h('td', null, new Date(dead.at).toLocaleString()),
+      h('td', null, dead.reason)))))));
 
 const stateOf = node => node.isDrained ? [signOf('ok'), ' drained, can be stopped']
   : !node.reachable ? [signOf('failure'), ' no answer']

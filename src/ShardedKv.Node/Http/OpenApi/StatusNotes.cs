@@ -23,6 +23,14 @@ internal static class StatusNotes
             [nameof(ClusterStatus.Shards)] = new("The shards, sorted by number."),
             [nameof(ClusterStatus.Recovery)] = new(
                 "What is left to do after a recovery from a lost majority. Null if nothing is."),
+            [nameof(ClusterStatus.DeadMembers)] = new(
+                "The last 20 members of Akka.Cluster that were declared dead, the newest first. Null if none ever was."),
+        },
+        new(typeof(DeadMemberRow), "DeadMember", "A member of Akka.Cluster that the store has declared dead.")
+        {
+            [nameof(DeadMemberRow.Address)] = new("The address of its actor system."),
+            [nameof(DeadMemberRow.At)] = new("The time of the verdict, by the clock of the meta group's leader."),
+            [nameof(DeadMemberRow.Reason)] = new("Why it was declared dead."),
         },
         new(typeof(RecoveryRow), "RecoveryStatus", "What is left to do after a recovery from a lost majority.")
         {

@@ -1,0 +1,119 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Configuration;
+using Akka.Remote;
+using ShardedKv.Actors.Failover;
+
+namespace ShardedKv.Cluster.Failover;
+
+/// <summary>The downing provider that follows the store's verdicts. Akka.Cluster creates it by its name.</summary>
+internal sealed class VerdictDowning : IDowningProvider
+{
+    private const string Switch = "sharded-kv.failover.enabled";
+
+    private readonly Akka.Cluster.Cluster _cluster;
+
+    public VerdictDowning(ActorSystem system, Akka.Cluster.Cluster cluster)
+    {
+        _cluster = cluster;
+        if (!system.Settings.Config.GetBoolean(Switch))
+        {
+            throw new ConfigurationException($"The store's downing provider needs {Switch} = on, or it would never down a member.");
+        }
+    }
+
+    /// <summary>A dead member's lease has run out before its verdict, so there is nothing left to wait for.</summary>
+    public TimeSpan DownRemovalMargin => TimeSpan.Zero;
+
+    public Props DowningActorProps => Props.Create(() => new DowningActor(_cluster));
+
+    /// <summary>Tells the store who the members are, and tells Akka.Cluster who is dead.</summary>
+    private sealed class DowningActor(Akka.Cluster.Cluster cluster) : UntypedActor, IWithTimers
+    {
+        private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
+
+        private readonly SystemMember _member = SystemMember.Get(Context.System);
+        private readonly Dictionary<UniqueAddress, Member> _members = [];
+        private Action? _wake;
+        private bool _isLeaving;
+
+        public ITimerScheduler Timers { get; set; } = null!;
+
+        protected override void PreStart()
+        {
+            var self = Self;
+            _member.Declared += _wake = () => self.Tell(Look.Instance, ActorRefs.NoSender);
+            cluster.Subscribe(self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
+            Timers.StartPeriodicTimer(nameof(Look), Look.Instance, LookInterval);
+        }
+
+        protected override void PostStop()
+        {
+            _member.Declared -= _wake;
+            cluster.Unsubscribe(Self);
+        }
+
+        protected override void OnReceive(object message)
+        {
+            if (message is ClusterEvent.IMemberEvent { Member: var changed } && changed.UniqueAddress != cluster.SelfUniqueAddress)
+            {
+                Follow(changed, (message as ClusterEvent.MemberRemoved)?.PreviousStatus);
+            }
+
+            // Akka.Cluster removes a member that is exiting without being told to.
+            _member.PeersAre(
+                from peer in _members.Values
+                where peer.Status != MemberStatus.Exiting
+                select new ClusterPeer(peer.Address, peer.UniqueAddress.Uid, cluster.FailureDetector.IsAvailable(peer.Address)));
+            if (_member.Death is null)
+            {
+                DownTheDead();
+            }
+            else if (!_isLeaving)
+            {
+                Leave();
+            }
+        }
+
+        private void Follow(Member member, MemberStatus? removedFrom)
+        {
+            if (member.Status is not (MemberStatus.Down or MemberStatus.Removed))
+            {
+                _members[member.UniqueAddress] = member;
+            }
+            else if (_members.Remove(member.UniqueAddress) && (removedFrom ?? member.Status) == MemberStatus.Down)
+            {
+                _member.Downed(member.Address, member.UniqueAddress.Uid);
+            }
+        }
+
+        private void DownTheDead()
+        {
+            foreach (var dead in _members.Keys.Where(peer => _member.IsDead(peer.Address, peer.Uid)).ToList())
+            {
+                _members.Remove(dead);
+
+                // Akka.Cluster removes only members that are unreachable. This spares the wait for its failure detector.
+                Context.System.EventStream.Publish(new QuarantinedEvent(dead.Address, dead.Uid));
+                cluster.Down(dead.Address);
+            }
+        }
+
+        private void Leave()
+        {
+            _isLeaving = true;
+            cluster.Down(cluster.SelfAddress);
+
+            // A member that has not joined yet cannot be downed.
+            if (cluster.Settings.RunCoordinatedShutdownWhenDown && cluster.SelfMember.Status == MemberStatus.Removed)
+            {
+                _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
+            }
+        }
+    }
+
+    private sealed class Look : Akka.Event.IDeadLetterSuppression
+    {
+        public static readonly Look Instance = new();
+    }
+}

@@ -1,0 +1,48 @@
+using System.Globalization;
+using Akka.Configuration;
+using Akka.Hosting;
+
+namespace ShardedKv.Cluster;
+
+/// <summary>Akka.Hosting extensions that let Akka.Cluster rely on the store's consensus.</summary>
+public static class KvFailoverHosting
+{
+    /// <summary>
+    /// Lets the store decide which members of Akka.Cluster are dead, in place of the split brain resolver. The sharded
+    /// entities and singletons of a lost member are then back within seconds, and the store rejects its late writes.
+    /// Call it on every member, each of which also needs <c>WithShardedKv</c> or <c>WithShardedKvClient</c>.
+    /// </summary>
+    /// <remarks>
+    /// While the store's meta group has no majority, all members stop their entities and refuse requests. Nobody is
+    /// downed for that, and they go on by themselves afterwards. The settings that this call adds override earlier
+    /// HOCON. HOCON that is added later with <see cref="HoconAddMode.Prepend"/> overrides them.
+    /// </remarks>
+    /// <param name="timeout">
+    /// How long a member may be silent before it is declared dead: 1 to 30 seconds. Null uses
+    /// <c>sharded-kv.failover.timeout</c>. The host fails to start if it is out of range.
+    /// </param>
+    public static AkkaConfigurationBuilder WithShardedKvFailover(this AkkaConfigurationBuilder builder, TimeSpan? timeout = null)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        builder.AddHocon(KvLease.Membership.Settings(), HoconAddMode.Prepend);
+        return timeout is not { } time ? builder : builder.AddHocon(
+            string.Create(CultureInfo.InvariantCulture, $"sharded-kv.failover.timeout = {(long)time.TotalMilliseconds}ms"),
+            HoconAddMode.Prepend);
+    }
+
+    /// <summary>
+    /// Makes the store's locks available as Akka.Coordination leases (<see cref="KvLease.Lock"/>), and makes them the
+    /// lease of sharding, of singletons, and of the split brain resolver's strategy <c>lease-majority</c>. The actor
+    /// system also needs <c>WithShardedKv</c> or <c>WithShardedKvClient</c>.
+    /// </summary>
+    /// <remarks>With <see cref="WithShardedKvFailover"/>, sharding and singletons keep its faster lease.</remarks>
+    public static AkkaConfigurationBuilder WithShardedKvLease(this AkkaConfigurationBuilder builder)
+    {
+        ArgumentNullException.ThrowIfNull(builder);
+        KvLease.Lock.Apply(builder);
+        var before = builder.Configuration.GetOrElse(Config.Empty);
+        return before.HasPath(KvLease.Membership.ConfigPath) && before.GetBoolean("sharded-kv.failover.enabled")
+            ? builder
+            : builder.AddHocon($"akka.cluster {{ {KvLease.Lock.Settings().GetConfig("akka.cluster").Root} }}", HoconAddMode.Prepend);
+    }
+}

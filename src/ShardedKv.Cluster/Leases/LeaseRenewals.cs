@@ -1,0 +1,119 @@
+using System.Collections.Concurrent;
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Event;
+using ShardedKv.Actors;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Cluster.Leases;
+
+/// <summary>Renews all <see cref="LockLease"/>s of an actor system, and reports their loss.</summary>
+/// <remarks>It has a thread of its own, so a starved thread pool cannot delay the report of a loss.</remarks>
+internal sealed class LeaseRenewals : IExtension
+{
+    /// <summary>The renewals that are unanswered at a time.</summary>
+    private const int RequestsMax = 1_024;
+
+    private const int LookMilliseconds = 50;
+
+    private readonly ExtendedActorSystem _system;
+    private readonly ILoggingAdapter _log;
+    private readonly ConcurrentQueue<Tenure> _new = new();
+
+    private LeaseRenewals(ExtendedActorSystem system)
+    {
+        (_system, _log) = (system, Logging.GetLogger(system, typeof(LeaseRenewals)));
+        new Thread(Run) { IsBackground = true, Name = "sharded-kv.leases" }.UnsafeStart();
+    }
+
+    // Asking for an extension that is not there would start it.
+    private IKvStore? Store => _system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(_system).Store
+        : _system.HasExtension<ShardedKvExtension>() ? ShardedKvExtension.Get(_system).Store
+        : null;
+
+    public static LeaseRenewals Get(ActorSystem system) => system.WithExtension<LeaseRenewals, Provider>();
+
+    public void Add(Tenure? tenure)
+    {
+        if (tenure is not null)
+        {
+            _new.Enqueue(tenure);
+        }
+    }
+
+    /// <summary>It never throws.</summary>
+    public async Task<KvReply> AskAsync(KvRequest request, TimeSpan deadline)
+    {
+        try
+        {
+            return await Ask(request, deadline).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException)
+        {
+            return new Unavailable("the actor system has ended");
+        }
+    }
+
+    private Task<KvReply> Ask(KvRequest request, TimeSpan deadline) => Store?.AskAsync(request, deadline)
+        ?? Task.FromResult<KvReply>(new Unavailable(
+            "the store has not been started in this actor system; call WithShardedKv or WithShardedKvClient"));
+
+    private void Run()
+    {
+        List<Tenure> tenures = [];
+        List<(Tenure Tenure, long AskedAt, Task<KvReply> Reply)> requests = [];
+        while (!_system.WhenTerminated.IsCompleted)
+        {
+            while (_new.TryDequeue(out var tenure))
+            {
+                tenures.Add(tenure);
+            }
+
+            // Replies are collected here, because a continuation would need the thread pool.
+            requests.RemoveAll(request => request.Reply.IsCompleted && Collect(request.Tenure, request.AskedAt, request.Reply));
+            tenures.RemoveAll(tenure => !tenure.IsHeld && Lose(tenure));
+            foreach (var due in tenures.Where(tenure => tenure.IsDue).Take(RequestsMax - requests.Count))
+            {
+                due.Renewing();
+                requests.Add((due, Stopwatch.GetTimestamp(), Renew(due)));
+            }
+
+            Thread.Sleep(LookMilliseconds);
+        }
+
+        tenures.Concat(_new).ToList().ForEach(tenure => Lose(tenure));
+    }
+
+    private Task<KvReply> Renew(Tenure tenure)
+    {
+        try
+        {
+            return Ask(tenure.Renewal, TimeSpan.FromTicks(Math.Max(tenure.Left.Ticks, TimeSpan.TicksPerMillisecond)));
+        }
+        catch (Exception failure) when (failure is ObjectDisposedException or OutOfMemoryException)
+        {
+            return Task.FromResult<KvReply>(new Unavailable(failure.Message));
+        }
+    }
+
+    private static bool Collect(Tenure tenure, long askedAt, Task<KvReply> reply)
+    {
+        tenure.Renewed(askedAt, reply.IsCompletedSuccessfully ? reply.Result : new Unavailable("the renewal has failed"));
+        return true;
+    }
+
+    private bool Lose(Tenure tenure)
+    {
+        if (tenure.End())
+        {
+            LossReport.Send(tenure.Lost, $"The lease {tenure.Name} is lost, because the store did not renew it in time.", _log);
+        }
+
+        return true;
+    }
+
+    private sealed class Provider : ExtensionIdProvider<LeaseRenewals>
+    {
+        public override LeaseRenewals CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+}

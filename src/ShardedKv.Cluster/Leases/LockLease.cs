@@ -1,0 +1,91 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Coordination;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Cluster.Leases;
+
+/// <summary>An Akka.Coordination lease that is a lock of the store. Akka creates it by its name.</summary>
+/// <remarks>The holder is random. Akka's owner name is the same after a restart, and would let a new process take over
+/// a lease that the old one may still use.</remarks>
+#pragma warning disable CA1001 // The semaphore has no handle to close, and Akka never disposes of a lease.
+internal sealed class LockLease(LeaseSettings settings, ExtendedActorSystem system) : Lease(settings)
+#pragma warning restore CA1001
+{
+    private readonly Key _name = Key.FromText($"akka/lease/{settings.LeaseName}");
+    private readonly LeaseRenewals _renewals = LeaseRenewals.Get(system);
+    private readonly SemaphoreSlim _turn = new(1);
+    private LockHolder _holder = LockHolder.New();
+    private volatile Tenure? _tenure;
+
+    private TimeoutSettings Times => Settings.TimeoutSettings;
+
+    public override Task<bool> Acquire() => Acquire(null);
+
+    public override Task<bool> Acquire(Action<Exception>? leaseLostCallback)
+    {
+        var acquired = new TaskCompletionSource<bool>(TaskCreationOptions.RunContinuationsAsynchronously);
+        _ = AcquireAsync(acquired, leaseLostCallback);
+        return acquired.Task;
+    }
+
+    public override async Task<bool> Release()
+    {
+        _tenure?.End();
+        await _turn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            _tenure?.End();
+
+            // A release that arrives late must not free the lock after it was acquired again.
+            var release = new ReleaseLock(_name, _holder);
+            _holder = LockHolder.New();
+            var reply = await AskAsync(release).ConfigureAwait(false);
+            return reply is LockReleased or LockLost ? true : throw Failure("released", reply);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    public override bool CheckLease() => _tenure?.IsHeld == true;
+
+    private async Task AcquireAsync(TaskCompletionSource<bool> acquired, Action<Exception>? lost)
+    {
+        await _turn.WaitAsync().ConfigureAwait(false);
+        try
+        {
+            var asked = Stopwatch.GetTimestamp();
+            var reply = await AskAsync(new AcquireLock(_name, _holder, Times.HeartbeatTimeout) { Waits = false }).ConfigureAwait(false);
+            if (reply is not (LockHeld or LockTaken))
+            {
+                throw Failure("acquired", reply);
+            }
+
+            var tenure = reply is LockHeld ? new Tenure(Settings, new RenewLock(_name, _holder, Times.HeartbeatTimeout), asked, lost) : null;
+            if (tenure is not null)
+            {
+                _tenure?.End();
+                _tenure = tenure;
+            }
+
+            acquired.SetResult(tenure is not null);
+            _renewals.Add(tenure);
+        }
+        catch (LeaseException failure)
+        {
+            acquired.SetException(failure);
+        }
+        finally
+        {
+            _turn.Release();
+        }
+    }
+
+    private Task<KvReply> AskAsync(KvRequest request) => _renewals.AskAsync(request, Times.OperationTimeout);
+
+    private LeaseException Failure(string what, KvReply reply) =>
+        new($"The lease {Settings.LeaseName} could not be {what}. {new LockException(reply).Message}");
+}

@@ -1,0 +1,51 @@
+using ShardedKv.Core.Formats;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Failover;
+
+/// <summary>Chooses whom to give up when members all reach the store, but not each other. Akka.Cluster can neither
+/// deliver their messages nor change its members until one end of each broken link is gone.</summary>
+/// <remarks>The member with the most broken links is refused its renewals, and is then declared dead like any other.
+/// One member is chosen at a time.</remarks>
+internal sealed class CutOffMembers
+{
+    /// <summary>If no verdict has followed by then, the member may renew again.</summary>
+    private const long RefusalMillisecondsMax = FailoverTimes.TimeoutMax + 10_000;
+
+    private readonly Dictionary<(MemberId From, MemberId To), (MonotonicTime First, MonotonicTime Last)> broken = [];
+    private (MemberId Member, MonotonicTime Since)? refused;
+
+    public bool IsRefused(MemberId member, MonotonicTime now) =>
+        refused is var (chosen, since) && chosen == member && now.Milliseconds - since.Milliseconds < RefusalMillisecondsMax;
+
+    /// <summary>A member that is dead may hear so.</summary>
+    public void Follow(VerdictRecord record) => refused = refused is var (member, _) && record.On(member) is null ? refused : null;
+
+    /// <param name="isHolder">Whether a member is renewing its lease.</param>
+    public void Hear(List<RenewalMessage> granted, Func<MemberId, bool> isHolder, MonotonicTime now)
+    {
+        foreach (var renewal in granted)
+        {
+            foreach (var suspect in renewal.Suspects.Where(suspect => suspect.IsCutOff))
+            {
+                var link = (MemberId.Read(renewal.Member), MemberId.Read(suspect.Member));
+                broken[link] = (broken.TryGetValue(link, out var reports) ? reports.First : now, now);
+            }
+        }
+
+        foreach (var (link, reports) in broken)
+        {
+            if (now.Milliseconds - reports.Last.Milliseconds > FailoverTimes.Fresh || !isHolder(link.From) || !isHolder(link.To))
+            {
+                broken.Remove(link);
+            }
+        }
+
+        if (!(refused is var (member, _) && IsRefused(member, now))
+            && broken.Values.Any(reports => now.Milliseconds - reports.First.Milliseconds >= FailoverTimes.CutOffHearing))
+        {
+            var ends = broken.Keys.SelectMany(link => new[] { link.From, link.To }).CountBy(end => end);
+            refused = (ends.MaxBy(end => (end.Value, end.Key.Value)).Key, now);
+        }
+    }
+}

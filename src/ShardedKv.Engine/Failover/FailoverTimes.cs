@@ -1,0 +1,31 @@
+namespace ShardedKv.Engine.Failover;
+
+/// <summary>The times of the membership protocol, in milliseconds, that are not settings.</summary>
+internal static class FailoverTimes
+{
+    public const long TimeoutMin = 1_000;
+
+    /// <summary>This is also the time that a member is given if its own timeout is not known.</summary>
+    public const long TimeoutMax = 30_000;
+
+    public const long RenewalInterval = 200;
+
+    /// <summary>The keeper names a member as a holder for this long after a renewal.</summary>
+    public const long Fresh = 3 * RenewalInterval;
+
+    /// <summary>If no renewal was confirmed for longer, the keeper may have been paused or without a majority. It
+    /// cannot blame the members for that time, and begins all leases anew.</summary>
+    public const long KeeperGapMax = 700;
+
+    /// <summary>After its own lease has run out, a member assumes for this long that the others have the same trouble.
+    /// It then suspects only those that it cannot reach itself.</summary>
+    public const long Leniency = 30_000;
+
+    /// <summary>All ends of the broken links get this long to report them, before the keeper chooses whom to give up.
+    /// </summary>
+    public const long CutOffHearing = 2_000;
+
+    /// <summary>The member stops a tenth early, which allows for clocks that run at different rates, and gives its
+    /// actors time to stop.</summary>
+    public static long Validity(long timeout) => timeout - (timeout / 10);
+}

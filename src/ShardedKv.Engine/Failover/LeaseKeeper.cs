@@ -1,0 +1,185 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Failover;
+
+/// <summary>Grants the members' leases where the meta group is led, and declares those dead whose leases have run out.
+/// </summary>
+/// <remarks>
+/// Renewals are not logged. They are granted after a linearizable read, begun after they arrived, has shown this keeper
+/// in the <see cref="VerdictRecord"/>. A successor first writes itself into that record, and counts every lease from
+/// then on, so it outwaits all earlier grants. A verdict replaces the version that was read, so that of a deposed
+/// keeper changes nothing. The keeper does not know who the members are: they name each other as suspects.
+/// </remarks>
+/// <param name="self">Random for each process.</param>
+internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest)
+{
+    /// <summary>The members that a keeper knows at a time. Further ones get no lease.</summary>
+    public const int MembersMax = 4_096;
+
+    private readonly Dictionary<MemberId, (MonotonicTime At, long Timeout)> heard = [];
+    private readonly CutOffMembers cutOff = new();
+
+    // Only a member's newest renewal waits.
+    private Dictionary<MemberId, (TSender Sender, RenewalMessage Renewal)> waiting = [];
+    private Dictionary<MemberId, (TSender Sender, RenewalMessage Renewal)> reading = [];
+    private (long Number, MonotonicTime BegunAt)? read;
+    private long reads;
+    private MonotonicTime since;
+    private MonotonicTime? confirmedAt;
+    private ReplaceVerdicts? proposed;
+
+    public void Heard(TSender sender, RenewalMessage renewal, MonotonicTime now)
+    {
+        var member = MemberId.Read(renewal.Member);
+        if (heard.Count >= MembersMax && !heard.ContainsKey(member))
+        {
+            Forget(now);
+        }
+
+        if (!cutOff.IsRefused(member, now) && (heard.Count < MembersMax || heard.ContainsKey(member)))
+        {
+            heard[member] = (now, renewal.TimeoutMs);
+            waiting[member] = (sender, renewal);
+        }
+    }
+
+    /// <returns>The number of a linearizable read of the meta group's state that is to begin now, at this node's
+    /// replica if that leads; null if none is needed.</returns>
+    public long? BeginRead(MonotonicTime now)
+    {
+        if (waiting.Count == 0 || now.Milliseconds - read?.BegunAt.Milliseconds < FailoverTimes.KeeperGapMax)
+        {
+            return null;
+        }
+
+        (reading, waiting, read) = (waiting, [], (++reads, now));
+        return reads;
+    }
+
+    /// <summary>This node does not lead the meta group.</summary>
+    public void Refused(long number)
+    {
+        if (read?.Number == number)
+        {
+            (reading, read, confirmedAt) = ([], null, null);
+        }
+    }
+
+    /// <param name="wall">Milliseconds since 1970.</param>
+    /// <param name="answers">Gets what is to be sent to the members.</param>
+    /// <returns>A command to propose; null if there is none.</returns>
+    public ReplaceVerdicts? Confirmed(
+        long number, VerdictRecord record, MonotonicTime now, long wall, List<(TSender To, RenewalAnswerMessage Answer)> answers)
+    {
+        if (read?.Number != number)
+        {
+            return null;
+        }
+
+        var renewals = reading;
+        (reading, read) = ([], null);
+        proposed = proposed?.Next.Version == record.Version + 1 ? proposed : null;
+        if (record.Keeper != self)
+        {
+            confirmedAt = null;
+            return proposed ??= new ReplaceVerdicts(newRequest(), record with { Version = record.Version + 1, Keeper = self });
+        }
+
+        if (!(now.Milliseconds - confirmedAt?.Milliseconds <= FailoverTimes.KeeperGapMax))
+        {
+            since = now;
+        }
+
+        confirmedAt = now;
+        cutOff.Follow(record);
+        List<HolderMessage> holders = [.. Holders(now)];
+        List<RenewalMessage> granted = [];
+        foreach (var (member, (sender, renewal)) in renewals)
+        {
+            // A verdict that is on its way into the log may still be committed.
+            if (record.On(member) is not null || proposed?.Next.On(member) is null)
+            {
+                var answer = Answer(member, renewal, record, holders);
+                answers.Add((sender, answer));
+                if (!answer.IsDead)
+                {
+                    granted.Add(renewal);
+                }
+            }
+        }
+
+        cutOff.Hear(granted, member => IsFresh(member, now) && record.On(member) is null, now);
+        return proposed ??= Change(record, granted, now, wall);
+    }
+
+    private static RenewalAnswerMessage Answer(
+        MemberId member, RenewalMessage renewal, VerdictRecord record, List<HolderMessage> holders)
+    {
+        var answer = new RenewalAnswerMessage { Member = renewal.Member, Number = renewal.Number, SentAtMs = renewal.SentAtMs };
+        if (record.On(member) is { } verdict)
+        {
+            answer.IsDead = true;
+            answer.Verdicts.Add(verdict.ToMessage());
+        }
+        else if (renewal.HasKnown && renewal.Known < record.Forgotten)
+        {
+            // One of the verdicts that it has missed may have been on itself.
+            answer.IsDead = true;
+        }
+        else
+        {
+            var known = renewal.HasKnown ? renewal.Known : record.Settled;
+            (answer.Newest, answer.Settled) = (record.Newest, record.Settled);
+            answer.Verdicts.Add(record.Latest.Where(later => later.Number > known).Select(later => later.ToMessage()));
+            answer.Holders.Add(holders);
+        }
+
+        return answer;
+    }
+
+    private ReplaceVerdicts? Change(VerdictRecord record, List<RenewalMessage> granted, MonotonicTime now, long wall)
+    {
+        var verdicts = record.Latest;
+        foreach (var suspect in granted.SelectMany(renewal => renewal.Suspects))
+        {
+            var member = MemberId.Read(suspect.Member);
+            var (heardAt, timeout) = heard.GetValueOrDefault(member, (since, suspect.TimeoutMs));
+            var silence = now.Milliseconds - Math.Max(heardAt.Milliseconds, since.Milliseconds);
+
+            // Half of the record stays, so that no live member misses a verdict.
+            if (silence >= timeout && verdicts.All(verdict => verdict.Member != member)
+                && verdicts.Length - record.Latest.Length < VerdictRecord.VerdictsMax / 2)
+            {
+                var number = record.Forgotten + verdicts.Length + 1;
+                verdicts = verdicts.Add(new Verdict(number, member, suspect.Address, wall, cutOff.IsRefused(member, now), silence));
+            }
+        }
+
+        var settled = granted.Select(renewal => Math.Min(renewal.Settled, record.Newest)).Append(record.Settled).Max();
+        return verdicts == record.Latest && settled == record.Settled ? null : new ReplaceVerdicts(
+            newRequest(), new VerdictRecord(record.Version + 1, self, settled, [.. verdicts.TakeLast(VerdictRecord.VerdictsMax)]));
+    }
+
+    private IEnumerable<HolderMessage> Holders(MonotonicTime now) => heard
+        .Where(member => IsFresh(member.Key, now))
+        .Select(member => new HolderMessage { Member = member.Key.Write(), TimeoutMs = member.Value.Timeout });
+
+    private bool IsFresh(MemberId member, MonotonicTime now) =>
+        heard.TryGetValue(member, out var last) && now.Milliseconds - last.At.Milliseconds <= FailoverTimes.Fresh;
+
+    /// <summary>Forgets the members whose leases have long run out.</summary>
+    private void Forget(MonotonicTime now)
+    {
+        foreach (var (member, last) in heard)
+        {
+            if (now.Milliseconds - last.At.Milliseconds > FailoverTimes.TimeoutMax)
+            {
+                heard.Remove(member);
+            }
+        }
+    }
+}

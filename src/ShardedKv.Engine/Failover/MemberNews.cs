@@ -1,0 +1,22 @@
+namespace ShardedKv.Engine.Failover;
+
+/// <summary>What a <see cref="MemberLease"/> has to tell its process.</summary>
+internal abstract record MemberNews
+{
+    private MemberNews()
+    {
+    }
+
+    /// <summary>The member has a lease, for the first time or again.</summary>
+    public sealed record Granted : MemberNews;
+
+    /// <summary>The lease has run out. The member's entities have to stop, and its requests have to end.</summary>
+    public sealed record Lapsed : MemberNews;
+
+    /// <summary>Another member is dead, and has to be downed.</summary>
+    public sealed record Declared(Verdict Verdict) : MemberNews;
+
+    /// <summary>This member is dead, and has to shut down.</summary>
+    /// <param name="Verdict">Null if the meta group no longer keeps it.</param>
+    public sealed record Dead(Verdict? Verdict) : MemberNews;
+}

@@ -1,0 +1,50 @@
+using ShardedKv.Core.Formats;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Failover;
+
+/// <summary>Another member of Akka.Cluster, as this one sees it.</summary>
+/// <param name="IsReachable">By this member's own failure detector.</param>
+internal readonly record struct FellowMember(MemberId Id, string Address, bool IsReachable);
+
+/// <summary>Decides which of the other members this one names to the keeper. A suspicion alone harms nobody: the keeper
+/// still waits until the suspect's lease has run out.</summary>
+/// <param name="unreachableAfter">In milliseconds.</param>
+internal sealed class MemberSuspects(long unreachableAfter)
+{
+    private Dictionary<MemberId, (long? Timeout, MonotonicTime? UnreachableSince)> known = [];
+    private Dictionary<MemberId, long> holders = [];
+
+    public void HoldersAre(IEnumerable<HolderMessage> renewing) =>
+        holders = renewing.ToDictionary(holder => MemberId.Read(holder.Member), holder => holder.TimeoutMs);
+
+    /// <param name="isLenient">This member has had trouble with its own lease lately.</param>
+    public List<SuspectMessage> Among(IReadOnlyList<FellowMember> fellows, bool isLenient, MonotonicTime now)
+    {
+        var (before, suspects) = (known, new List<SuspectMessage>());
+        known = [];
+        foreach (var (id, address, isReachable) in fellows)
+        {
+            var (timeout, unreachableSince) = before.GetValueOrDefault(id);
+            timeout = holders.TryGetValue(id, out var named) ? named : timeout;
+            unreachableSince = isReachable ? null : unreachableSince ?? now;
+            known[id] = (timeout, unreachableSince);
+
+            // A member that was never seen with a lease may still be starting.
+            var isSilent = timeout is not null && !holders.ContainsKey(id) && !(isLenient && isReachable);
+            var isCutOff = now.Milliseconds - unreachableSince?.Milliseconds >= unreachableAfter;
+            if (isSilent || isCutOff)
+            {
+                suspects.Add(new SuspectMessage
+                {
+                    Member = id.Write(),
+                    Address = address,
+                    TimeoutMs = timeout ?? FailoverTimes.TimeoutMax,
+                    IsCutOff = isCutOff,
+                });
+            }
+        }
+
+        return suspects;
+    }
+}

@@ -1,0 +1,87 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Engine.Failover;
+
+/// <summary>Has every shard refuse the writes of members that were replaced.</summary>
+/// <remarks>A lease cannot stop a write that left before a pause or a partition, and arrives after it. A revocation
+/// goes through the shard's log, so each such write is either applied before it or rejected. Every member revokes for
+/// itself, and uses a shard again as soon as that one has answered, so a group without a majority holds up no other.
+/// </remarks>
+internal sealed class WriterRevocations
+{
+    /// <summary>The deadline of a request. It is long, because the router waits longer after each attempt, and copies
+    /// at a fixed rate could keep a slow group from ever answering.</summary>
+    public static readonly TimeSpan Deadline = TimeSpan.FromMinutes(1);
+
+    private readonly Dictionary<Guid, int> shardsLeft = [];
+
+    // Each shard has one request at a time, for the first of its writers.
+    private readonly Dictionary<ShardId, Queue<Guid>> writers = [];
+    private readonly Queue<ShardId> due = [];
+    private Dictionary<ShardId, Key> keys = [];
+
+    /// <inheritdoc cref="MemberStanding.Unrevoked"/>
+    public ImmutableHashSet<ShardId> Unrevoked { get; private set; } = [];
+
+    public bool IsPending(Guid writer) => shardsLeft.ContainsKey(writer);
+
+    /// <param name="writer">A member's id, or one generation of it.</param>
+    /// <param name="configuration">Any; the shards' ranges never change.</param>
+    public void Add(Guid writer, Configuration configuration)
+    {
+        keys = keys.Count == 0 ? KeysOf(configuration) : keys;
+        if (shardsLeft.TryAdd(writer, keys.Count))
+        {
+            foreach (var shard in keys.Keys)
+            {
+                if (writers.TryAdd(shard, []))
+                {
+                    due.Enqueue(shard);
+                    Unrevoked = Unrevoked.Add(shard);
+                }
+
+                writers[shard].Enqueue(writer);
+            }
+        }
+    }
+
+    /// <returns>A request whose reply has to be passed to <see cref="Answered"/>; null if none is to be sent now.
+    /// </returns>
+    public (ReleaseLock Request, ShardId Shard)? Next() => due.TryDequeue(out var shard)
+        ? (new ReleaseLock(keys[shard], new LockHolder(writers[shard].Peek())) { RevokesWriter = true }, shard)
+        : null;
+
+    public void Answered(ShardId shard, KvReply reply)
+    {
+        if (reply is LockLost && writers[shard].Dequeue() is var writer && --shardsLeft[writer] == 0)
+        {
+            shardsLeft.Remove(writer);
+        }
+
+        if (writers[shard].Count > 0)
+        {
+            due.Enqueue(shard);
+        }
+        else
+        {
+            writers.Remove(shard);
+            Unrevoked = Unrevoked.Remove(shard);
+        }
+    }
+
+    /// <summary>Finds a key of each shard. They only route the requests.</summary>
+    private static Dictionary<ShardId, Key> KeysOf(Configuration configuration)
+    {
+        var keys = new Dictionary<ShardId, Key>();
+        for (var number = 0; keys.Count < configuration.Shards.Length; number++)
+        {
+            var key = Key.FromText($"failover/{number}");
+            keys.TryAdd(configuration.Find(RoutingKey.Of(key.Span))!.Shard, key);
+        }
+
+        return keys;
+    }
+}

@@ -1,0 +1,127 @@
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Failover;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Tests.Failover;
+
+public sealed class LeaseKeeperTests
+{
+    private const long Timeout = 2_000;
+
+    private static readonly Guid Self = new(1, 0, 0, new byte[8]);
+
+    private readonly LeaseKeeper<string> keeper = new(Self, () => new RequestId(Guid.NewGuid()));
+    private readonly List<(string To, RenewalAnswerMessage Answer)> answers = [];
+    private VerdictRecord record = new(1, Self, 0, []);
+    private long now = 100_000;
+
+    [Fact]
+    public void A_new_keeper_grants_nothing_before_it_is_in_the_record()
+    {
+        record = record with { Keeper = Guid.NewGuid() };
+
+        var change = Round(Renewal("a"));
+
+        Assert.Empty(answers);
+        Assert.Equal((2, Self), (change!.Next.Version, change.Next.Keeper));
+        record = change.Next;
+        Assert.Null(Round(Renewal("a")));
+        Assert.False(Assert.Single(answers).Answer.IsDead);
+    }
+
+    [Fact]
+    public void A_suspect_is_declared_dead_when_its_own_lease_has_run_out()
+    {
+        Round(Renewal("a"), Renewal("b", timeout: 3_000));
+        var silentSince = now;
+
+        var verdict = Assert.Single(RoundsUntilChange(Renewal("a", Suspect("b"))).Next.Latest);
+
+        Assert.Equal((1, "b", 3_000, 3_000), (verdict.Number, verdict.Address, verdict.SilenceMilliseconds, now - silentSince));
+    }
+
+    [Fact]
+    public void Time_in_which_no_renewal_was_confirmed_does_not_count()
+    {
+        Round(Renewal("a"), Renewal("b"));
+        now += 60_000;
+        Round(Renewal("a", Suspect("b")));
+        var backAt = now;
+
+        RoundsUntilChange(Renewal("a", Suspect("b")));
+
+        Assert.Equal(Timeout, now - backAt);
+    }
+
+    [Fact]
+    public void A_member_gets_no_lease_until_the_verdict_on_it_is_decided()
+    {
+        var change = RoundsUntilChange(Renewal("a", Suspect("b")));
+
+        Assert.Same(change, Round(Renewal("b")));
+        Assert.Empty(answers);
+
+        record = change.Next;
+        Round(Renewal("b"));
+        Assert.True(Assert.Single(answers).Answer.IsDead);
+    }
+
+    [Fact]
+    public void The_suspicions_of_a_dead_member_do_not_count()
+    {
+        record = RoundsUntilChange(Renewal("a", Suspect("b"))).Next;
+
+        Assert.All(Enumerable.Range(0, 30), _ => Assert.Null(Round(Renewal("b", Suspect("a")))));
+    }
+
+    [Fact]
+    public void A_member_that_has_missed_forgotten_verdicts_is_dead_and_a_new_one_is_not()
+    {
+        record = record with { Settled = 200, Latest = [new Verdict(200, Id("x"), "x", 0, false, Timeout)] };
+        var old = Renewal("a");
+        old.Known = 198;
+
+        Round(old, Renewal("b"));
+
+        Assert.Equal([("a", true), ("b", false)], answers.Select(answer => (answer.To, answer.Answer.IsDead)));
+        Assert.Empty(answers[1].Answer.Verdicts);
+    }
+
+    [Fact]
+    public void Of_members_that_cannot_reach_each_other_the_one_with_most_broken_links_is_given_up()
+    {
+        var change = RoundsUntilChange(
+            Renewal("a", Suspect("b", isCutOff: true)),
+            Renewal("b", Suspect("a", isCutOff: true), Suspect("c", isCutOff: true)),
+            Renewal("c", Suspect("b", isCutOff: true)));
+
+        Assert.Equal(("b", true), change.Next.Latest.Select(verdict => (verdict.Address, verdict.WasCutOff)).Single());
+    }
+
+    private static MemberId Id(string name) => MemberId.Of(name, uid: 1);
+
+    private static SuspectMessage Suspect(string name, bool isCutOff = false) =>
+        new() { Member = Id(name).Write(), Address = name, TimeoutMs = Timeout, IsCutOff = isCutOff };
+
+    private static RenewalMessage Renewal(string name, params SuspectMessage[] suspects) =>
+        new() { Member = Id(name).Write(), TimeoutMs = Timeout, Suspects = { suspects } };
+
+    private static RenewalMessage Renewal(string name, long timeout) => new() { Member = Id(name).Write(), TimeoutMs = timeout };
+
+    private ReplaceVerdicts RoundsUntilChange(params RenewalMessage[] renewals) =>
+        Enumerable.Range(0, 100).Select(_ => Round(renewals)).First(change => change is not null)!;
+
+    private ReplaceVerdicts? Round(params RenewalMessage[] renewals)
+    {
+        var time = new MonotonicTime(now += FailoverTimes.RenewalInterval);
+        answers.Clear();
+        foreach (var renewal in renewals)
+        {
+            keeper.Heard("abc".Select(name => $"{name}").First(name => Id(name).Write() == renewal.Member), renewal, time);
+        }
+
+        return keeper.Confirmed(keeper.BeginRead(time)!.Value, record, time, wall: 0, answers);
+    }
+}

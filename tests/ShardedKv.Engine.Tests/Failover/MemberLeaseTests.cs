@@ -1,0 +1,119 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Failover;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Tests.Failover;
+
+public sealed class MemberLeaseTests
+{
+    private static readonly MemberId Self = MemberId.Of("a", 1);
+    private static readonly MemberId Other = MemberId.Of("b", 1);
+    private static readonly ShardId First = new(0);
+    private static readonly Configuration Shards = new(new ConfigNumber(1), 1, InitialPlan.Spread(2, [new GroupId(1)]));
+
+    private readonly MemberLease lease = new(Self, timeout: 2_000, unreachableAfter: 20_000);
+
+    [Fact]
+    public void A_lease_ends_a_tenth_before_its_timeout_counted_from_its_renewal()
+    {
+        Assert.False(lease.Standing.MayUse(First, At(0)));
+
+        lease.Answered(Grant(Renew(1_000)), Shards, At(2_000));
+
+        Assert.True(lease.Standing.MayUse(First, At(2_799)));
+        Assert.False(lease.Standing.MayUse(First, At(2_800)));
+    }
+
+    [Fact]
+    public void A_lease_that_comes_back_has_another_writer_and_revokes_the_one_before()
+    {
+        lease.Answered(Grant(Renew(0)), Shards, At(0));
+        var before = lease.Standing.Writer;
+
+        lease.Answered(Grant(Renew(5_000)), Shards, At(5_000));
+
+        Assert.Equal([new MemberNews.Granted(), new MemberNews.Lapsed(), new MemberNews.Granted()], News());
+        Assert.NotEqual(before, lease.Standing.Writer);
+        Assert.Equal(Self, MemberId.OfWriter(lease.Standing.Writer));
+        Assert.Equal(before, lease.Revocations.Next()!.Value.Request.RevokedWriter);
+    }
+
+    [Fact]
+    public void After_a_verdict_each_shard_is_used_again_when_it_has_revoked_the_dead_member()
+    {
+        var answer = Grant(Renew(0));
+        answer.Newest = 1;
+        answer.Verdicts.Add(new Verdict(1, Other, "b", 0, false, 2_000).ToMessage());
+        lease.Answered(answer, Shards, At(0));
+        var (one, other) = (lease.Revocations.Next()!.Value, lease.Revocations.Next()!.Value);
+
+        lease.Revocations.Answered(one.Shard, new LockLost());
+        lease.Revocations.Answered(other.Shard, new Unavailable("no majority"));
+
+        Assert.Equal((true, false), (lease.Standing.MayUse(one.Shard, At(1)), lease.Standing.MayUse(other.Shard, At(1))));
+        Assert.Equal(0, Renew(1).Settled);
+        Assert.Equal(other, lease.Revocations.Next());
+        lease.Revocations.Answered(other.Shard, new LockLost());
+        Assert.Equal(1, Renew(2).Settled);
+    }
+
+    [Fact]
+    public void A_member_that_never_had_a_lease_is_suspected_only_when_it_stays_unreachable()
+    {
+        lease.Answered(Grant(Renew(0)), Shards, At(0));
+
+        Assert.Empty(Renew(100, isReachable: false).Suspects);
+        Assert.Equal(FailoverTimes.TimeoutMax, Assert.Single(Renew(20_100, isReachable: false).Suspects).TimeoutMs);
+    }
+
+    [Fact]
+    public void After_an_outage_of_the_store_a_reachable_member_gets_time_to_reconnect()
+    {
+        var answer = Grant(Renew(0));
+        answer.Holders.Add(new HolderMessage { Member = Other.Write(), TimeoutMs = 3_000 });
+        lease.Answered(answer, Shards, At(0));
+        lease.Answered(Grant(Renew(200)), Shards, At(200));
+        Assert.Equal(3_000, Assert.Single(Renew(400).Suspects).TimeoutMs);
+
+        lease.Answered(Grant(Renew(9_000)), Shards, At(9_000));
+
+        Assert.Empty(Renew(9_200).Suspects);
+        Assert.Single(Renew(9_400, isReachable: false).Suspects);
+    }
+
+    [Fact]
+    public void A_dead_member_stays_dead()
+    {
+        var (late, last) = (Grant(Renew(0)), Grant(Renew(1)));
+        late.IsDead = true;
+
+        lease.Answered(late, Shards, At(2));
+        lease.Answered(last, Shards, At(2));
+
+        Assert.Equal([new MemberNews.Dead(null)], News());
+        Assert.False(lease.Standing.IsValid(At(2)));
+        Assert.Null(lease.Renew([], At(3)));
+    }
+
+    private static MonotonicTime At(long milliseconds) => new(milliseconds);
+
+    private static RenewalAnswerMessage Grant(RenewalMessage renewal) =>
+        new() { Member = renewal.Member, Number = renewal.Number, SentAtMs = renewal.SentAtMs };
+
+    private RenewalMessage Renew(long now, bool isReachable = true) => lease.Renew([new FellowMember(Other, "b", isReachable)], At(now))!;
+
+    private List<MemberNews> News()
+    {
+        List<MemberNews> all = [];
+        while (lease.TryNextNews(out var news))
+        {
+            all.Add(news);
+        }
+
+        return all;
+    }
+}
