@@ -7,6 +7,7 @@ using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Clients;
 using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Disks;
+using ShardedKv.Simulation.Failover;
 using ShardedKv.Simulation.Faults;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;
@@ -35,6 +36,7 @@ internal sealed class World
     private readonly GroupId[] _firstGroups;
     private readonly Placements? _standIn;
     private readonly ShardMover? _mover;
+    private FailoverRun? _failover;
 
     public World(Scenario scenario, TextWriter? trace)
     {
@@ -222,6 +224,13 @@ internal sealed class World
     {
         Start();
         FaultsEndAt = Time.Now + Scenario.Duration;
+        if (Scenario.Failover is not null)
+        {
+            _failover = new FailoverRun(this);
+            _failover.Run();
+            return;
+        }
+
         if (Scenario.LosesMajority)
         {
             new Disaster(this).Run();
@@ -347,6 +356,14 @@ internal sealed class World
         if (endpoint < Nodes.Count)
         {
             Nodes[endpoint].Receive(packet);
+        }
+        else if (packet is StepPacket step)
+        {
+            step.Arrived();
+        }
+        else if (packet is ReplyPacket { Correlation.Value: >= 1L << SimulatedMember.NumberBits } reply)
+        {
+            _failover!.Receive(reply);
         }
         else if (packet is NodePacket fromNode)
         {

@@ -51,6 +51,9 @@ internal static class Property
     /// <summary>A recovery lost more than its plan said, reused a revision, or left the cluster divided.</summary>
     public const string Recovery = "recovery";
 
+    /// <summary>A member was declared dead without cause or while it had a lease, or wrote after its successor.</summary>
+    public const string Failover = "failover";
+
     /// <summary>A core threw: an invariant of its own is broken, or it cannot read what it wrote.</summary>
     public const string Invariant = "invariant";
 }

@@ -28,6 +28,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
           --mixed       worlds whose clients send requests of every kind to the same few keys
           --cluster     the same clients, on nodes that run the real meta group and controller
           --recovery    such clusters, which lose a majority for good and are recovered
+          --failover    such clusters, which decide which members of Akka.Cluster are dead
           --trace       write what happens to the console (with one seed)
           --keep-going  go on after a seed that failed
           --output DIR  where a failing seed's trace and page go (default: the folder of temporary files)
@@ -46,7 +47,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
             switch (name)
             {
                 case "--trace" or "--keep-going" or "--moves" or "--members" or "--mixed" or "--cluster"
-                    or "--recovery" or "--help":
+                    or "--recovery" or "--failover" or "--help":
                     given[name] = "";
                     break;
                 case "--seed" or "--seeds" or "--minutes" or "--jobs" or "--output" when place + 1 < arguments.Length:

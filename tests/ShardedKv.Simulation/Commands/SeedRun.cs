@@ -11,6 +11,7 @@ internal static class SeedRun
     public static SeedResult Run(ulong seed, TextWriter? trace = null, WorldKind worlds = WorldKind.Any) => Run(
         worlds switch
         {
+            WorldKind.Failover => FailoverWorlds.Of(seed),
             WorldKind.Recovery => RecoveryWorlds.Of(seed),
             WorldKind.Cluster => ClusterWorlds.Of(seed),
             WorldKind.Mixed => MixedWorlds.Of(seed),

@@ -37,3 +37,7 @@ internal sealed record ReadReplyPacket(long Id, byte[]? Reply) : Packet(default(
 
 /// <summary>One node's part of a round that confirms reads, or its answer.</summary>
 internal sealed record TermChecksPacket(int From, long Round, bool IsAnswer, TermCheck[] Checks) : Packet(default(GroupId?));
+
+/// <summary>A message that is not encoded on its way.</summary>
+/// <param name="Arrived">Runs at the receiver.</param>
+internal sealed record StepPacket(Action Arrived) : Packet(default(GroupId?));

@@ -13,6 +13,7 @@ using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Disks;
+using ShardedKv.Simulation.Failover;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Time;
 
@@ -118,7 +119,7 @@ internal sealed class ReplicaShell
     /// <summary>Proposes a command to the meta group.</summary>
     public void Propose(ReadOnlyMemory<byte> command) => Input(() => _context.Replica.Propose(command));
 
-    public void Confirm(MetaRead read) => Input(() => _context.Replica.Read(read));
+    public void Confirm(StateRead read) => Input(() => _context.Replica.Read(read));
 
     public void Halt(HaltOrder order) => Input(() => _context.Replica.Halt(order));
 
@@ -299,6 +300,12 @@ internal sealed class ReplicaShell
                 break;
             case FindUnfinished look:
                 _reads.Find(look);
+                break;
+            case StateConfirmed { Read: KeeperRead read }:
+                read.Answered(((MetaGroupMachine)_context.AnyMachine).State);
+                break;
+            case StateNotConfirmed { Read: KeeperRead read }:
+                read.Answered(null);
                 break;
             case StateConfirmed { Read: MetaRead read }:
                 _news!.Confirmed(read);

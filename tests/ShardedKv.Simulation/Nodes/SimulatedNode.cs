@@ -221,6 +221,9 @@ internal sealed class SimulatedNode
             case TermChecksPacket checks:
                 Reads!.Receive(checks);
                 break;
+            case StepPacket step:
+                step.Arrived();
+                break;
             case NodePacket fromNode:
                 Cluster!.Receive(fromNode);
                 break;

@@ -73,6 +73,9 @@ internal sealed record Scenario
     /// <summary>The world ends in a <see cref="Recoveries.Disaster"/>.</summary>
     public bool LosesMajority { get; init; }
 
+    /// <summary>Not null: the clients are members of Akka.Cluster that hold leases.</summary>
+    public FailoverProfile? Failover { get; init; }
+
     /// <summary>Of the ticks of a replica that sleeps; the others are left out.</summary>
     public int SleepTickPercent { get; init; } = 100;
 
@@ -100,6 +103,7 @@ internal sealed record Scenario
 
     public WorldKind Worlds => this switch
     {
+        { Failover: not null } => WorldKind.Failover,
         { LosesMajority: true } => WorldKind.Recovery,
         { Cluster: not null } => WorldKind.Cluster,
         { Mixed: not null } => WorldKind.Mixed,

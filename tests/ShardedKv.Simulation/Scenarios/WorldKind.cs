@@ -19,4 +19,7 @@ internal enum WorldKind
 
     /// <summary>Such clusters, which lose a majority for good and are recovered.</summary>
     Recovery,
+
+    /// <summary>Such clusters, which decide which members of Akka.Cluster are dead.</summary>
+    Failover,
 }

@@ -1,0 +1,56 @@
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Life;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Replicas;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Failover;
+using ShardedKv.Simulation.Cluster;
+using ShardedKv.Simulation.Network;
+using ShardedKv.Simulation.Nodes;
+
+namespace ShardedKv.Simulation.Failover;
+
+/// <summary>A linearizable read of the meta group's state at its leader.</summary>
+/// <param name="Answered">Gets null if the replica does not lead.</param>
+internal sealed record KeeperRead(Action<MetaState?> Answered) : StateRead(ReadMode.Linearizable);
+
+/// <summary>The <see cref="LeaseKeeper{TSender}"/> of one process of a node.</summary>
+internal sealed class SimulatedKeeper(World world, SimulatedNode node, ClusterShell process, Func<Guid> newId)
+{
+    private readonly LeaseKeeper<SimulatedMember> _keeper = new(newId(), () => new RequestId(newId()));
+
+    public void Heard(SimulatedMember member, RenewalMessage renewal)
+    {
+        _keeper.Heard(member, renewal, node.Clock.Now);
+        Read();
+    }
+
+    private void Read()
+    {
+        if (node.Find(MetaState.MetaGroup) is { } replica && _keeper.BeginRead(node.Clock.Now) is { } number)
+        {
+            process.Post(() => replica.Confirm(new KeeperRead(state => process.Post(() => Answered(number, state)))));
+        }
+    }
+
+    private void Answered(long number, MetaState? state)
+    {
+        List<(SimulatedMember To, RenewalAnswerMessage Answer)> answers = [];
+        if (state is null)
+        {
+            _keeper.Refused(number);
+        }
+        else if (_keeper.Confirmed(number, state.Verdicts, node.Clock.Now, wall: 0, answers) is { } change)
+        {
+            world.Trace.Line($"{node.Name}", $"proposes version {change.Next.Version} of the verdicts, with {change.Next.Newest}");
+            process.Post(() => node.Find(MetaState.MetaGroup)?.Propose(MetaCommandCodec.Encode(change)));
+        }
+
+        foreach (var (member, answer) in answers)
+        {
+            world.Send(node, member.Endpoint, new StepPacket(() => member.Receive(answer)));
+        }
+
+        Read();
+    }
+}
