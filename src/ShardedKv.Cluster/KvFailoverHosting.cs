@@ -1,6 +1,8 @@
 using System.Globalization;
+using Akka.Actor;
 using Akka.Configuration;
 using Akka.Hosting;
+using ShardedKv.Actors;
 
 namespace ShardedKv.Cluster;
 
@@ -19,12 +21,13 @@ public static class KvFailoverHosting
     /// </remarks>
     /// <param name="timeout">
     /// How long a member may be silent before it is declared dead: 1 to 30 seconds. Null uses
-    /// <c>sharded-kv.failover.timeout</c>. The host fails to start if it is out of range.
+    /// <c>sharded-kv.failover.timeout</c>. The host fails to start if it is out of range, or if it lacks Akka.Cluster
+    /// or the store.
     /// </param>
     public static AkkaConfigurationBuilder WithShardedKvFailover(this AkkaConfigurationBuilder builder, TimeSpan? timeout = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.AddHocon(KvLease.Membership.Settings(), HoconAddMode.Prepend);
+        builder.AddHocon(KvLease.Membership.Settings(), HoconAddMode.Prepend).AddStartup((system, _) => CheckParts(system));
         return timeout is not { } time ? builder : builder.AddHocon(
             string.Create(CultureInfo.InvariantCulture, $"sharded-kv.failover.timeout = {(long)time.TotalMilliseconds}ms"),
             HoconAddMode.Prepend);
@@ -44,5 +47,20 @@ public static class KvFailoverHosting
         return before.HasPath(KvLease.Membership.ConfigPath) && before.GetBoolean("sharded-kv.failover.enabled")
             ? builder
             : builder.AddHocon($"akka.cluster {{ {KvLease.Lock.Settings().GetConfig("akka.cluster").Root} }}", HoconAddMode.Prepend);
+    }
+
+    /// <summary>Without a store, no member would ever be downed, and no entity would start.</summary>
+    private static void CheckParts(ActorSystem system)
+    {
+        if (!system.Settings.HasCluster)
+        {
+            throw new InvalidOperationException("WithShardedKvFailover needs Akka.Cluster. Call WithClustering before it.");
+        }
+
+        if (!system.HasExtension<ShardedKvExtension>() && !system.HasExtension<ShardedKvClientNode>())
+        {
+            throw new InvalidOperationException(
+                "WithShardedKvFailover needs the store in the same actor system. Call WithShardedKv or WithShardedKvClient too.");
+        }
     }
 }

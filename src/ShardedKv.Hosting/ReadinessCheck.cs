@@ -26,7 +26,7 @@ internal sealed class ReadinessCheck : IAkkaHealthCheck
                 NodeHealth.NotServing missing => Missing(context, missing.Reason),
                 NodeHealth.Serving { Warning: { } warning } => HealthCheckResult.Degraded($"serving, but {warning}"),
                 _ when system.HasExtension<SystemMember>() && SystemMember.Get(system).LastVerdict is { } verdict =>
-                    HealthCheckResult.Healthy($"serving; member {verdict}"),
+                    HealthCheckResult.Healthy($"serving; a former member at {verdict}"),
                 _ => HealthCheckResult.Healthy("serving"),
             };
         }

@@ -43,6 +43,25 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
     }
 
     [SkippableFact]
+    public async Task The_overview_says_which_member_was_declared_dead_when_and_why()
+    {
+        await using var page = await console.OpenAsync("n1");
+        await Expect(page.Main).ToContainTextAsync("Nodes");
+        await Expect(page.Main).Not.ToContainTextAsync("declared dead");
+        using var http = new HttpClient();
+        var status = JsonNode.Parse(await http.GetStringAsync(new Uri($"{page.Node}v1/status")))!;
+        status["deadMembers"] = JsonNode.Parse(
+            """[{"address": "akka.tcp://shop@<b>3</b>:9080", "at": "2026-03-02T14:07:31+00:00", "reason": "it was silent"}]""");
+
+        await page.Page.RouteAsync("**/v1/status*", route => route.FulfillAsync(new() { Body = status.ToJsonString() }));
+
+        var members = page.Page.GetByRole(AriaRole.Region, new() { Name = "Members declared dead" });
+        await Expect(members).ToContainTextAsync("akka.tcp://shop@<b>3</b>:9080");
+        await Expect(members).ToContainTextAsync("2026");
+        await Expect(members).ToContainTextAsync("it was silent");
+    }
+
+    [SkippableFact]
     public async Task An_error_of_a_proxy_is_not_taken_for_an_absent_key_or_an_empty_store()
     {
         await using var page = await console.OpenAsync("n1");

@@ -4,6 +4,7 @@ using ShardedKv.EndToEnd.Benchmarks;
 using ShardedKv.EndToEnd.Benchmarks.Bank;
 using ShardedKv.EndToEnd.Benchmarks.Entities;
 using ShardedKv.EndToEnd.Benchmarks.Etcd;
+using ShardedKv.EndToEnd.Benchmarks.Failover;
 using ShardedKv.EndToEnd.Benchmarks.Floods;
 using ShardedKv.EndToEnd.Benchmarks.Gaps;
 using ShardedKv.EndToEnd.Benchmarks.Growth;
@@ -172,6 +173,9 @@ switch (args)
             return 0;
         }
 
+    case ["failover", .. var rest] when FailoverOptions.Read(rest) is { } options:
+        return await FailoverMeasurement.RunAsync(options, Console.Out, Console.Error);
+
     case ["orders", .. var rest] when BankOptions.Read(rest) is { } options:
         return await OrdersRun.RunAsync(options, Console.Out, Console.Error);
 
@@ -203,7 +207,7 @@ switch (args)
             "\n\n", "One of these:", MovesOptions.Usage, BuildsComparison.Usage, DoorsMeasurement.Usage, ScanComparison.Usage, WatchComparison.Usage,
             LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, SteadyExpiryMeasurement.Usage,
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
-            StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage,
+            StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage, FailoverOptions.Usage,
             IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, JournalComparison.Usage,
             CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage));
         return 1;

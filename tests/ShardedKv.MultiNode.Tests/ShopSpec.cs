@@ -13,12 +13,12 @@ public abstract class ShopSpec : KvMultiNodeSpec
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
 
     protected ShopSpec(ThreeShops config, Type type)
-        : base(config, type) => Cluster.Get(Sys).Join(Node(Roles[0]).Address);
+        : base(config, type) => Akka.Cluster.Cluster.Get(Sys).Join(Node(Roles[0]).Address);
 
     /// <summary>Until all are members of the cluster, and the store serves here.</summary>
     protected async Task AwaitOpenAsync()
     {
-        await AwaitAssertAsync(() => Assert.Equal(Roles.Count, Cluster.Get(Sys).State.Members.Count(member => member.Status == MemberStatus.Up)), Patience);
+        await AwaitAssertAsync(() => Assert.Equal(Roles.Count, Akka.Cluster.Cluster.Get(Sys).State.Members.Count(member => member.Status == MemberStatus.Up)), Patience);
         await AwaitServingAsync();
         EnterBarrier("open");
     }

@@ -7,6 +7,12 @@ namespace ShardedKv.MultiNode.Tests;
 public sealed class ThreeShops : MultiNodeConfig
 {
     public ThreeShops()
+        : this(ConfigurationFactory.Empty)
+    {
+    }
+
+    /// <param name="more">Further settings.</param>
+    public ThreeShops(Config more)
     {
         First = Role("first");
         Second = Role("second");
@@ -25,7 +31,7 @@ public sealed class ThreeShops : MultiNodeConfig
                 retry-unsuccessful-join-after = 1 s
               }
             }
-            """);
+            """).WithFallback(more);
     }
 
     public RoleName First { get; }

@@ -28,6 +28,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly LeaseKeeper<NodeName> _keeper = new(Guid.NewGuid(), static () => new RequestId(Guid.NewGuid()));
+    private readonly long _startedAt = clock.Wall;
     private IReadOnlyDictionary<NodeName, IActorRef> _links = new Dictionary<NodeName, IActorRef>();
     private IActorRef? _metaReplica;
     private MetaState? _meta;
@@ -131,7 +132,9 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
             return;
         }
 
-        foreach (var verdict in meta.Verdicts.Latest.Where(verdict => verdict.Number > _meta?.Verdicts.Newest))
+        // A node that starts replays the verdicts of earlier times.
+        var news = meta.Verdicts.Latest.Where(verdict => verdict.Number > _meta?.Verdicts.Newest && verdict.AtMilliseconds >= _startedAt);
+        foreach (var verdict in news)
         {
             _log.Warning("Member {0}", verdict);
         }

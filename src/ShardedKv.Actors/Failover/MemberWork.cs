@@ -157,6 +157,12 @@ internal sealed class MemberWork(
             case MemberNews.Declared declared:
                 member.Declare(declared.Verdict.Member);
                 break;
+            case MemberNews.Leaseless leaseless:
+                log.Warning(
+                    "Member {0} has no membership lease, so its entities could outlive a failover. Check that it calls "
+                    + "WithShardedKvFailover, and reaches the store",
+                    leaseless.Address);
+                break;
             case MemberNews.Dead dead:
                 var reason = dead.Verdict is { } verdict
                     ? $"this member at {verdict}"

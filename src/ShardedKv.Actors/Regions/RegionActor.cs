@@ -268,10 +268,15 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             return;
         }
 
+        var before = _gate.Fence.Now.Refusal;
         _gate.Fence.Now = fence;
         if (fence.Refusal is { } refusal)
         {
-            _log.Error("Requests from this process are refused: {0}", refusal);
+            if (refusal != before)
+            {
+                _log.Error("Requests from this process are refused: {0}", refusal);
+            }
+
             Close(refusal);
         }
         else if (fence.Fault is not null)

@@ -37,6 +37,19 @@ public class HealthVerbTests
         Assert.Equal((ExitCode.Ok, "warning: n1, n2: It has no TLS."), (verdict.Code, verdict.Text.Split('\n')[1]));
     }
 
+    [Fact]
+    public void A_member_that_was_declared_dead_is_named_and_the_cluster_is_healthy()
+    {
+        var at = new DateTimeOffset(2026, 3, 2, 15, 7, 31, TimeSpan.FromHours(1));
+        var status = Statuses.Settled with { DeadMembers = [new DeadMemberRow("akka.tcp://shop@shop3:9080", at, "it was silent")] };
+
+        var verdict = HealthVerb.Verdict(status, [], 1);
+
+        Assert.Equal(
+            (ExitCode.Ok, "note: akka.tcp://shop@shop3:9080 was declared dead at 2026-03-02 14:07:31 UTC, because it was silent"),
+            (verdict.Code, verdict.Text.Split('\n')[1]));
+    }
+
     /// <summary>Who empties the next disk by then loses what only two replicas had.</summary>
     [Fact]
     public void While_a_replaced_disk_is_filled_the_cluster_is_degraded_and_while_a_replica_moves_it_is_not()

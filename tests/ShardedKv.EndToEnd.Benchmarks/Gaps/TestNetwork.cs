@@ -47,6 +47,23 @@ internal sealed class TestNetwork : IDisposable
 
     public static void Reconnect(int one, int other) => Route("del", one, other);
 
+    /// <summary>Silently drops a node's packets from or to all other nodes. Clients still reach it.</summary>
+    public static void Drop(int node, bool incoming, bool outgoing)
+    {
+        var (iptables, nodes) = ($"netns exec {Namespace(node)} iptables", $"{Subnet}.0/25");
+        if (incoming)
+        {
+            Ip($"{iptables} -A INPUT -i eth0 -s {nodes} -j DROP");
+        }
+
+        if (outgoing)
+        {
+            Ip($"{iptables} -A OUTPUT -o eth0 -d {nodes} -j DROP");
+        }
+    }
+
+    public static void DropNothing(int node) => Ip($"netns exec {Namespace(node)} iptables -F");
+
     public void Dispose()
     {
         Clear();

@@ -86,6 +86,19 @@ public sealed class MemberLeaseTests
     }
 
     [Fact]
+    public void A_member_that_runs_without_a_lease_is_reported_once_and_not_suspected()
+    {
+        for (var now = 0; now < 200_000; now += 200)
+        {
+            var renewal = Renew(now);
+            Assert.Empty(renewal.Suspects);
+            lease.Answered(Grant(renewal), Shards, At(now));
+        }
+
+        Assert.Equal([new MemberNews.Granted(), new MemberNews.Leaseless("b")], News());
+    }
+
+    [Fact]
     public void A_dead_member_stays_dead()
     {
         var (late, last) = (Grant(Renew(0)), Grant(Renew(1)));

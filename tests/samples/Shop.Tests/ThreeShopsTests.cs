@@ -19,7 +19,11 @@ public sealed class ThreeShopsTests : IDisposable
     {
         var first = FreePorts.Blocks(3).Http;
         var program = Path.Combine(AppContext.BaseDirectory, OperatingSystem.IsWindows() ? "Shop.exe" : "Shop");
-        _shops = Process.Start(new ProcessStartInfo(program, ["--ports", $"{first}"]) { WorkingDirectory = _folder.Path })!;
+        var start = new ProcessStartInfo(program, ["--ports", $"{first}"]) { WorkingDirectory = _folder.Path };
+
+        // Other tests may keep a shop from running for seconds, and nobody here would restart one that is declared dead.
+        start.Environment["Store__Settings__failover.timeout"] = "30s";
+        _shops = Process.Start(start)!;
         _doors = [.. Enumerable.Range(first, 3).Select(port => new HttpClient { BaseAddress = new Uri($"http://127.0.0.1:{port}") })];
     }
 

@@ -20,6 +20,7 @@ builder.Services.AddAkka("shop", akka => akka
     .ConfigureLoggers(logs => logs.AddLoggerFactory())
     .WithRemoting(settings.GetSection("Remote").Bind)
     .WithClustering(settings.GetSection("Cluster").Get<ClusterOptions>())
+    .WithShardedKvFailover()
     .WithShardedKv(settings.GetSection("Store"))
     .WithShardRegionNearStore<CartActor>("carts", (_, _, services) => id => services.Props<CartActor>(id), AddProduct.ToCart)
     .WithShardedKvPersistence()

@@ -13,7 +13,6 @@ namespace ShardedKv.Engine.Failover;
 /// <param name="unreachableAfter">In milliseconds.</param>
 internal sealed class MemberLease(MemberId self, long timeout, long unreachableAfter)
 {
-    private readonly MemberSuspects suspects = new(unreachableAfter);
     private readonly Queue<MemberNews> news = [];
     private readonly List<Verdict> unsettled = [];
     private MonotonicTime? validUntil;
@@ -34,6 +33,8 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
     /// </summary>
     public long Granted { get; private set; }
 
+    private MemberSuspects Suspects => field ??= new(unreachableAfter, news);
+
     public bool TryNextNews([NotNullWhen(true)] out MemberNews? next) => news.TryDequeue(out next);
 
     /// <returns>Null if this member is dead.</returns>
@@ -53,7 +54,7 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
             SentAtMs = now.Milliseconds,
             TimeoutMs = timeout,
             Settled = unsettled is [var oldest, ..] ? oldest.Number - 1 : known ?? 0,
-            Suspects = { suspects.Among(fellows, isLenient, now) },
+            Suspects = { Suspects.Among(fellows, isLenient, now) },
         };
         if (known is { } newest)
         {
@@ -114,7 +115,7 @@ internal sealed class MemberLease(MemberId self, long timeout, long unreachableA
             news.Enqueue(new MemberNews.Declared(verdict));
         }
 
-        suspects.HoldersAre(answer.Holders);
+        Suspects.HoldersAre(answer.Holders);
         (validUntil, known, Granted) = (until, answer.Newest, answer.Number);
     }
 }

@@ -16,6 +16,10 @@ internal abstract record MemberNews
     /// <summary>Another member is dead, and has to be downed.</summary>
     public sealed record Declared(Verdict Verdict) : MemberNews;
 
+    /// <summary>Another member has long been reachable without ever having a lease, so it probably lacks failover.
+    /// </summary>
+    public sealed record Leaseless(string Address) : MemberNews;
+
     /// <summary>This member is dead, and has to shut down.</summary>
     /// <param name="Verdict">Null if the meta group no longer keeps it.</param>
     public sealed record Dead(Verdict? Verdict) : MemberNews;

@@ -10,9 +10,13 @@ internal readonly record struct FellowMember(MemberId Id, string Address, bool I
 /// <summary>Decides which of the other members this one names to the keeper. A suspicion alone harms nobody: the keeper
 /// still waits until the suspect's lease has run out.</summary>
 /// <param name="unreachableAfter">In milliseconds.</param>
-internal sealed class MemberSuspects(long unreachableAfter)
+internal sealed class MemberSuspects(long unreachableAfter, Queue<MemberNews> news)
 {
-    private Dictionary<MemberId, (long? Timeout, MonotonicTime? UnreachableSince)> known = [];
+    /// <summary>The renewals of this member, about a minute's worth, in which another one should have got a lease.
+    /// </summary>
+    private const int LeaselessRenewalsMax = 300;
+
+    private Dictionary<MemberId, (long? Timeout, MonotonicTime? UnreachableSince, int Leaseless)> known = [];
     private Dictionary<MemberId, long> holders = [];
 
     public void HoldersAre(IEnumerable<HolderMessage> renewing) =>
@@ -25,10 +29,15 @@ internal sealed class MemberSuspects(long unreachableAfter)
         known = [];
         foreach (var (id, address, isReachable) in fellows)
         {
-            var (timeout, unreachableSince) = before.GetValueOrDefault(id);
+            var (timeout, unreachableSince, leaseless) = before.GetValueOrDefault(id);
             timeout = holders.TryGetValue(id, out var named) ? named : timeout;
             unreachableSince = isReachable ? null : unreachableSince ?? now;
-            known[id] = (timeout, unreachableSince);
+            if (timeout is null && isReachable && !isLenient && ++leaseless == LeaselessRenewalsMax)
+            {
+                news.Enqueue(new MemberNews.Leaseless(address));
+            }
+
+            known[id] = (timeout, unreachableSince, leaseless);
 
             // A member that was never seen with a lease may still be starting.
             var isSilent = timeout is not null && !holders.ContainsKey(id) && !(isLenient && isReachable);
