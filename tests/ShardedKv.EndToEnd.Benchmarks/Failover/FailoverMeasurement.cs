@@ -80,6 +80,7 @@ internal sealed class FailoverMeasurement(ProbedShops shops, FailoverOptions opt
         for (var round = 1; round <= options.Faults; round++)
         {
             outcomes.Add(await MeasureAsync(Faults[(round - 1) % Faults.Length], round));
+            shops.WriteLogs();
             await progress.WriteLineAsync($"{DateTime.Now:T} {outcomes[^1]}");
         }
 
@@ -126,7 +127,8 @@ internal sealed class FailoverMeasurement(ProbedShops shops, FailoverOptions opt
         var gaps = visitors.Select(visitor => Math.Round(visitor.LongestGap(began, over).TotalSeconds, 2)).ToArray();
         return new Outcome(
             fault, victim, gaps.Skip(1).Max(), gaps[0], await ProbedShops.LateWritesAsync(round),
-            minority.Sum(visitor => visitor.AnswersTo(After(began, LeaseTime), over)));
+            minority.Sum(visitor => visitor.AnswersTo(After(began, LeaseTime), over)),
+            visitors[Array.IndexOf(gaps, gaps.Max())].Target.AbsolutePath);
     }
 
     /// <returns>The action that ends the fault.</returns>
@@ -173,5 +175,6 @@ internal sealed class FailoverMeasurement(ProbedShops shops, FailoverOptions opt
     }
 
     /// <param name="Entities">The longest time without an answer from any entity, in seconds.</param>
-    private sealed record Outcome(string Fault, int Victim, double Entities, double Singleton, int LateWrites, int MinorityAnswers);
+    private sealed record Outcome(
+        string Fault, int Victim, double Entities, double Singleton, int LateWrites, int MinorityAnswers, string Slowest);
 }

@@ -69,13 +69,18 @@ internal sealed class ProbedShops(FailoverOptions options, string folder) : IDis
 
     public int CountLines(string text) => _shops.Sum(shop => shop.Lines.Count(line => line.Contains(text, StringComparison.Ordinal)));
 
-    public void Dispose()
+    public void WriteLogs()
     {
         foreach (var member in Numbers)
         {
-            this[member].Dispose();
             File.WriteAllLines(Path.Combine(folder, $"shop{member}.log"), this[member].Lines);
         }
+    }
+
+    public void Dispose()
+    {
+        Array.ForEach(_shops, shop => shop.Dispose());
+        WriteLogs();
     }
 
     private static Uri Probe(int member, string path) => new($"http://{TestNetwork.Address(member)}:{ShopProbes.Port}/{path}");

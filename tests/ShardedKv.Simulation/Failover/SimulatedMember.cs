@@ -20,7 +20,11 @@ internal sealed class SimulatedMember
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(2);
 
+    /// <summary>After a cut, each connection goes on in its own time.</summary>
+    private static readonly TimeSpan RetransmissionMax = TimeSpan.FromSeconds(1);
+
     private readonly World _world;
+    private readonly SeededRandom _random;
     private readonly FailoverRun _run;
     private readonly NodeClock _clock;
     private readonly Router<Action<KvReply>> _router;
@@ -32,7 +36,7 @@ internal sealed class SimulatedMember
 
     public SimulatedMember(World world, FailoverRun run, int number, SeededRandom random)
     {
-        (_world, _run, Name) = (world, run, $"m{number}");
+        (_world, _run, _random, Name) = (world, run, random, $"m{number}");
         (Id, Endpoint) = (MemberId.Of(Name, number), world.Nodes.Count + (number % world.Regions.Count));
         _clock = new NodeClock(world.Time, world.Scenario.ClockRate(random), random.Next(1_000_000));
         Lease = new MemberLease(Id, world.Scenario.Failover!.Timeout, unreachableAfter: 4_000);
@@ -67,7 +71,7 @@ internal sealed class SimulatedMember
         (_isPaused, _isCutOff) = (isPaused, isCutOff);
         while (!_isCutOff && _unsent.TryDequeue(out var late))
         {
-            _world.Network.Send(Endpoint, late.To, late.Packet);
+            _world.Time.After(_random.UpTo(RetransmissionMax), () => _world.Network.Send(Endpoint, late.To, late.Packet));
         }
 
         while (!_isPaused && _unread.TryDequeue(out var step))
