@@ -13,8 +13,8 @@ public sealed class LockLeaseTests
     [Fact]
     public async Task A_lease_has_one_holder_even_among_processes_with_one_owner_name()
     {
-        await using var node = await TestMember.StartNodeAsync(akka => akka.WithShardedKvLease());
-        await using var client = await node.StartClientAsync(akka => akka.WithShardedKvLease());
+        await using var node = await TestMember.StartNodeAsync(akka => WithTimes(akka, "60s", "3s"));
+        await using var client = await node.StartClientAsync(akka => WithTimes(akka, "60s", "3s"));
         var (first, second) = (LeaseOf(node, "report"), LeaseOf(client, "report"));
 
         Assert.True(await first.Acquire());
@@ -32,7 +32,7 @@ public sealed class LockLeaseTests
     [Fact]
     public async Task A_holder_that_loses_the_store_is_told_before_the_lease_passes_on()
     {
-        await using var node = await TestMember.StartNodeAsync(akka => akka.WithShardedKvLease());
+        await using var node = await TestMember.StartNodeAsync(akka => WithTimes(akka, "60s", "3s"));
         await using var client = await node.StartClientAsync(akka => WithTimes(akka, "5s", "500ms"));
         var (first, second, lost) = (LeaseOf(client, "report"), LeaseOf(node, "report"), new TaskCompletionSource<Exception>());
         Assert.True(await first.Acquire(lost.SetResult));
