@@ -24,7 +24,7 @@ internal sealed class CommandGuard
     private const int NotFound = 127;
 
     /// <summary>How long after skv's report of a SIGINT the guard's own copy of that signal may arrive.</summary>
-    private static readonly TimeSpan InterruptDelayMax = TimeSpan.FromMilliseconds(300);
+    private static readonly TimeSpan InterruptDelayMax = TimeSpan.FromSeconds(1);
 
     /// <summary>Timers cannot wait for as long as a lock can last.</summary>
     private static readonly TimeSpan WaitMax = TimeSpan.FromDays(1);
@@ -94,8 +94,6 @@ internal sealed class CommandGuard
                 return NotFound;
             }
 
-            // A Ctrl-C that came before the command existed has not reached it.
-            Volatile.Write(ref _ownInterrupts, 0);
             if (OperatingSystem.IsLinux())
             {
                 registrations.Add(PosixSignalRegistration.Create(PosixSignal.SIGCHLD, _ => tree.ReapOrphans()));
@@ -111,11 +109,15 @@ internal sealed class CommandGuard
 
     /// <returns>Null if the command cannot be started. The tree is never disposed: signal handlers and the thread that
     /// reads the pipe use it until this process ends.</returns>
-    private static async Task<ProcessTree?> StartAsync(string[] command)
+    private async Task<ProcessTree?> StartAsync(string[] command)
     {
         try
         {
-            return new ProcessTree(new ProcessStartInfo(command[0], command[1..]) { UseShellExecute = false });
+            // A Ctrl-C that came before the command existed has not reached it. The count is cleared before the start,
+            // because the command can run, and be interrupted, long before this thread continues.
+            return new ProcessTree(
+                new ProcessStartInfo(command[0], command[1..]) { UseShellExecute = false },
+                starting: () => Volatile.Write(ref _ownInterrupts, 0));
         }
         catch (Exception failure) when (failure is Win32Exception or InvalidOperationException)
         {
@@ -181,7 +183,9 @@ internal sealed class CommandGuard
     /// command, too. It must not get a second one, which many programs take as an order to quit at once.</summary>
     private bool TakeOwnInterrupt()
     {
-        var hasArrived = SpinWait.SpinUntil(() => Volatile.Read(ref _ownInterrupts) > 0, InterruptDelayMax);
+        // Reports of renewals are not read meanwhile, so the wait has to end well before the lock does.
+        var delay = _lasts / 3 < InterruptDelayMax ? _lasts / 3 : InterruptDelayMax;
+        var hasArrived = SpinWait.SpinUntil(() => Volatile.Read(ref _ownInterrupts) > 0, delay);
         if (hasArrived)
         {
             Interlocked.Decrement(ref _ownInterrupts);

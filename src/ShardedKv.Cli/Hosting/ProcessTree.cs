@@ -15,11 +15,13 @@ internal sealed class ProcessTree : IDisposable
     /// <summary>Children that a shell started before it ran <c>exec skv</c>.</summary>
     private readonly HashSet<ProcessTable.Identity> _foreign;
 
+    /// <param name="starting">Is called at the last moment before the child exists.</param>
     /// <exception cref="System.ComponentModel.Win32Exception">The program cannot be started.</exception>
-    public ProcessTree(ProcessStartInfo start)
+    public ProcessTree(ProcessStartInfo start, Action? starting = null)
     {
         _foreign = [.. ProcessTable.Read().Where(row => row.Parent == Environment.ProcessId).Select(row => row.Self)];
         Posix.AdoptOrphans();
+        starting?.Invoke();
         Root = Process.Start(start)!;
     }
 
