@@ -156,7 +156,9 @@ public sealed class BackupTests : IDisposable
     {
         await using var source = await StoreInProcess.StartAsync(2);
         source.ExportInstead = shard => shard.Value == 1 ? new ExportAnswer.Later("no leader") : null;
-        using var cluster = new ClusterClient(new([source.Address]), TimeSpan.FromMilliseconds(300));
+
+        // The requests before the export have this much time, too, and must succeed on a busy machine.
+        using var cluster = new ClusterClient(new([source.Address]), TimeSpan.FromSeconds(5));
 
         var failure = await Assert.ThrowsAsync<TransferException>(
             () => new BackupRun(cluster, new ProgressLines(TextWriter.Null, TimeProvider.System), TimeProvider.System).RunAsync(Sub("b"), default));

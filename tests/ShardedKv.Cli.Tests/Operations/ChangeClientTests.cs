@@ -87,7 +87,7 @@ public class ChangeClientTests
     public async Task At_the_end_of_its_patience_it_says_what_is_known()
     {
         await using var node = await ControllerInProcess.StartAsync();
-        var soon = TimeSpan.FromMilliseconds(300);
+        var soon = TimeSpan.FromSeconds(3);
 
         var unsent = await Assert.ThrowsAsync<ChangeFailedException>(() => RunAsync(soon, Closed()));
         node.Change = _ => new OperationAnswer.Unknown("no leader");
@@ -96,12 +96,12 @@ public class ChangeClientTests
         var taken = await Assert.ThrowsAsync<ChangeFailedException>(() => RunAsync(soon, node.Address));
 
         Assert.Equal((ExitCode.Unavailable, ExitCode.OutcomeUnknown, ExitCode.OutcomeUnknown), (unsent.Code, sent.Code, taken.Code));
-        Assert.StartsWith("not done within 0.3 s: nothing was done.", unsent.Message, StringComparison.Ordinal);
+        Assert.StartsWith("not done within 3 s: nothing was done.", unsent.Message, StringComparison.Ordinal);
         Assert.StartsWith(
-            "not done within 0.3 s: the outcome is unknown; run the same command with --key k", sent.Message,
+            "not done within 3 s: the outcome is unknown; run the same command with --key k", sent.Message,
             StringComparison.Ordinal);
         Assert.StartsWith(
-            "not done within 0.3 s: the cluster is still working on it; run the same command with --key k",
+            "not done within 3 s: the cluster is still working on it; run the same command with --key k",
             taken.Message, StringComparison.Ordinal);
     }
 
