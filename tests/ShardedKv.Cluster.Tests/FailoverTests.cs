@@ -9,6 +9,7 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
 using Microsoft.Extensions.Hosting;
 using ShardedKv.Actors;
+using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -60,6 +61,36 @@ public sealed class FailoverTests
             await using var packed = new GZipStream(File.Create(path), CompressionLevel.SmallestSize);
             await TarFile.CreateFromDirectoryAsync(node.DataDirectory, packed, includeBaseDirectory: false);
         }
+    }
+
+    [Trait("Category", "Long")]
+    [Fact]
+    public async Task A_member_that_an_operator_downs_cannot_write_once_its_successor_has_read()
+    {
+        await using var node = await TestMember.StartNodeAsync(akka => akka.WithShardedKvFailover(Timeout));
+        await using var client = await node.StartClientAsync(akka => akka.WithShardedKvFailover(Timeout));
+
+        node.Cluster.Down(client.Cluster.SelfAddress);
+        var lease = LeaseProvider.Get(node.System).GetLease("own", KvLease.Membership.ConfigPath, "node");
+        Assert.True(await lease.Acquire());
+
+        Assert.IsType<NotFound>(await node.Store.AskAsync(new Get(Written), TestMember.Patience));
+        Assert.IsNotType<Core.Requests.Done>(await client.Store.AskAsync(new Put(Written, "late"u8.ToArray())));
+        Assert.IsType<NotFound>(await node.Store.AskAsync(new Get(Written), TestMember.Patience));
+    }
+
+    [Fact]
+    public async Task A_client_serves_again_after_its_region_was_restarted()
+    {
+        await using var node = await TestMember.StartNodeAsync(akka => akka.WithShardedKvFailover(Timeout));
+        await using var client = await node.StartClientAsync(akka => akka.WithShardedKvFailover(Timeout));
+        var region = (IInternalActorRef)ShardedKvClientNode.Get(client.System).Region;
+
+        region.Suspend();
+        region.Restart(new InvalidOperationException("The test restarts the region."));
+
+        var put = new RegionRequest(new Put(Written, "book"u8.ToArray()), TestMember.Patience / 2);
+        Assert.IsType<Core.Requests.Done>(await region.Ask<KvReply>(put, TestMember.Patience));
     }
 
     [Theory]

@@ -70,6 +70,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
             _connections.Connect(_self, node.Name, node.Address, _none);
         }
 
+        Context.System.EventStream.Subscribe(Self, typeof(RegionRestarted));
         Timers.StartPeriodicTimer(nameof(LookAround), LookAround.Instance, TimeSpan.Zero, LookInterval);
     }
 
@@ -106,6 +107,14 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
                 Greet();
                 Ask();
                 Follow();
+                break;
+            case RegionRestarted:
+                _region.Tell(new PeerLinks(_peers.Links));
+                if (_meta is not null)
+                {
+                    _region.Tell(_meta);
+                }
+
                 break;
             case HealthQuery:
                 Sender.Tell(Health().Behind(_fence.Now).WarningOf(_certificates));

@@ -58,6 +58,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
             _member = new MemberWork(settings, SystemMember.Get(Context.System), clock, region, actor, Renew, _log);
             _backupTicks = new BackupTicks(TickInterval, () => actor.Tell(Tick.Backup, ActorRefs.NoSender));
             Timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, TickInterval);
+            Context.System.EventStream.Subscribe(actor, typeof(RegionRestarted));
         }
     }
 

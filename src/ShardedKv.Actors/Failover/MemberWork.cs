@@ -6,7 +6,6 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Raft;
@@ -94,9 +93,12 @@ internal sealed class MemberWork(
                 }
 
                 return true;
-            case TaggedReply { Tag: ShardId shard } tagged:
-                _lease.Revocations.Answered(shard, tagged.Reply);
+            case TaggedReply { Tag: Revocation revocation } tagged:
+                _lease.Revocations.Answered(revocation, tagged.Reply);
                 member.Standing = _lease.Standing;
+                return true;
+            case RegionRestarted:
+                _lease.Revocations.RouterRestarted();
                 return true;
             default:
                 return false;
@@ -130,9 +132,9 @@ internal sealed class MemberWork(
             return;
         }
 
-        while (_lease.Revocations.Next() is var (request, shard))
+        while (_lease.Revocations.Next() is { } next)
         {
-            region.Tell(new TaggedRequest(request, shard) { Deadline = WriterRevocations.Deadline }, actor);
+            region.Tell(new TaggedRequest(next.Request, next) { Deadline = WriterRevocations.Deadline }, actor);
         }
 
         foreach (var (_, wish) in _wishes.Where(waiting => waiting.Renewal <= _lease.Granted))

@@ -36,6 +36,10 @@ internal sealed class SystemMember : IExtension
 
     public MemberId Id { get; }
 
+    /// <summary>Gives a task that completes when <see cref="Downed"/> has been called for every member that Akka.Cluster
+    /// has downed so far. It is null while no downing provider runs.</summary>
+    public Func<Task>? CatchUpWithCluster { get; set; }
+
     public MemberStanding Standing
     {
         get => _standing;
@@ -82,14 +86,15 @@ internal sealed class SystemMember : IExtension
 
     public IReadOnlySet<MemberId> TakeDowned() => Interlocked.Exchange(ref _downed, []);
 
-    /// <summary>Waits for a renewal that is sent after this call. Whatever starts after it knows of all earlier verdicts.
-    /// </summary>
+    /// <summary>Waits for a renewal that is sent after this call. Whatever starts after it knows of all earlier
+    /// verdicts, and of the members that Akka.Cluster has downed without one.</summary>
     /// <returns>The lease's generation; null if none was granted in time.</returns>
     public async Task<Guid?> RenewAsync(TimeSpan timeout)
     {
         var wish = new RenewalWish();
         try
         {
+            await (CatchUpWithCluster?.Invoke() ?? Task.CompletedTask).WaitAsync(timeout).ConfigureAwait(false);
             (await _actor.Task.WaitAsync(timeout).ConfigureAwait(false)).Tell(wish);
             return await wish.Granted.Task.WaitAsync(timeout).ConfigureAwait(false);
         }

@@ -52,7 +52,7 @@ internal sealed class RegionPartitions
 
     public DirectReads Direct { get; }
 
-    /// <summary>Null where the region has no replicas to read from.</summary>
+    /// <summary>Null if the partitions were created without a clock. Every read then goes to its replica.</summary>
     public SharedReads? Shared { get; }
 
     /// <summary>The first partition passes on to it what it learns of the cluster.</summary>

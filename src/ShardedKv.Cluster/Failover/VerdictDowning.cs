@@ -34,6 +34,7 @@ internal sealed class VerdictDowning : IDowningProvider
 
         private readonly SystemMember _member = SystemMember.Get(Context.System);
         private readonly Dictionary<UniqueAddress, Member> _members = [];
+        private readonly Queue<CatchUp> _catchingUp = [];
         private Action? _wake;
         private bool _isLeaving;
 
@@ -45,16 +46,38 @@ internal sealed class VerdictDowning : IDowningProvider
             _member.Declared += _wake = () => self.Tell(Look.Instance, ActorRefs.NoSender);
             cluster.Subscribe(self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
             Timers.StartPeriodicTimer(nameof(Look), Look.Instance, LookInterval);
+            _member.CatchUpWithCluster = () =>
+            {
+                var catchUp = new CatchUp();
+                self.Tell(catchUp, ActorRefs.NoSender);
+                return catchUp.Done.Task;
+            };
         }
 
         protected override void PostStop()
         {
             _member.Declared -= _wake;
+            _member.CatchUpWithCluster = null;
             cluster.Unsubscribe(Self);
         }
 
         protected override void OnReceive(object message)
         {
+            // Akka.Cluster sends its state after all events that led to it. It removes a member only when every other
+            // one has seen it downed, so a shard that starts here in its place finds that event among them.
+            if (message is CatchUp catchUp)
+            {
+                _catchingUp.Enqueue(catchUp);
+                cluster.SendCurrentClusterState(Self);
+                return;
+            }
+
+            if (message is ClusterEvent.CurrentClusterState && _catchingUp.TryDequeue(out var oldest))
+            {
+                oldest.Done.SetResult();
+                return;
+            }
+
             if (message is ClusterEvent.IMemberEvent { Member: var changed } && changed.UniqueAddress != cluster.SelfUniqueAddress)
             {
                 Follow(changed, (message as ClusterEvent.MemberRemoved)?.PreviousStatus);
@@ -110,6 +133,11 @@ internal sealed class VerdictDowning : IDowningProvider
                 _ = CoordinatedShutdown.Get(Context.System).Run(CoordinatedShutdown.ClusterDowningReason.Instance);
             }
         }
+    }
+
+    private sealed class CatchUp : Akka.Event.IDeadLetterSuppression, INoSerializationVerificationNeeded
+    {
+        public TaskCompletionSource Done { get; } = new(TaskCreationOptions.RunContinuationsAsynchronously);
     }
 
     private sealed class Look : Akka.Event.IDeadLetterSuppression

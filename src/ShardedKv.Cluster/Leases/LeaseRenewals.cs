@@ -41,22 +41,21 @@ internal sealed class LeaseRenewals : IExtension
         }
     }
 
-    /// <summary>It never throws.</summary>
-    public async Task<KvReply> AskAsync(KvRequest request, TimeSpan deadline)
+    /// <summary>Any failure is in the task, so none can end the thread that renews, and with it the process.</summary>
+    public Task<KvReply> AskAsync(KvRequest request, TimeSpan deadline)
     {
         try
         {
-            return await Ask(request, deadline).ConfigureAwait(false);
+            return Store?.AskAsync(request, deadline) ?? Task.FromResult<KvReply>(new Unavailable(
+                "the store has not been started in this actor system; call WithShardedKv or WithShardedKvClient"));
         }
-        catch (ObjectDisposedException)
+#pragma warning disable CA1031 // Whoever awaits the task gets the exception.
+        catch (Exception failure)
+#pragma warning restore CA1031
         {
-            return new Unavailable("the actor system has ended");
+            return Task.FromException<KvReply>(failure);
         }
     }
-
-    private Task<KvReply> Ask(KvRequest request, TimeSpan deadline) => Store?.AskAsync(request, deadline)
-        ?? Task.FromResult<KvReply>(new Unavailable(
-            "the store has not been started in this actor system; call WithShardedKv or WithShardedKvClient"));
 
     private void Run()
     {
@@ -84,17 +83,8 @@ internal sealed class LeaseRenewals : IExtension
         tenures.Concat(_new).ToList().ForEach(tenure => Lose(tenure));
     }
 
-    private Task<KvReply> Renew(Tenure tenure)
-    {
-        try
-        {
-            return Ask(tenure.Renewal, TimeSpan.FromTicks(Math.Max(tenure.Left.Ticks, TimeSpan.TicksPerMillisecond)));
-        }
-        catch (Exception failure) when (failure is ObjectDisposedException or OutOfMemoryException)
-        {
-            return Task.FromResult<KvReply>(new Unavailable(failure.Message));
-        }
-    }
+    private Task<KvReply> Renew(Tenure tenure) =>
+        AskAsync(tenure.Renewal, TimeSpan.FromTicks(Math.Max(tenure.Left.Ticks, TimeSpan.TicksPerMillisecond)));
 
     private static bool Collect(Tenure tenure, long askedAt, Task<KvReply> reply)
     {

@@ -74,9 +74,11 @@ internal sealed class LockLease(LeaseSettings settings, ExtendedActorSystem syst
             acquired.SetResult(tenure is not null);
             _renewals.Add(tenure);
         }
-        catch (LeaseException failure)
+#pragma warning disable CA1031 // The caller of Acquire gets the exception, and would wait forever otherwise.
+        catch (Exception failure)
+#pragma warning restore CA1031
         {
-            acquired.SetException(failure);
+            acquired.TrySetException(failure);
         }
         finally
         {
@@ -84,7 +86,17 @@ internal sealed class LockLease(LeaseSettings settings, ExtendedActorSystem syst
         }
     }
 
-    private Task<KvReply> AskAsync(KvRequest request) => _renewals.AskAsync(request, Times.OperationTimeout);
+    private async Task<KvReply> AskAsync(KvRequest request)
+    {
+        try
+        {
+            return await _renewals.AskAsync(request, Times.OperationTimeout).ConfigureAwait(false);
+        }
+        catch (ObjectDisposedException)
+        {
+            return new Unavailable("the actor system has ended");
+        }
+    }
 
     private LeaseException Failure(string what, KvReply reply) =>
         new($"The lease {Settings.LeaseName} could not be {what}. {new LockException(reply).Message}");

@@ -39,7 +39,7 @@ public sealed class MemberLeaseTests
         Assert.Equal([new MemberNews.Granted(), new MemberNews.Lapsed(), new MemberNews.Granted()], News());
         Assert.NotEqual(before, lease.Standing.Writer);
         Assert.Equal(Self, MemberId.OfWriter(lease.Standing.Writer));
-        Assert.Equal(before, lease.Revocations.Next()!.Value.Request.RevokedWriter);
+        Assert.Equal(before, lease.Revocations.Next()!.Request.RevokedWriter);
     }
 
     [Fact]
@@ -49,16 +49,33 @@ public sealed class MemberLeaseTests
         answer.Newest = 1;
         answer.Verdicts.Add(new Verdict(1, Other, "b", 0, false, 2_000).ToMessage());
         lease.Answered(answer, Shards, At(0));
-        var (one, other) = (lease.Revocations.Next()!.Value, lease.Revocations.Next()!.Value);
+        var (one, other) = (lease.Revocations.Next()!, lease.Revocations.Next()!);
 
-        lease.Revocations.Answered(one.Shard, new LockLost());
-        lease.Revocations.Answered(other.Shard, new Unavailable("no majority"));
+        lease.Revocations.Answered(one, new LockLost());
+        lease.Revocations.Answered(other, new Unavailable("no majority"));
 
         Assert.Equal((true, false), (lease.Standing.MayUse(one.Shard, At(1)), lease.Standing.MayUse(other.Shard, At(1))));
         Assert.Equal(0, Renew(1).Settled);
         Assert.Equal(other, lease.Revocations.Next());
-        lease.Revocations.Answered(other.Shard, new LockLost());
+        lease.Revocations.Answered(other, new LockLost());
         Assert.Equal(1, Renew(2).Settled);
+    }
+
+    [Fact]
+    public void Revocations_are_sent_again_after_a_restart_of_the_router_and_earlier_replies_are_ignored()
+    {
+        var revocations = lease.Revocations;
+        revocations.Add(Other.Value, Shards);
+        var forgotten = revocations.Next()!;
+
+        revocations.RouterRestarted();
+        revocations.Answered(forgotten, new LockLost());
+
+        Assert.Equal(2, revocations.Unrevoked.Count);
+        revocations.Answered(revocations.Next()!, new LockLost());
+        revocations.Answered(revocations.Next()!, new LockLost());
+        Assert.Null(revocations.Next());
+        Assert.Empty(revocations.Unrevoked);
     }
 
     [Fact]

@@ -134,9 +134,10 @@ internal sealed class SimulatedMember
             Follow(news);
         }
 
-        while (HasLease && Lease.Revocations.Next() is var (request, shard))
+        while (HasLease && Lease.Revocations.Next() is { } next)
         {
-            _router.Accept(reply => Lease.Revocations.Answered(shard, reply), request, WriterRevocations.Deadline, _clock.Now);
+            _router.Accept(
+                reply => Lease.Revocations.Answered(next, reply), next.Request, WriterRevocations.Deadline, _clock.Now);
         }
 
         while (_router.TryNextEffect(out var effect))

@@ -7,8 +7,8 @@ namespace ShardedKv.Engine.Failover;
 /// <param name="IsReachable">By this member's own failure detector.</param>
 internal readonly record struct FellowMember(MemberId Id, string Address, bool IsReachable);
 
-/// <summary>Decides which of the other members this one names to the keeper. A suspicion alone harms nobody: the keeper
-/// still waits until the suspect's lease has run out.</summary>
+/// <summary>Decides which of the other members this one names to the keeper. The keeper may then stop renewing
+/// a suspect's lease, but it declares nobody dead before that lease has run out.</summary>
 /// <param name="unreachableAfter">In milliseconds.</param>
 internal sealed class MemberSuspects(long unreachableAfter, Queue<MemberNews> news)
 {

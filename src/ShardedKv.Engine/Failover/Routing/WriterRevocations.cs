@@ -5,6 +5,10 @@ using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Engine.Failover;
 
+/// <summary>A request that has a shard revoke one writer.</summary>
+/// <param name="Restarts">How often the router had been restarted before it.</param>
+internal sealed record Revocation(ReleaseLock Request, ShardId Shard, int Restarts);
+
 /// <summary>Has every shard refuse the writes of members that were replaced.</summary>
 /// <remarks>A lease cannot stop a write that left before a pause or a partition, and arrives after it. A revocation
 /// goes through the shard's log, so each such write is either applied before it or rejected. Every member revokes for
@@ -22,6 +26,7 @@ internal sealed class WriterRevocations
     private readonly Dictionary<ShardId, Queue<Guid>> writers = [];
     private readonly Queue<ShardId> due = [];
     private Dictionary<ShardId, Key> keys = [];
+    private int restarts;
 
     /// <inheritdoc cref="MemberStanding.Unrevoked"/>
     public ImmutableHashSet<ShardId> Unrevoked { get; private set; } = [];
@@ -50,12 +55,29 @@ internal sealed class WriterRevocations
 
     /// <returns>A request whose reply has to be passed to <see cref="Answered"/>; null if none is to be sent now.
     /// </returns>
-    public (ReleaseLock Request, ShardId Shard)? Next() => due.TryDequeue(out var shard)
-        ? (new ReleaseLock(keys[shard], new LockHolder(writers[shard].Peek())) { RevokesWriter = true }, shard)
+    public Revocation? Next() => due.TryDequeue(out var shard)
+        ? new(new(keys[shard], new LockHolder(writers[shard].Peek())) { RevokesWriter = true }, shard, restarts)
         : null;
 
-    public void Answered(ShardId shard, KvReply reply)
+    /// <summary>A router that was restarted has forgotten its requests, so all of them are sent again.</summary>
+    public void RouterRestarted()
     {
+        restarts++;
+        due.Clear();
+        foreach (var shard in writers.Keys)
+        {
+            due.Enqueue(shard);
+        }
+    }
+
+    public void Answered(Revocation revocation, KvReply reply)
+    {
+        if (revocation.Restarts != restarts)
+        {
+            return;
+        }
+
+        var shard = revocation.Shard;
         if (reply is LockLost && writers[shard].Dequeue() is var writer && --shardsLeft[writer] == 0)
         {
             shardsLeft.Remove(writer);
