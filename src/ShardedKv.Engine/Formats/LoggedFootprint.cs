@@ -9,10 +9,6 @@ namespace ShardedKv.Core.Requests;
 /// alike. So replicas do not make an object of it to ask for <see cref="KvRequest.Footprint"/>.</remarks>
 internal static class LoggedFootprint
 {
-    /// <returns>Null if the request is no transaction's step, or a malformed one.</returns>
-    public static StepView? StepOf(in RequestView request) =>
-        request.Kind == RequestKind.Transaction ? TransactionCodec.Read(request.Value) : null;
-
     /// <returns>Null if the request is no batch, or a malformed one.</returns>
     public static List<RequestView>? BatchOf(in RequestView request) =>
         request.Kind == RequestKind.Batch && BatchCodec.TryRead(request.Value, out var operations) ? operations : null;
@@ -23,13 +19,13 @@ internal static class LoggedFootprint
 
     /// <summary>The operations of a batch or a transaction's step.</summary>
     public static IEnumerable<RequestView> PartsOf(in RequestView request) =>
-        BatchOf(request) ?? StepOf(request)?.Operations ?? [];
+        BatchOf(request) ?? request.Step?.Operations ?? [];
 
     /// <summary>The keys that the request compares, reads or writes. A lock's name is no key.</summary>
     public static IEnumerable<ReadOnlyMemory<byte>> KeysOf(in RequestView request) => request.Type.IsOperation
         ? [request.Key]
         : BatchOf(request)?.Select(operation => operation.Key)
-            ?? StepOf(request)?.PartKeys
+            ?? request.Step?.PartKeys
             ?? DeletesOf(request)?.Keys.Select(key => key.Memory)
             ?? [];
 }

@@ -2,6 +2,7 @@ using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Core.Requests;
 
@@ -10,6 +11,8 @@ namespace ShardedKv.Core.Requests;
 internal readonly struct RequestView(
     RequestType type, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, ConditionView condition, long expiresAfter, LockToken? holding)
 {
+    private readonly LazyStep? step = type.Kind == RequestKind.Transaction ? new(value) : null;
+
     public RequestType Type { get; } = type;
 
     public RequestKind Kind => Type.Kind;
@@ -26,6 +29,9 @@ internal readonly struct RequestView(
 
     /// <summary>As <see cref="KvRequest.Holding"/>.</summary>
     public LockToken? Holding { get; } = holding;
+
+    /// <summary>Null if the request is no transaction's step, or a malformed one.</summary>
+    public StepView? Step => step?.Value;
 
     public static RequestView Of(ReadOnlyMemory<byte> bytes)
     {
@@ -100,5 +106,12 @@ internal readonly struct RequestView(
         }
 
         return RequestCodec.ToRequest(this, key) with { Holding = Holding };
+    }
+
+    /// <summary>Several rules look at a step before it is applied, and all copies of its view share one reading.
+    /// </summary>
+    private sealed class LazyStep(ReadOnlyMemory<byte> bytes)
+    {
+        public StepView? Value => field ??= TransactionCodec.Read(bytes);
     }
 }

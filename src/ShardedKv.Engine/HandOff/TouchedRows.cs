@@ -54,14 +54,14 @@ internal static class TouchedRows
 
     private static void AddTransaction(in RequestView request, SortedSet<byte[]> touched)
     {
-        if (LoggedFootprint.StepOf(request) is not { } step)
+        if (request.Step is not { } step)
         {
             return;
         }
 
         touched.Add(StoreKeys.TransactionRow(StoreKeys.PreparedKind, step.Transaction));
         touched.Add(StoreKeys.TransactionRow(StoreKeys.DecidedKind, step.Transaction));
-        foreach (var key in step.Kind == StepKind.Resolve ? step.Keys : step.PartKeys)
+        foreach (var key in step.Kind == StepKind.Resolve ? [.. step.Keys] : step.PartKeys)
         {
             touched.Add(StoreKeys.ValueRowOf(key.Span));
             touched.Add(StoreKeys.LockRow(key.Span));

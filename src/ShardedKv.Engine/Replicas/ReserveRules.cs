@@ -38,7 +38,7 @@ internal static class ReserveRules
         // Whether the time is shorter than before is not known until the entry is applied.
         { Takes: OperandKinds.Expiry } when request.ExpiresAfter > 0 => ReserveLevel.Ample,
         _ when LoggedFootprint.BatchOf(request) is { } operations => OfAll(operations),
-        _ when LoggedFootprint.StepOf(request) is { } step => Of(step),
+        _ when request.Step is { } step => Of(step),
         _ => IsOfCleaner(request) ? ReserveLevel.Low : null,
     };
 

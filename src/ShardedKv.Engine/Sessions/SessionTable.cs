@@ -251,7 +251,7 @@ internal sealed class SessionTable(byte[] prefix)
     /// make different digests, so this may be a retry through a node that has not heard of the raised level yet.
     /// </summary>
     private static bool MayBeRetryOfAttempt(in RequestView request, KvReply kept) =>
-        LoggedFootprint.StepOf(request) is { Kind: StepKind.Commit, IsAttempt: false, Keys.Count: > 0 }
+        request.Step is { Kind: StepKind.Commit, IsAttempt: false, Keys.Count: > 0 }
         && (kept is Rejected { Reason: RejectReason.LockLost }
             || (kept is StepDone done && StepResult.Of(done).Attempt is not null));
 

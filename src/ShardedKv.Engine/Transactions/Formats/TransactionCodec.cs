@@ -20,12 +20,18 @@ internal static class TransactionCodec
 
     public static byte[] Encode(TransactionStep step)
     {
-        var lists = new[]
+        var lists = new List<(int Field, byte[] Bytes)>(step.If.Length + step.Then.Length + step.Else.Length);
+        foreach (var compare in step.If)
         {
-            (Field: IfField, Requests: step.If.Select(RequestCodec.AsPart)),
-            (Field: ThenField, Requests: step.Then.Select(RequestCodec.AsPart)),
-            (Field: ElseField, Requests: step.Else.Select(RequestCodec.AsPart)),
-        }.SelectMany(list => list.Requests.Select(request => (list.Field, Bytes: RequestCodec.Encode(request)))).ToArray();
+            lists.Add((IfField, RequestCodec.Encode(RequestCodec.AsPart(compare))));
+        }
+
+        foreach (var (place, operation) in step.Then.AddRange(step.Else).Index())
+        {
+            var field = place < step.Then.Length ? ThenField : ElseField;
+            lists.Add((field, RequestCodec.Encode(RequestCodec.AsPart(operation))));
+        }
+
         var bytes = new byte[WireWriter.SizeOfNumber((long)step.Kind) + WireWriter.SizeOfMessage(16) + lists.Sum(item => WireWriter.SizeOfMessage(item.Bytes.Length))
             + step.Keys.Sum(key => WireWriter.SizeOfMessage(key.Memory.Length)) + WireWriter.SizeOfNumber((long)step.Decision)
             + WireWriter.SizeOfNumber(step.ThenIsRefused ? 1 : 0) + WireWriter.SizeOfNumber(step.ElseIsRefused ? 1 : 0)
@@ -109,7 +115,7 @@ internal static class TransactionCodec
             step.Decision = (Decision)decision;
             return kind is >= (long)StepKind.Commit and <= (long)StepKind.Ask && decision is >= 0 and <= (long)Decision.Abort
                 && step.If.TrueForAll(RequestCodec.IsComparison)
-                && step.Operations.All(operation => operation.Type.IsOperation)
+                && step.Then.TrueForAll(IsOperation) && step.Else.TrueForAll(IsOperation)
                 ? step
                 : null;
         }
@@ -137,38 +143,6 @@ internal static class TransactionCodec
         };
         return view is { Kind: StepKind.Commit, Transaction: var id } && id == default ? new Transaction(step.If, step.Then, step.Else) : step;
     }
-}
 
-/// <summary>A step as slices of its bytes.</summary>
-internal sealed class StepView
-{
-    public StepKind Kind { get; set; }
-
-    public Guid Transaction { get; set; }
-
-    /// <summary>Each as a <see cref="CompareAndDelete"/>.</summary>
-    public List<RequestView> If { get; } = [];
-
-    public List<RequestView> Then { get; } = [];
-
-    public List<RequestView> Else { get; } = [];
-
-    /// <summary>As <see cref="TransactionStep.Keys"/>.</summary>
-    public List<ReadOnlyMemory<byte>> Keys { get; } = [];
-
-    public Decision Decision { get; set; }
-
-    public bool ThenIsRefused { get; set; }
-
-    public bool ElseIsRefused { get; set; }
-
-    /// <summary>As <see cref="TransactionStep.IsAttempt"/>.</summary>
-    public bool IsAttempt { get; set; }
-
-    /// <summary>As <see cref="TransactionStep.Found"/>.</summary>
-    public ReadOnlyMemory<byte> Found { get; set; }
-
-    public IEnumerable<RequestView> Operations => Then.Concat(Else);
-
-    public IEnumerable<ReadOnlyMemory<byte>> PartKeys => If.Concat(Operations).Select(request => request.Key);
+    private static bool IsOperation(RequestView request) => request.Type.IsOperation;
 }

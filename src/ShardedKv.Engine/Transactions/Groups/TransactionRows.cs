@@ -137,11 +137,10 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
             return null;
         }
 
-        LogTime? first = null;
-        var oldest = aborts.Take(1).Concat(unconfirmed.Take(1)).Select(one => DueOf(decided[one.Transaction], limits));
-        foreach (var due in prepared.Values.Select(DueOf).Concat(oldest))
+        var first = Earlier(DueOfOldest(aborts, limits), DueOfOldest(unconfirmed, limits));
+        foreach (var part in prepared.Values)
         {
-            first = first < due ? first : due;
+            first = Earlier(first, DueOf(part));
         }
 
         return first;
@@ -167,6 +166,11 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     /// goes on with the transaction, and may ask for the commit under a new session. For a third that question is taken. The fourth is for shards whose times run apart.</remarks>
     public static LogTime DueOf(DecidedTransaction decision, StoreLimits limits) =>
         decision.Time.After(decision.Decision == Decision.Abort ? AbortLifetimes * (long)limits.SessionLifetime.TotalMilliseconds : PatienceMilliseconds);
+
+    private static LogTime? Earlier(LogTime? one, LogTime? other) => one is null || other < one ? other : one;
+
+    private LogTime? DueOfOldest(SortedSet<(LogTime Time, Guid Transaction)> decisions, StoreLimits limits) =>
+        decisions.Count == 0 ? null : DueOf(decided[decisions.Min.Transaction], limits);
 
     private void Add(Guid transaction, DecidedTransaction decision)
     {

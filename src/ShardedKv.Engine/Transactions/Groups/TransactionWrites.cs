@@ -32,7 +32,7 @@ internal static class TransactionWrites
             return false;
         }
 
-        return LoggedFootprint.StepOf(request) is { } step
+        return request.Step is { } step
             ? step.PartKeys.Any(key => transactions.IsLocked(key.Span, step.Transaction))
             : LoggedFootprint.KeysOf(request).Any(key => transactions.IsLocked(key.Span));
     }
@@ -41,13 +41,13 @@ internal static class TransactionWrites
     /// transaction: its coordinator begins another attempt.</summary>
     public static bool IsAbortedAttempt(in RequestView request, ShardGeneration shard) =>
         shard.Transactions.Decided.Count > 0
-        && LoggedFootprint.StepOf(request) is { Kind: StepKind.Commit, IsAttempt: true } step
+        && request.Step is { Kind: StepKind.Commit, IsAttempt: true } step
         && step.Decision != Decision.Abort
         && shard.Transactions.Decided.GetValueOrDefault(step.Transaction)?.Decision == Decision.Abort;
 
     public static StoredReply Apply(in RequestView request, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
-        if (TransactionCodec.Read(request.Value) is not { } step)
+        if (request.Step is not { } step)
         {
             return StoredReply.Rejected(RejectReason.Malformed);
         }
@@ -252,6 +252,11 @@ internal static class TransactionWrites
     /// <returns>What would be refused; null: nothing. The shard is as before.</returns>
     private static (Key Key, StoredReply Why)? Try(List<RequestView> operations, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
+        if (operations.Count == 0)
+        {
+            return null;
+        }
+
         var before = shard.Save();
         var refused = BatchWrites.Do(operations, [], shard, time, limits, new ApplyScope(scope));
         shard.Undo(before);

@@ -57,7 +57,7 @@ internal sealed class LockedWrites<TOrigin>(
             return;
         }
 
-        var step = LoggedFootprint.StepOf(request);
+        var step = request.Step;
         var locks = step?.Kind == StepKind.Prepare;
         if (starves)
         {

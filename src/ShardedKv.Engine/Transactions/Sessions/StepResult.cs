@@ -43,19 +43,18 @@ internal sealed record StepResult(Decision Decision)
     /// <summary>Everything but the decision.</summary>
     public byte[] Encode()
     {
-        var refusals = new[] { ThenRefused, ElseRefused }.Select((refused, place) => (Field: 2 + place, Bytes: refused is var (key, why) ? Encode(key, why) : [])).ToArray();
+        byte[] then = ThenRefused is var (thenKey, thenWhy) ? Encode(thenKey, thenWhy) : [];
+        byte[] otherwise = ElseRefused is var (elseKey, elseWhy) ? Encode(elseKey, elseWhy) : [];
         var replies = BatchReplies.Encode(Replies);
         var conflict = Conflict is { } there ? there.Span : default;
-        var bytes = new byte[WireWriter.SizeOfBytes(conflict.Length) + refusals.Sum(refused => WireWriter.SizeOfBytes(refused.Bytes.Length)) + WireWriter.SizeOfBytes(replies.Length)
+        var bytes = new byte[WireWriter.SizeOfBytes(conflict.Length) + WireWriter.SizeOfBytes(then.Length)
+            + WireWriter.SizeOfBytes(otherwise.Length) + WireWriter.SizeOfBytes(replies.Length)
             + (Attempt is null ? 0 : WireWriter.SizeOfMessage(16)) + WireWriter.SizeOfBytes(FoundBytes.Length)
             + WireWriter.SizeOfNumber(ConflictPlace + 1 ?? 0)];
         var writer = new WireWriter(bytes);
         writer.Bytes(1, conflict);
-        foreach (var (field, refused) in refusals)
-        {
-            writer.Bytes(field, refused);
-        }
-
+        writer.Bytes(2, then);
+        writer.Bytes(3, otherwise);
         writer.Bytes(4, replies);
         if (Attempt is { } attempt)
         {

@@ -1,0 +1,55 @@
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
+
+namespace ShardedKv.Engine.Transactions;
+
+/// <summary>A step as slices of its bytes.</summary>
+internal sealed class StepView
+{
+    public StepKind Kind { get; set; }
+
+    public Guid Transaction { get; set; }
+
+    /// <summary>Each as a <see cref="CompareAndDelete"/>.</summary>
+    public List<RequestView> If { get; } = [];
+
+    public List<RequestView> Then { get; } = [];
+
+    public List<RequestView> Else { get; } = [];
+
+    /// <summary>As <see cref="TransactionStep.Keys"/>.</summary>
+    public List<ReadOnlyMemory<byte>> Keys { get; } = [];
+
+    public Decision Decision { get; set; }
+
+    public bool ThenIsRefused { get; set; }
+
+    public bool ElseIsRefused { get; set; }
+
+    /// <summary>As <see cref="TransactionStep.IsAttempt"/>.</summary>
+    public bool IsAttempt { get; set; }
+
+    /// <summary>As <see cref="TransactionStep.Found"/>.</summary>
+    public ReadOnlyMemory<byte> Found { get; set; }
+
+    /// <summary>Those of both branches. Read it only when the lists are complete.</summary>
+    public IReadOnlyList<RequestView> Operations => Else.Count == 0 ? Then : field ??= [.. Then, .. Else];
+
+    /// <summary>The keys of the comparisons and then of the operations. Read it only when the lists are complete.
+    /// </summary>
+    public ReadOnlyMemory<byte>[] PartKeys => field ??= CollectKeys();
+
+    private ReadOnlyMemory<byte>[] CollectKeys()
+    {
+        var (keys, place) = (new ReadOnlyMemory<byte>[If.Count + Then.Count + Else.Count], 0);
+        foreach (var list in (ReadOnlySpan<List<RequestView>>)[If, Then, Else])
+        {
+            foreach (var request in list)
+            {
+                keys[place++] = request.Key;
+            }
+        }
+
+        return keys;
+    }
+}
