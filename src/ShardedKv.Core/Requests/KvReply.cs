@@ -80,7 +80,10 @@ public abstract record KvReply : GroupReply
     {
         OutcomeUnknown unknown => unknown with { IsUnsafeToRetry = request is KvWrite { Id: null } },
         ManyAnswered many when request.IsWrite && many.Replies.Any(reply => reply is OutcomeUnknown) =>
-            many with { Replies = [.. many.Replies.Select(reply => reply.FinalFor(request))] },
+            many with
+            {
+                Replies = ImmutableArray.CreateRange(many.Replies, static (one, asked) => one.FinalFor(asked), request),
+            },
         _ => this,
     };
 

@@ -40,11 +40,15 @@ internal sealed class KnownLeaders(NodeName? local)
     /// after the other.</summary>
     public NodeName? Candidate(GroupId group, Placement? placement, bool anyReplica, int attempts)
     {
-        if (anyReplica && attempts == 0 && local is { } nearest && placement?.Replicas.Any(placed => placed.Node == nearest) == true)
+        if (anyReplica && attempts == 0 && local is { } nearest && HasReplicaOn(placement, nearest))
         {
             return nearest;
         }
 
         return Of(group) ?? (placement is { Replicas.IsEmpty: false } ? placement.Replicas[attempts % placement.Replicas.Length].Node : null);
     }
+
+    // A method of its own, so that a write does not allocate the lambda's closure.
+    private static bool HasReplicaOn(Placement? placement, NodeName node) =>
+        placement?.Replicas.Any(placed => placed.Node == node) == true;
 }

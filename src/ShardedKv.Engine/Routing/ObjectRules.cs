@@ -19,9 +19,12 @@ internal static class ObjectRules
     public static (ObjectHead Head, bool IsRepeated)? UploadEndedBy(KvRequest request) =>
         request.Type.Has(RequestTraits.SetsValue) ? ObjectHead.OfUploadEnd(request.Operands.Value) : null;
 
-    private static bool CopiesHead(KvRequest request) => request.Type.IsOperation
-        ? HeadOf(request) is not null
-        : request.Parts.Any(part => HeadOf(part) is { } head && !EndsUpload(request, head));
+    private static bool CopiesHead(KvRequest request) =>
+        request.Type.IsOperation ? HeadOf(request) is not null : PartCopiesHead(request);
+
+    // A method of its own, so that a plain operation does not allocate the lambda's closure.
+    private static bool PartCopiesHead(KvRequest request) =>
+        request.Parts.Any(part => HeadOf(part) is { } head && !EndsUpload(request, head));
 
     private static bool EndsUpload(KvRequest request, ObjectHead head) =>
         request.Comparisons.Any(compare => compare.Key == ObjectKeys.Record(head.Id));

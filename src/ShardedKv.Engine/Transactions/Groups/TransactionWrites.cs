@@ -32,9 +32,16 @@ internal static class TransactionWrites
             return false;
         }
 
-        return request.Step is { } step
-            ? step.PartKeys.Any(key => transactions.IsLocked(key.Span, step.Transaction))
-            : LoggedFootprint.KeysOf(request).Any(key => transactions.IsLocked(key.Span));
+        var own = request.Step?.Transaction ?? default;
+        foreach (var key in LoggedFootprint.KeysOf(request))
+        {
+            if (transactions.IsLocked(key.Span, own))
+            {
+                return true;
+            }
+        }
+
+        return false;
     }
 
     /// <summary>Whether this is the commit of an attempt that a participant has had aborted. That does not decide the
