@@ -74,6 +74,7 @@ public sealed class Replica
         Invariant.Holds(now >= _state.Now, "monotonic time does not go back");
         _state.Now = now;
         _state.Contact.Ticked(now);
+        _state.Silence.Ticked(now);
         if (_state.Sleep.IsAsleep)
         {
             if (_state.Sleep.Tick() && _state.Leadership is null)
@@ -126,6 +127,11 @@ public sealed class Replica
             Wake();
         }
     }
+
+    /// <summary>From now on this replica's votes say for how long it has heard no leader, which gives
+    /// <see cref="ReplicaStatus.LeaderGapMilliseconds"/>.</summary>
+    /// <remarks>Builds before version 4 of the message format refuse such votes, so all voters must know it.</remarks>
+    public void ReportSilenceInVotes() => _state.Silence.IsReported = true;
 
     /// <summary>A leader that sleeps sends heartbeats again, and a follower asks whether its leader is alive.</summary>
     public void Wake() => _state.Wake(suspects: false);

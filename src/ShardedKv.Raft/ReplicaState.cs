@@ -49,6 +49,8 @@ internal sealed class ReplicaState
 
     public LeaderContact Contact { get; }
 
+    public LeaderSilence Silence { get; } = new();
+
     public Sleep Sleep { get; }
 
     /// <summary>As in <see cref="Replica.AllowSleep"/>.</summary>
@@ -111,6 +113,11 @@ internal sealed class ReplicaState
         if (Role != ReplicaRole.Follower)
         {
             Clock.Restart();
+        }
+
+        if (Role == ReplicaRole.Leader)
+        {
+            Silence.End();
         }
 
         Leadership?.Reads.FailAll(Outbox.FailedReads);

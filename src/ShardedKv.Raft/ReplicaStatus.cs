@@ -31,6 +31,11 @@ public sealed record ReplicaStatus(
     /// <summary>The snapshot that this leader points followers to; null: none, and every other that was made may be deleted.</summary>
     public SnapshotId? OfferedSnapshot { get; init; }
 
+    /// <summary>For at least this long before this leader's election, no earlier leader began a read that it could
+    /// confirm. It is 0 if this replica does not lead, or a voter has not said
+    /// (<see cref="Replica.ReportSilenceInVotes"/>).</summary>
+    public long LeaderGapMilliseconds { get; init; }
+
     /// <param name="last">Is returned if it still says the same.</param>
     internal static ReplicaStatus Of(ReplicaState state, ReplicaStatus? last)
     {
@@ -49,6 +54,7 @@ public sealed record ReplicaStatus(
             MembershipIndex = state.Members.CurrentIndex,
             TransferTo = transferTo,
             OfferedSnapshot = offered,
+            LeaderGapMilliseconds = state.Leadership?.Gap ?? 0,
         };
     }
 }

@@ -89,7 +89,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
                 _member?.Answered(RenewalAnswerMessage.Parser.ParseFrom(answer.Body.Span));
                 break;
             case VerdictsRead { State: { } state } read:
-                Confirmed(read.Number, state);
+                Confirmed(read, state);
                 break;
             case VerdictsRead refused:
                 _keeper.Refused(refused.Number);
@@ -144,10 +144,11 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
         _member?.Follow(meta);
     }
 
-    private void Confirmed(long number, MetaState state)
+    private void Confirmed(VerdictsRead read, MetaState state)
     {
         List<(NodeName To, RenewalAnswerMessage Answer)> answers = [];
-        if (_keeper.Confirmed(number, state.Verdicts, clock.Now, clock.Wall, answers) is { } change)
+        var change = _keeper.Confirmed(read.Number, state.Verdicts, read.LeaderGap, clock.Now, clock.Wall, answers);
+        if (change is not null)
         {
             _metaReplica?.Tell(new ProposeMeta(MetaCommandCodec.Encode(change)));
         }

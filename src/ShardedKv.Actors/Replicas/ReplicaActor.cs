@@ -147,7 +147,10 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 _replica.Read(new MetaRead(confirm, _opened.Store, Context.Parent));
                 break;
             case ReadVerdicts read:
-                _replica.Read(new VerdictsQuestion(read.Number, _opened.Store, Sender));
+                // Members renew their leases only at a feature level at which all nodes understand such votes.
+                _replica.ReportSilenceInVotes();
+                _replica.Read(
+                    new VerdictsQuestion(read.Number, _replica.Status.LeaderGapMilliseconds, _opened.Store, Sender));
                 break;
             case FindingsQuery:
                 using (var held = _opened.Store.Hold())

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using System.Text;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;

@@ -113,6 +113,8 @@ public sealed class ReplicaLife
     /// <summary>As <see cref="Replica.AllowSleep"/>. A tick has to follow.</summary>
     internal void AllowSleep(bool isAllowed) => replica.AllowSleep(isAllowed);
 
+    internal void ReportSilenceInVotes() => replica.ReportSilenceInVotes();
+
     /// <summary>Starts an election now, without waiting for the timeout.</summary>
     public void Campaign()
     {

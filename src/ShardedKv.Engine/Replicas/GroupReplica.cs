@@ -244,6 +244,9 @@ internal sealed class GroupReplica<TOrigin>
     /// <returns>False: they are not shown. The reads are asked for again, and a round confirms them.</returns>
     public bool MayShow(ReadKeys<TOrigin> values) => requests.MayShow(values, now);
 
+    /// <inheritdoc cref="Replica.ReportSilenceInVotes"/>
+    internal void ReportSilenceInVotes() => life.ReportSilenceInVotes();
+
     /// <summary>Ends in <see cref="StateConfirmed"/> or <see cref="StateNotConfirmed"/>.</summary>
     public void Read(StateRead read) => requests.Read(read, now);
 

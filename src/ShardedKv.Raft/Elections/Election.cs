@@ -114,8 +114,9 @@ internal sealed class Election(ReplicaState state)
             state.Clock.Restart();
         }
 
-        state.Outbox.Send(
-            new VoteReply(granted) { From = state.Self, To = request.From, Term = state.Term }, state.Disk.HardStateDurable);
+        var silence = granted && state.Silence.IsReported ? state.Silence.Milliseconds : 0;
+        var reply = new VoteReply(granted) { From = state.Self, To = request.From, Term = state.Term };
+        state.Outbox.Send(reply with { SilenceMilliseconds = silence }, state.Disk.HardStateDurable);
     }
 
     /// <summary>An answer to an earlier round of the same term counts as well: it promises nothing, and the vote itself decides.</summary>
@@ -132,7 +133,7 @@ internal sealed class Election(ReplicaState state)
     {
         if (state is { Role: ReplicaRole.Candidate, Candidacy: { } candidacy } && reply.Granted)
         {
-            candidacy.Grant(reply.From);
+            candidacy.Grant(reply.From, reply.SilenceMilliseconds);
             LeadIfWon(candidacy);
         }
     }
@@ -142,7 +143,7 @@ internal sealed class Election(ReplicaState state)
     {
         if (state is { Role: ReplicaRole.Candidate, Candidacy: { } candidacy } && state.Disk.HardStateDurable)
         {
-            candidacy.Grant(state.Self);
+            candidacy.Grant(state.Self, state.Silence.Milliseconds);
             LeadIfWon(candidacy);
         }
     }
@@ -176,7 +177,7 @@ internal sealed class Election(ReplicaState state)
         state.Role = ReplicaRole.Leader;
         state.Follow(state.Self);
         state.Candidacy = null;
-        state.Leadership = new Leadership(state);
+        state.Leadership = new Leadership(state) { Gap = candidacy.Silence };
         state.Leadership.Append(EntryKind.Noop, default);
     }
 

@@ -13,7 +13,14 @@ internal sealed class VoteTally(Membership membership)
 
     public bool Won => JointQuorum.Has(membership, _granted.Contains);
 
+    /// <summary>The shortest <see cref="LeaderSilence"/> among the votes.</summary>
+    public long Silence { get; private set; } = long.MaxValue;
+
     public bool HasVoteOf(ReplicaId voter) => _granted.Contains(voter);
 
-    public void Grant(ReplicaId voter) => _granted.Add(voter);
+    public void Grant(ReplicaId voter, long silence = 0)
+    {
+        _granted.Add(voter);
+        Silence = Math.Min(Silence, silence);
+    }
 }

@@ -71,6 +71,7 @@ internal sealed class Follower(ReplicaState state, Installing installing)
         state.Follow(leader);
         state.Clock.Restart();
         state.Contact.Heard(state.Ticks);
+        state.Silence.End();
         state.Question.End();
     }
 

@@ -23,6 +23,9 @@ internal sealed class Leadership
         UncommittedBytes = state.Log.PayloadBytesAfter(state.Cursor.Commit);
     }
 
+    /// <summary>As <see cref="ReplicaStatus.LeaderGapMilliseconds"/>.</summary>
+    public long Gap { get; init; }
+
     public Followers Followers { get; }
 
     public ReadRounds Reads { get; }

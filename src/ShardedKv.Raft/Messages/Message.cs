@@ -36,7 +36,11 @@ public sealed record RequestVote(LogPosition LastLog) : Message
 
 /// <summary>The answer to <see cref="RequestVote"/>. A refusal with a newer term ends the candidacy.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record VoteReply(bool Granted) : Message;
+public sealed record VoteReply(bool Granted) : Message
+{
+    /// <summary>The voter's <see cref="LeaderSilence"/>, or 0. Only a granted vote has one.</summary>
+    internal long SilenceMilliseconds { get; init; }
+}
 
 /// <summary>Thesis §3.10: the leader of the term wants the receiver to campaign at once.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]

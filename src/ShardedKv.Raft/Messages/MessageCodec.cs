@@ -27,6 +27,8 @@ public static class MessageCodec
     private const byte LastKindOfVersion2 = QuiesceAgreedKind;
     private const byte RequestReadIndexKind = 14;
     private const byte ReadIndexReplyKind = 15;
+    private const byte LastKindOfVersion3 = ReadIndexReplyKind;
+    private const byte VoteWithSilenceKind = 16;
 
     public static void Write(Message message, IBufferWriter<byte> output)
     {
@@ -37,6 +39,10 @@ public static class MessageCodec
             case RequestVote request:
                 WriteHeader(request.Transfer ? RequestTransferVoteKind : RequestVoteKind, message, output);
                 output.WritePosition(request.LastLog);
+                break;
+            case VoteReply { Granted: true, SilenceMilliseconds: > 0 } vote:
+                WriteHeader(VoteWithSilenceKind, message, output);
+                output.WriteVarint(vote.SilenceMilliseconds);
                 break;
             case VoteReply reply:
                 WriteHeader(VoteReplyKind, message, output);
@@ -108,10 +114,10 @@ public static class MessageCodec
     {
         var input = new WireReader(bytes);
         var version = input.ReadByte();
-        if (version is not (1 or 2 or 3))
+        if (version is not (>= 1 and <= 4))
         {
             throw new MessageFormatException(
-                $"message format version {version} is not supported; only versions 1 to 3 are");
+                $"message format version {version} is not supported; only versions 1 to 4 are");
         }
 
         var kind = input.ReadByte();
@@ -136,6 +142,9 @@ public static class MessageCodec
                 return new RequestVote(input.ReadPosition()) { From = from, To = to, Term = term };
             case VoteReplyKind:
                 return new VoteReply(ReadFlag(ref input)) { From = from, To = to, Term = term };
+            case VoteWithSilenceKind:
+                var silence = input.ReadVarint();
+                return new VoteReply(true) { From = from, To = to, Term = term, SilenceMilliseconds = silence };
             case AppendEntriesKind:
                 return AppendCodec.Read(from, to, term, ref input);
             case AppendAcceptedKind:
@@ -203,7 +212,8 @@ public static class MessageCodec
     {
         <= LastKindOfVersion1 => 1,
         <= LastKindOfVersion2 => 2,
-        _ => 3,
+        <= LastKindOfVersion3 => 3,
+        _ => 4,
     };
 
     private static bool ReadFlag(ref WireReader input) => input.ReadByte() switch

@@ -16,6 +16,7 @@ public sealed class LeaseKeeperTests
     private readonly List<(string To, RenewalAnswerMessage Answer)> answers = [];
     private VerdictRecord record = new(1, Self, 0, []);
     private long now = 100_000;
+    private long leaderGap;
 
     [Fact]
     public void A_new_keeper_grants_nothing_before_it_is_in_the_record()
@@ -45,6 +46,7 @@ public sealed class LeaseKeeperTests
     [Fact]
     public void Time_in_which_no_renewal_was_confirmed_does_not_count()
     {
+        leaderGap = 600;
         Round(Renewal("a"), Renewal("b"));
         now += 60_000;
         Round(Renewal("a", Suspect("b")));
@@ -53,6 +55,24 @@ public sealed class LeaseKeeperTests
         RoundsUntilChange(Renewal("a", Suspect("b")));
 
         Assert.Equal(Timeout, now - backAt);
+    }
+
+    [Theory]
+    [InlineData(0, 2_000)]
+    [InlineData(600, 1_400)]
+    [InlineData(1_600, 800)]
+    [InlineData(60_000, 2_000)]
+    public void A_new_keeper_counts_a_short_time_without_a_leader(long gap, long wait)
+    {
+        (record, leaderGap) = (record with { Keeper = Guid.NewGuid() }, gap);
+        record = Round(Renewal("a"), Renewal("b"))!.Next;
+        now += 60_000;
+        Round(Renewal("a", Suspect("b")));
+        var tookOverAt = now;
+
+        RoundsUntilChange(Renewal("a", Suspect("b")));
+
+        Assert.Equal(wait, now - tookOverAt);
     }
 
     [Fact]
@@ -122,6 +142,6 @@ public sealed class LeaseKeeperTests
             keeper.Heard("abc".Select(name => $"{name}").First(name => Id(name).Write() == renewal.Member), renewal, time);
         }
 
-        return keeper.Confirmed(keeper.BeginRead(time)!.Value, record, time, wall: 0, answers);
+        return keeper.Confirmed(keeper.BeginRead(time)!.Value, record, leaderGap, time, wall: 0, answers);
     }
 }

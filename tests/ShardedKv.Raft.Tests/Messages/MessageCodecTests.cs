@@ -57,6 +57,7 @@ public sealed class MessageCodecTests
         { "020D02010704", new QuiesceAgreed(4) { From = Two, To = One, Term = new Term(7) } },
         { "030E020107AC02", new RequestReadIndex(300) { From = Two, To = One, Term = new Term(7) } },
         { "030F010207AC0229", new ReadIndexReply(300, new LogIndex(41)) { From = One, To = Two, Term = new Term(7) } },
+        { "0410020107AC02", new VoteReply(true) { From = Two, To = One, Term = new Term(7), SilenceMilliseconds = 300 } },
     };
 
     [Theory]
@@ -87,9 +88,9 @@ public sealed class MessageCodecTests
         ChangedBytes.AreRefusedOrReadAsAnother(bytes, message, changed => MessageCodec.Read(changed), Write);
 
     [Theory]
-    [InlineData("00", "message format version 0 is not supported; only versions 1 to 3 are")]
-    [InlineData("04", "message format version 4 is not supported; only versions 1 to 3 are")]
-    [InlineData("0310010101", "unknown message kind 16")]
+    [InlineData("00", "message format version 0 is not supported; only versions 1 to 4 are")]
+    [InlineData("05", "message format version 5 is not supported; only versions 1 to 4 are")]
+    [InlineData("0411010101", "unknown message kind 17")]
     [InlineData("020E010101", "unknown message kind 14 in format version 2")]
     [InlineData("0109010101", "unknown message kind 9 in format version 1")]
     [InlineData("020201020700", "unknown message kind 2 in format version 2")]

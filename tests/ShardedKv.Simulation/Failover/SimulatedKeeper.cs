@@ -29,18 +29,23 @@ internal sealed class SimulatedKeeper(World world, SimulatedNode node, ClusterSh
     {
         if (node.Find(MetaState.MetaGroup) is { } replica && _keeper.BeginRead(node.Clock.Now) is { } number)
         {
-            process.Post(() => replica.Confirm(new KeeperRead(state => process.Post(() => Answered(number, state)))));
+            process.Post(() =>
+            {
+                replica.ReportSilenceInVotes();
+                var gap = replica.Status.LeaderGapMilliseconds;
+                replica.Confirm(new KeeperRead(state => process.Post(() => Answered(number, state, gap))));
+            });
         }
     }
 
-    private void Answered(long number, MetaState? state)
+    private void Answered(long number, MetaState? state, long leaderGap)
     {
         List<(SimulatedMember To, RenewalAnswerMessage Answer)> answers = [];
         if (state is null)
         {
             _keeper.Refused(number);
         }
-        else if (_keeper.Confirmed(number, state.Verdicts, node.Clock.Now, wall: 0, answers) is { } change)
+        else if (_keeper.Confirmed(number, state.Verdicts, leaderGap, node.Clock.Now, wall: 0, answers) is { } change)
         {
             world.Trace.Line($"{node.Name}", $"proposes version {change.Next.Version} of the verdicts, with {change.Next.Newest}");
             process.Post(() => node.Find(MetaState.MetaGroup)?.Propose(MetaCommandCodec.Encode(change)));

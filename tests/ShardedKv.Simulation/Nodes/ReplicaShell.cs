@@ -121,6 +121,8 @@ internal sealed class ReplicaShell
 
     public void Confirm(StateRead read) => Input(() => _context.Replica.Read(read));
 
+    public void ReportSilenceInVotes() => Input(() => _context.Replica.ReportSilenceInVotes());
+
     public void Halt(HaltOrder order) => Input(() => _context.Replica.Halt(order));
 
     /// <summary>What a recovery learns of this replica.</summary>

@@ -25,6 +25,12 @@ internal static class FailoverTimes
     /// </summary>
     public const long CutOffHearing = 2_000;
 
+    /// <summary>How much of the time without a leader counts toward a member's timeout. Two fifths of the timeout are
+    /// always left for reaching the new keeper, and all of it after an outage in which every lease has run out.
+    /// </summary>
+    public static long CountedOfGap(long gap, long timeout) =>
+        gap < Validity(timeout) ? Math.Min(gap, timeout * 3 / 5) : 0;
+
     /// <summary>The member stops a tenth early, which allows for clocks that run at different rates, and gives its
     /// actors time to stop.</summary>
     public static long Validity(long timeout) => timeout - (timeout / 10);

@@ -11,8 +11,9 @@ namespace ShardedKv.Engine.Failover;
 /// <remarks>
 /// Renewals are not logged. They are granted after a linearizable read, begun after they arrived, has shown this keeper
 /// in the <see cref="VerdictRecord"/>. A successor first writes itself into that record, and counts every lease from
-/// then on, so it outwaits all earlier grants. A verdict replaces the version that was read, so that of a deposed
-/// keeper changes nothing. The keeper does not know who the members are: they name each other as suspects.
+/// then on, so it outwaits all earlier grants. The time before its election, in which its predecessor could confirm no
+/// read, counts too. A verdict replaces the version that was read, so that of a deposed keeper changes nothing. The
+/// keeper does not know who the members are: they name each other as suspects.
 /// </remarks>
 /// <param name="self">Random for each process.</param>
 internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest)
@@ -29,6 +30,8 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     private (long Number, MonotonicTime BegunAt)? read;
     private long reads;
     private MonotonicTime since;
+    private long gapBeforeSince;
+    private bool isTakingOver;
     private MonotonicTime? confirmedAt;
     private ReplaceVerdicts? proposed;
 
@@ -69,11 +72,13 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         }
     }
 
+    /// <param name="leaderGap">The <see cref="ReplicaStatus.LeaderGapMilliseconds"/> when the read began.</param>
     /// <param name="wall">Milliseconds since 1970.</param>
     /// <param name="answers">Gets what is to be sent to the members.</param>
     /// <returns>A command to propose; null if there is none.</returns>
     public ReplaceVerdicts? Confirmed(
-        long number, VerdictRecord record, MonotonicTime now, long wall, List<(TSender To, RenewalAnswerMessage Answer)> answers)
+        long number, VerdictRecord record, long leaderGap, MonotonicTime now, long wall,
+        List<(TSender To, RenewalAnswerMessage Answer)> answers)
     {
         if (read?.Number != number)
         {
@@ -85,13 +90,14 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         proposed = proposed?.Next.Version == record.Version + 1 ? proposed : null;
         if (record.Keeper != self)
         {
-            confirmedAt = null;
+            (confirmedAt, isTakingOver) = (null, true);
             return proposed ??= new ReplaceVerdicts(newRequest(), record with { Version = record.Version + 1, Keeper = self });
         }
 
         if (!(now.Milliseconds - confirmedAt?.Milliseconds <= FailoverTimes.KeeperGapMax))
         {
             since = now;
+            (gapBeforeSince, isTakingOver) = (isTakingOver ? leaderGap : 0, false);
         }
 
         confirmedAt = now;
@@ -148,7 +154,8 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         {
             var member = MemberId.Read(suspect.Member);
             var (heardAt, timeout) = heard.GetValueOrDefault(member, (since, suspect.TimeoutMs));
-            var silence = now.Milliseconds - Math.Max(heardAt.Milliseconds, since.Milliseconds);
+            var countedFrom = since.Milliseconds - FailoverTimes.CountedOfGap(gapBeforeSince, timeout);
+            var silence = now.Milliseconds - Math.Max(heardAt.Milliseconds, countedFrom);
 
             // Half of the record stays, so that no live member misses a verdict.
             if (silence >= timeout && verdicts.All(verdict => verdict.Member != member)
