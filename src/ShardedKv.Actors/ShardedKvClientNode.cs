@@ -71,7 +71,9 @@ public sealed class ShardedKvClientNode : IExtension
         var requests = Requests = new RequestInstruments(Meter);
         var partitions = RegionPartitions.Start(system, settings, clock, requests, gate);
         var region = Region = partitions.First;
-        _client = system.SystemActorOf(Props.Create(() => new ClientActor(settings, unnamed, links, partitions, clock, fence, placement)), NodeActor.ActorName);
+        _client = system.SystemActorOf(
+            Props.Create(() => new ClientActor(settings, unnamed, links, partitions, clock, fence, placement)),
+            NodeActor.ActorName);
         if (options.Search is { } search)
         {
             var client = _client;

@@ -160,7 +160,8 @@ public sealed class ShardedKvExtension : IExtension
     public Task<string> Ended { get; }
 
     /// <summary>Why only a restart of the process can help this node; null: nothing calls for one.</summary>
-    internal string? RestartReason => Ended.IsCompletedSuccessfully ? Ended.Result : _gate.Death ?? _condition.RestartReason;
+    internal string? RestartReason =>
+        Ended.IsCompletedSuccessfully ? Ended.Result : _gate.Death ?? _condition.RestartReason;
 
     /// <summary>Completes when a process that runs only this node should end, so that it is started again.</summary>
     internal Task<string> EndedOrGaveUp => Task.WhenAny(Ended, _condition.GaveUp).Unwrap();

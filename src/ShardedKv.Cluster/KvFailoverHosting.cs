@@ -24,12 +24,15 @@ public static class KvFailoverHosting
     /// <c>sharded-kv.failover.timeout</c>. The host fails to start if it is out of range, or if it lacks Akka.Cluster
     /// or the store.
     /// </param>
-    public static AkkaConfigurationBuilder WithShardedKvFailover(this AkkaConfigurationBuilder builder, TimeSpan? timeout = null)
+    public static AkkaConfigurationBuilder WithShardedKvFailover(
+        this AkkaConfigurationBuilder builder, TimeSpan? timeout = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
-        builder.AddHocon(KvLease.Membership.Settings(), HoconAddMode.Prepend).AddStartup((system, _) => CheckParts(system));
+        builder.AddHocon(KvLease.Membership.Settings(), HoconAddMode.Prepend)
+            .AddStartup((system, _) => CheckParts(system));
         return timeout is not { } time ? builder : builder.AddHocon(
-            string.Create(CultureInfo.InvariantCulture, $"sharded-kv.failover.timeout = {(long)time.TotalMilliseconds}ms"),
+            string.Create(
+                CultureInfo.InvariantCulture, $"sharded-kv.failover.timeout = {(long)time.TotalMilliseconds}ms"),
             HoconAddMode.Prepend);
     }
 
@@ -46,7 +49,8 @@ public static class KvFailoverHosting
         var before = builder.Configuration.GetOrElse(Config.Empty);
         return before.HasPath(KvLease.Membership.ConfigPath) && before.GetBoolean("sharded-kv.failover.enabled")
             ? builder
-            : builder.AddHocon($"akka.cluster {{ {KvLease.Lock.Settings().GetConfig("akka.cluster").Root} }}", HoconAddMode.Prepend);
+            : builder.AddHocon(
+                $"akka.cluster {{ {KvLease.Lock.Settings().GetConfig("akka.cluster").Root} }}", HoconAddMode.Prepend);
     }
 
     /// <summary>Without a store, no member would ever be downed, and no entity would start.</summary>
@@ -54,13 +58,15 @@ public static class KvFailoverHosting
     {
         if (!system.Settings.HasCluster)
         {
-            throw new InvalidOperationException("WithShardedKvFailover needs Akka.Cluster. Call WithClustering before it.");
+            throw new InvalidOperationException(
+                "WithShardedKvFailover needs Akka.Cluster. Call WithClustering before it.");
         }
 
         if (!system.HasExtension<ShardedKvExtension>() && !system.HasExtension<ShardedKvClientNode>())
         {
             throw new InvalidOperationException(
-                "WithShardedKvFailover needs the store in the same actor system. Call WithShardedKv or WithShardedKvClient too.");
+                "WithShardedKvFailover needs the store in the same actor system. "
+                + "Call WithShardedKv or WithShardedKvClient too.");
         }
     }
 }

@@ -14,7 +14,8 @@ public sealed class KvLease : LeaseOptionBase
 {
     private readonly string _resource;
 
-    private KvLease(string configPath, Type type, string resource) => (ConfigPath, Class, _resource) = (configPath, type, resource);
+    private KvLease(string configPath, Type type, string resource) =>
+        (ConfigPath, Class, _resource) = (configPath, type, resource);
 
     /// <summary>A lock of the store, which has one holder at a time. <c>WithShardedKvLease</c> turns it on.</summary>
     public static KvLease Lock { get; } = new("akka.coordination.lease.sharded-kv", typeof(LockLease), "lease.conf");
@@ -23,7 +24,8 @@ public sealed class KvLease : LeaseOptionBase
     /// A lease that stops a shard or a singleton when its member may be replaced. It does not exclude other holders, so
     /// it is of no other use. <c>WithShardedKvFailover</c> turns it on.
     /// </summary>
-    public static KvLease Membership { get; } = new("akka.coordination.lease.sharded-kv-member", typeof(MembershipLease), "failover.conf");
+    public static KvLease Membership { get; } = new(
+        "akka.coordination.lease.sharded-kv-member", typeof(MembershipLease), "failover.conf");
 
     /// <summary>The path to pass to <c>LeaseProvider.GetLease</c>, or to set as <c>use-lease</c>.</summary>
     public override string ConfigPath { get; }
@@ -37,7 +39,8 @@ public sealed class KvLease : LeaseOptionBase
     /// </summary>
     public Config Settings() => ConfigurationFactory.FromResource<KvLease>($"ShardedKv.Cluster.{_resource}");
 
-    /// <summary>Adds the section at <see cref="ConfigPath"/>, without making it the default of any part of Akka.</summary>
+    /// <summary>Adds the section at <see cref="ConfigPath"/>, without making it the default of any part of Akka.
+    /// </summary>
     public override void Apply(AkkaConfigurationBuilder builder, Setup? setup = null)
     {
         ArgumentNullException.ThrowIfNull(builder);

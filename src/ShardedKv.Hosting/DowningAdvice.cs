@@ -15,7 +15,8 @@ internal static class DowningAdvice
         // The store then decides itself.
         if (settings.GetBoolean("sharded-kv.failover.enabled"))
         {
-            return settings.GetString("akka.cluster.downing-provider-class", "").StartsWith("ShardedKv.", StringComparison.Ordinal)
+            return settings.GetString("akka.cluster.downing-provider-class", "")
+                .StartsWith("ShardedKv.", StringComparison.Ordinal)
                 ? null
                 : "Failover is on, but akka.cluster.downing-provider-class is not the store's, so entities come back no "
                     + "sooner. Call WithShardedKvFailover() after WithClustering(), and set no other downing provider";

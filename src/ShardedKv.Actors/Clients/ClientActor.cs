@@ -46,7 +46,8 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
 
     /// <param name="unnamed">Nodes that are known by their actor systems' addresses only, beside those that the settings name.</param>
     public ClientActor(
-        ShardedKvSettings settings, IReadOnlyList<Address> unnamed, ILinkTransport links, RegionPartitions regions, NodeClock clock, SharedFence fence, SharedPlacement placement)
+        ShardedKvSettings settings, IReadOnlyList<Address> unnamed, ILinkTransport links, RegionPartitions regions,
+        NodeClock clock, SharedFence fence, SharedPlacement placement)
     {
         _unnamed = unnamed;
         _settings = settings;
@@ -54,7 +55,10 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         _fence = fence;
         _certificates = links.Certificates;
         _peers = new PeerTable(clock);
-        _connections = new PeerConnections(Context, settings, clock, region, _peers, links, _log) { Failover = regions.Failover };
+        _connections = new PeerConnections(Context, settings, clock, region, _peers, links, _log)
+        {
+            Failover = regions.Failover,
+        };
         _placements = new PlacementFeed((ExtendedActorSystem)Context.System, placement, region, clock);
         _self = NodeIdentity.OfClient(settings, Context.System, links);
     }

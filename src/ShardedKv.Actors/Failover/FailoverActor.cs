@@ -15,8 +15,9 @@ using ShardedKv.Engine.Failover;
 
 namespace ShardedKv.Actors.Failover;
 
-/// <summary>Carries the messages of the membership protocol. On every node it runs a <see cref="LeaseKeeper{TSender}"/>,
-/// and where failover is on it also renews the process's own lease (<see cref="MemberWork"/>).</summary>
+/// <summary>Carries the messages of the membership protocol. On every node it runs a
+/// <see cref="LeaseKeeper{TSender}"/>, and where failover is on it also renews the process's own lease
+/// (<see cref="MemberWork"/>).</summary>
 /// <remarks>It has a mailbox of its own and waits for no disk, so that a flood of requests costs nobody a lease.
 /// </remarks>
 internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef region, FailoverSettings? settings)
@@ -37,7 +38,8 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
 
     public ITimerScheduler Timers { get; set; } = null!;
 
-    public static IActorRef Start(ExtendedActorSystem system, ShardedKvSettings settings, NodeClock clock, IActorRef region)
+    public static IActorRef Start(
+        ExtendedActorSystem system, ShardedKvSettings settings, NodeClock clock, IActorRef region)
     {
         var (node, failover) = (settings.Node, settings.Failover);
         var actor = system.SystemActorOf(
@@ -101,7 +103,8 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
                 _links = links.Links;
                 break;
             case HostedReplicas hosted:
-                _metaReplica = hosted.Groups.GetValueOrDefault(MetaState.MetaGroup) is { IsStarting: false } replica ? replica.Actor : null;
+                var replica = hosted.Groups.GetValueOrDefault(MetaState.MetaGroup);
+                _metaReplica = replica is { IsStarting: false } started ? started.Actor : null;
                 break;
             case Tick tick:
                 if (tick == Tick.Instance)
@@ -134,7 +137,8 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
         }
 
         // A node that starts replays the verdicts of earlier times.
-        var news = meta.Verdicts.Latest.Where(verdict => verdict.Number > _meta?.Verdicts.Newest && verdict.AtMilliseconds >= _startedAt);
+        var news = meta.Verdicts.Latest.Where(
+            verdict => verdict.Number > _meta?.Verdicts.Newest && verdict.AtMilliseconds >= _startedAt);
         foreach (var verdict in news)
         {
             _log.Warning("Member {0}", verdict);

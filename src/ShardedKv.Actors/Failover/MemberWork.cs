@@ -14,17 +14,22 @@ namespace ShardedKv.Actors.Failover;
 
 /// <summary>To the region: why it refuses requests for now; null if the member has its lease.</summary>
 /// <param name="IsDead">The member will never have it again.</param>
-internal sealed record LeaseIs(string? Lapse, bool IsDead = false) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+internal sealed record LeaseIs(string? Lapse, bool IsDead = false)
+    : IDeadLetterSuppression, INoSerializationVerificationNeeded
+{
+    public string? Refusal => IsDead ? $"{Lapse}; restart this process" : Lapse;
+}
 
-/// <summary>Carries out what this process's <see cref="MemberLease"/> decides. For the <see cref="FailoverActor"/> alone.
-/// </summary>
+/// <summary>Carries out what this process's <see cref="MemberLease"/> decides. For the <see cref="FailoverActor"/>
+/// alone.</summary>
 /// <param name="actor">Gets the replies to revocations.</param>
 /// <param name="send">Sends a renewal to the meta group.</param>
 internal sealed class MemberWork(
     FailoverSettings settings, SystemMember member, NodeClock clock, IActorRef region, IActorRef actor,
     Action<RenewalMessage> send, ILoggingAdapter log)
 {
-    private const string Lapse = "this member could not renew its membership lease with the store's meta group (g0), and "
+    private const string Lapse =
+        "this member could not renew its membership lease with the store's meta group (g0), and "
         + "serves nothing until it can. Check that it reaches a majority of the store's nodes";
 
     private readonly MemberLease _lease = new(
@@ -149,7 +154,8 @@ internal sealed class MemberWork(
         {
             case MemberNews.Granted:
                 region.Tell(new LeaseIs(Lapse: null));
-                log.Log(_hasLapsed ? LogLevel.WarningLevel : LogLevel.InfoLevel, null, "This member has its membership lease, and serves requests");
+                var level = _hasLapsed ? LogLevel.WarningLevel : LogLevel.InfoLevel;
+                log.Log(level, null, "This member has its membership lease, and serves requests");
                 break;
             case MemberNews.Lapsed:
                 _hasLapsed = true;
@@ -168,7 +174,8 @@ internal sealed class MemberWork(
             case MemberNews.Dead dead:
                 var reason = dead.Verdict is { } verdict
                     ? $"this member at {verdict}"
-                    : $"this member was away for more than {VerdictRecord.VerdictsMax} verdicts, and may have been declared dead";
+                    : $"this member was away for more than {VerdictRecord.VerdictsMax} verdicts, "
+                        + "and may have been declared dead";
                 region.Tell(new LeaseIs(reason, IsDead: true));
                 member.Die(reason);
                 break;

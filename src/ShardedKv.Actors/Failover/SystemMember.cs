@@ -36,8 +36,8 @@ internal sealed class SystemMember : IExtension
 
     public MemberId Id { get; }
 
-    /// <summary>Gives a task that completes when <see cref="Downed"/> has been called for every member that Akka.Cluster
-    /// has downed so far. It is null while no downing provider runs.</summary>
+    /// <summary>Gives a task that completes when <see cref="Downed"/> has been called for every member that
+    /// Akka.Cluster has downed so far. It is null while no downing provider runs.</summary>
     public Func<Task>? CatchUpWithCluster { get; set; }
 
     public MemberStanding Standing
@@ -69,7 +69,8 @@ internal sealed class SystemMember : IExtension
     /// <param name="peers">The other members that may have to be declared dead.</param>
     public void PeersAre(IEnumerable<ClusterPeer> peers)
     {
-        _fellows = [.. peers.Select(peer => new FellowMember(IdOf(peer.Address, peer.Uid), $"{peer.Address}", peer.IsReachable))];
+        _fellows = [.. peers.Select(
+            peer => new FellowMember(IdOf(peer.Address, peer.Uid), $"{peer.Address}", peer.IsReachable))];
     }
 
     public bool IsDead(Address address, int uid) => Volatile.Read(ref _dead).Contains(IdOf(address, uid));
@@ -106,7 +107,8 @@ internal sealed class SystemMember : IExtension
     }
 
     /// <param name="generation">From <see cref="RenewAsync"/>.</param>
-    public bool Holds(Guid generation) => _standing is var standing && standing.Writer == generation && standing.IsValid(_clock!.Now);
+    public bool Holds(Guid generation) =>
+        _standing is var standing && standing.Writer == generation && standing.IsValid(_clock!.Now);
 
     /// <param name="lost">Is called once, with the reason, when the lease runs out. It must not wait.</param>
     /// <returns>False if the lease has run out already.</returns>
@@ -158,7 +160,9 @@ internal sealed class SystemMember : IExtension
     public void Declare(MemberId other)
     {
         // Those that Akka.Cluster has downed meanwhile need not be remembered.
-        var kept = _dead.Count < VerdictRecord.VerdictsMax ? _dead : _dead.Intersect(_fellows.Select(fellow => fellow.Id));
+        var kept = _dead.Count < VerdictRecord.VerdictsMax
+            ? _dead
+            : _dead.Intersect(_fellows.Select(fellow => fellow.Id));
         Volatile.Write(ref _dead, kept.Add(other));
         Declared?.Invoke();
     }

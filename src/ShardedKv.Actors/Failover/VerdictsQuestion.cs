@@ -21,5 +21,6 @@ internal sealed record VerdictsQuestion(long Number, long LeaderGap, GroupStore 
 {
     public override void Answer() => Asker.Tell(new VerdictsRead(Number, Store.Meta, LeaderGap));
 
-    public override void Refuse(StateNotConfirmed refusal, MetaState? meta) => Asker.Tell(new VerdictsRead(Number, null));
+    public override void Refuse(StateNotConfirmed refusal, MetaState? meta) =>
+        Asker.Tell(new VerdictsRead(Number, null));
 }

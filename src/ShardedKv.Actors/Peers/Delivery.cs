@@ -45,7 +45,8 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
         for (var i = 0; i < batch.Node.Count; i++)
         {
             var message = new PeerMessage(options.Peer, (PeerMessageKind)batch.Node[i].Kind, batch.Node[i].Body.Memory);
-            (message.Kind is PeerMessageKind.Renewal or PeerMessageKind.RenewalAnswer ? options.Failover : node)?.Tell(message);
+            var isOfLease = message.Kind is PeerMessageKind.Renewal or PeerMessageKind.RenewalAnswer;
+            (isOfLease ? options.Failover : node)?.Tell(message);
         }
 
         if (trust != PeerTrust.All)

@@ -84,7 +84,8 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
         _waiting.TryAdd(new NodeItem { Kind = (uint)kind, Body = UnsafeByteOperations.UnsafeWrap(body) }, body.Length, isReserved: true);
 
     /// <summary>False: the queue is full and they are dropped; the reads then go to their replicas.</summary>
-    public bool TryAdd(TermChecks checks) => checks.Write() is var item && _waiting.TryAdd(item, item.CalculateSize(), isReserved: true);
+    public bool TryAdd(TermChecks checks) =>
+        checks.Write() is var item && _waiting.TryAdd(item, item.CalculateSize(), isReserved: true);
 
     /// <summary>Bulk. False: its queue is full and it is dropped; who fetches asks again.</summary>
     public bool TryAdd(SendSnapshot snapshot)

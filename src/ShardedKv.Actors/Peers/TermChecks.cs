@@ -18,7 +18,8 @@ internal sealed record TermChecks(long Round, bool IsAnswer, List<TermCheck> Che
         var (numbers, checks) = (item.Checks, new List<TermCheck>(item.Checks.Count / NumbersPerCheck));
         for (var i = 0; i + NumbersPerCheck <= numbers.Count; i += NumbersPerCheck)
         {
-            checks.Add(new TermCheck(new GroupId((int)numbers[i]), new ReplicaId(numbers[i + 1]), new Term(numbers[i + 2])));
+            checks.Add(
+                new TermCheck(new GroupId((int)numbers[i]), new ReplicaId(numbers[i + 1]), new Term(numbers[i + 2])));
         }
 
         return new TermChecks(item.Round, item.IsAnswer, checks);

@@ -175,7 +175,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 break;
             case LeaseIs lease:
                 _gate.Death = lease.IsDead ? lease.Lapse : null;
-                Fence(_gate.Fence.Now with { AwaitsLease = false, Lapse = lease.IsDead ? $"{lease.Lapse}; restart this process" : lease.Lapse });
+                Fence(_gate.Fence.Now with { AwaitsLease = false, Lapse = lease.Refusal });
                 break;
             case NodeDowned:
                 Fence(_gate.Fence.Now.Downed());

@@ -62,17 +62,23 @@ internal sealed class RegionPartitions
 
     /// <summary>Starts the regions, and the actor that keeps the lease under which they serve.</summary>
     public static RegionPartitions Start(
-        ExtendedActorSystem system, ShardedKvSettings settings, NodeClock clock, RequestInstruments instruments, NodeGate gate)
+        ExtendedActorSystem system, ShardedKvSettings settings, NodeClock clock, RequestInstruments instruments,
+        NodeGate gate)
     {
         var member = settings.Failover is null ? null : SystemMember.Get(system);
         Func<MemberStanding>? standing = member is null ? null : () => member.Standing;
-        var (self, region) = (settings.Node, settings.Region with { Router = settings.Region.Router with { Standing = standing } });
+        var (self, region) =
+            (settings.Node, settings.Region with { Router = settings.Region.Router with { Standing = standing } });
         gate.Fence.Now = gate.Fence.Now with { AwaitsLease = member is not null };
         var regions = new RegionPartitions(
             region.Partitions,
-            new DirectReads(gate, instruments) { MayUse = member is null ? null : shard => member.Standing.MayUse(shard, clock.Now) },
+            new DirectReads(gate, instruments)
+            {
+                MayUse = member is null ? null : shard => member.Standing.MayUse(shard, clock.Now),
+            },
             (all, place) => system.SystemActorOf(
-                Props.Create(() => new RegionActor(region, self, clock, instruments, gate, all, place)).OnRequestThreads(),
+                Props.Create(() => new RegionActor(region, self, clock, instruments, gate, all, place))
+                    .OnRequestThreads(),
                 place == 0 ? RegionActor.ActorName : $"{RegionActor.ActorName}-{place}"),
             clock);
         regions.Failover = FailoverActor.Start(system, settings, clock, regions.First);

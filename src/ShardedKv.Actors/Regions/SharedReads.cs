@@ -34,7 +34,8 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock)
 
         lock (_gate)
         {
-            return _rounds.TryAdd(claim, new WaitingRead(origin, replica, request, reply), (reply as Found)?.Value.Length ?? 0);
+            return _rounds.TryAdd(
+                claim, new WaitingRead(origin, replica, request, reply), (reply as Found)?.Value.Length ?? 0);
         }
     }
 
@@ -106,5 +107,6 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock)
         Flush();
     }
 
-    private readonly record struct WaitingRead(IActorRef Origin, IActorRef Replica, ReplicaRequest Request, KvReply Reply);
+    private readonly record struct WaitingRead(
+        IActorRef Origin, IActorRef Replica, ReplicaRequest Request, KvReply Reply);
 }

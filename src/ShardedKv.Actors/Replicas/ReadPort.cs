@@ -37,7 +37,8 @@ internal sealed class ReadPort(ReplicaSpec spec, GroupStore store)
     /// <returns>Whether a read was answered since the last call.</returns>
     public bool TakeUse() => _wasUsed && Interlocked.Exchange(ref _wasUsed, false);
 
-    public bool Agrees(TermCheck check) => _permit is { } permit && _store is not null && permit.Agrees(spec.Replica, check);
+    public bool Agrees(TermCheck check) =>
+        _permit is { } permit && _store is not null && permit.Agrees(spec.Replica, check);
 
     /// <returns>Null if the read has to go to a replica's actor.</returns>
     public KvReply? TryRead(Get request, ClusterId cluster) =>

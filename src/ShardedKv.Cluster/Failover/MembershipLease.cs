@@ -49,7 +49,8 @@ internal sealed class MembershipLease(LeaseSettings settings, ExtendedActorSyste
         var generation = await _member.RenewAsync(Settings.TimeoutSettings.OperationTimeout).ConfigureAwait(false);
         lock (_gate)
         {
-            if (releases == _releases && generation is { } granted && _member.TryWatch(this, granted, reason => Report(lost, reason)))
+            if (releases == _releases && generation is { } granted
+                && _member.TryWatch(this, granted, reason => Report(lost, reason)))
             {
                 _generation = granted;
                 acquired.SetResult(true);
@@ -69,6 +70,7 @@ internal sealed class MembershipLease(LeaseSettings settings, ExtendedActorSyste
             _generation = null;
         }
 
-        Leases.LossReport.Send(lost, $"The lease {Settings.LeaseName} is lost: {reason}.", Logging.GetLogger(system, this.GetType()));
+        Leases.LossReport.Send(
+            lost, $"The lease {Settings.LeaseName} is lost: {reason}.", Logging.GetLogger(system, this.GetType()));
     }
 }

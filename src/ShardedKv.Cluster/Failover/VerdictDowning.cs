@@ -18,7 +18,8 @@ internal sealed class VerdictDowning : IDowningProvider
         _cluster = cluster;
         if (!system.Settings.Config.GetBoolean(Switch))
         {
-            throw new ConfigurationException($"The store's downing provider needs {Switch} = on, or it would never down a member.");
+            throw new ConfigurationException(
+                $"The store's downing provider needs {Switch} = on, or it would never down a member.");
         }
     }
 
@@ -78,7 +79,8 @@ internal sealed class VerdictDowning : IDowningProvider
                 return;
             }
 
-            if (message is ClusterEvent.IMemberEvent { Member: var changed } && changed.UniqueAddress != cluster.SelfUniqueAddress)
+            if (message is ClusterEvent.IMemberEvent { Member: var changed }
+                && changed.UniqueAddress != cluster.SelfUniqueAddress)
             {
                 Follow(changed, (message as ClusterEvent.MemberRemoved)?.PreviousStatus);
             }
@@ -87,7 +89,8 @@ internal sealed class VerdictDowning : IDowningProvider
             _member.PeersAre(
                 from peer in _members.Values
                 where peer.Status != MemberStatus.Exiting
-                select new ClusterPeer(peer.Address, peer.UniqueAddress.Uid, cluster.FailureDetector.IsAvailable(peer.Address)));
+                select new ClusterPeer(
+                    peer.Address, peer.UniqueAddress.Uid, cluster.FailureDetector.IsAvailable(peer.Address)));
             if (_member.Death is null)
             {
                 DownTheDead();
@@ -116,7 +119,8 @@ internal sealed class VerdictDowning : IDowningProvider
             {
                 _members.Remove(dead);
 
-                // Akka.Cluster removes only members that are unreachable. This spares the wait for its failure detector.
+                // Akka.Cluster removes only members that are unreachable. This spares the wait for its failure
+                // detector.
                 Context.System.EventStream.Publish(new QuarantinedEvent(dead.Address, dead.Uid));
                 cluster.Down(dead.Address);
             }

@@ -69,7 +69,8 @@ internal sealed class LeaseRenewals : IExtension
             }
 
             // Replies are collected here, because a continuation would need the thread pool.
-            requests.RemoveAll(request => request.Reply.IsCompleted && Collect(request.Tenure, request.AskedAt, request.Reply));
+            requests.RemoveAll(
+                request => request.Reply.IsCompleted && Collect(request.Tenure, request.AskedAt, request.Reply));
             tenures.RemoveAll(tenure => !tenure.IsHeld && Lose(tenure));
             foreach (var due in tenures.Where(tenure => tenure.IsDue).Take(RequestsMax - requests.Count))
             {
@@ -88,7 +89,8 @@ internal sealed class LeaseRenewals : IExtension
 
     private static bool Collect(Tenure tenure, long askedAt, Task<KvReply> reply)
     {
-        tenure.Renewed(askedAt, reply.IsCompletedSuccessfully ? reply.Result : new Unavailable("the renewal has failed"));
+        tenure.Renewed(
+            askedAt, reply.IsCompletedSuccessfully ? reply.Result : new Unavailable("the renewal has failed"));
         return true;
     }
 
@@ -96,7 +98,8 @@ internal sealed class LeaseRenewals : IExtension
     {
         if (tenure.End())
         {
-            LossReport.Send(tenure.Lost, $"The lease {tenure.Name} is lost, because the store did not renew it in time.", _log);
+            LossReport.Send(
+                tenure.Lost, $"The lease {tenure.Name} is lost, because the store did not renew it in time.", _log);
         }
 
         return true;

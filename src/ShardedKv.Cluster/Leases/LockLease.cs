@@ -58,13 +58,15 @@ internal sealed class LockLease(LeaseSettings settings, ExtendedActorSystem syst
         try
         {
             var asked = Stopwatch.GetTimestamp();
-            var reply = await AskAsync(new AcquireLock(_name, _holder, Times.HeartbeatTimeout) { Waits = false }).ConfigureAwait(false);
+            var reply = await AskAsync(new AcquireLock(_name, _holder, Times.HeartbeatTimeout) { Waits = false })
+                .ConfigureAwait(false);
             if (reply is not (LockHeld or LockTaken))
             {
                 throw Failure("acquired", reply);
             }
 
-            var tenure = reply is LockHeld ? new Tenure(Settings, new RenewLock(_name, _holder, Times.HeartbeatTimeout), asked, lost) : null;
+            var renewal = new RenewLock(_name, _holder, Times.HeartbeatTimeout);
+            var tenure = reply is LockHeld ? new Tenure(Settings, renewal, asked, lost) : null;
             if (tenure is not null)
             {
                 _tenure?.End();

@@ -13,7 +13,8 @@ internal static class Rejections
 
     public static readonly Rejected Revoked = new(
         RejectReason.LockLost,
-        "the write was sent under a membership lease that has ended, so its actor may have been replaced; nothing was done");
+        "the write was sent under a membership lease that has ended, so its actor may have been replaced; "
+        + "nothing was done");
 
     private static readonly Rejected KeyBounds = new(RejectReason.KeyBounds, "the key is empty or longer than this cluster allows");
     private static readonly Rejected ValueBounds = new(RejectReason.ValueBounds, "the value is, or would become, longer than this cluster allows");

@@ -80,7 +80,8 @@ internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects
     {
         if (known is not null && known.Version > BinaryPrimitives.ReadInt64BigEndian(question.Span))
         {
-            // A client's question can arrive while its link does not count as up, so it is not always among the clients.
+            // A client's question can arrive while its link does not count as up, so it is not always among the
+            // clients.
             var state = view.Known.Contains(asker) ? known : OfClients(known);
             effects.Enqueue(new ClusterEffect.Tell(asker, ClusterMessageKind.State, MetaStateCodec.Encode(state)));
         }

@@ -144,7 +144,9 @@ internal static class MetaRules
     }
 
     private static (MetaState, MetaReply) Replace(MetaState state, VerdictRecord next) =>
-        next.Version == state.Verdicts.Version + 1 ? (state with { Verdicts = next }, new MetaAccepted()) : (state, ConflictAt(state));
+        next.Version == state.Verdicts.Version + 1
+            ? (state with { Verdicts = next }, new MetaAccepted())
+            : (state, ConflictAt(state));
 
     private static (MetaState, MetaReply) Form(MetaState state, FormGroup command)
     {

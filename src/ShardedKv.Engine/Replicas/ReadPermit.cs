@@ -50,7 +50,8 @@ internal sealed record ReadPermit(ReadStanding Standing, MonotonicTime IssuedAt,
             ? new LeadClaim(group, self, Standing.Term, members)
             : null;
 
-    /// <summary>The permit's age does not matter here: the replica replaces it before it acts in a later term.</summary>
+    /// <summary>The permit's age does not matter here: the replica replaces it before it acts in a later term.
+    /// </summary>
     public bool Agrees(ReplicaId self, TermCheck check) => check.Voter == self && check.Term == Standing.Term;
 
     private bool IsFresh(TimeSpan ageMax, MonotonicTime now) =>

@@ -4,8 +4,8 @@ namespace ShardedKv.Engine.Routing;
 
 /// <summary>
 /// Whether the actors of this node's application may use the store. When others have given its actor system up, they may run again on another node, and two of each would write
-/// to the same keys. Immutable; only a lapse of the membership lease can end, since a downed actor system does not come back.
-/// </summary>
+/// to the same keys. Immutable; only a lapse of the membership lease can end, since a downed actor system does not come
+/// back.</summary>
 /// <remarks>
 /// <para>Downed by Akka.Cluster, an actor system has certainly been replaced. Quarantined, it depends. With Akka.Cluster only a member that is downed, or is about to be, is quarantined by the
 /// others, and one that was merely paused hears of the quarantine long before it hears that it is down.</para>

@@ -35,7 +35,10 @@ internal sealed class RegionSessions(RouterOptions options, Func<SessionId> newS
         if (request.Request.RevokedWriter is { } revoked)
         {
             request.OpenedAt = _times.Of(request.Shard, now);
-            var stamp = new SessionStamp(new SessionId(revoked), request.OpenedAt, 1, 0) { Digest = new RequestDigest(revoked) };
+            var stamp = new SessionStamp(new SessionId(revoked), request.OpenedAt, 1, 0)
+            {
+                Digest = new RequestDigest(revoked),
+            };
             request.Bytes = Encode(stamp, request.Request, level);
             return true;
         }

@@ -159,7 +159,8 @@ internal sealed class ShardCaller<TClient>(
     private void Attempt(PendingRequest<TClient> request, MonotonicTime now)
     {
         var assignment = routes.ShardOf(request.Request);
-        request.WaitsForLease = request.Request.RevokedWriter is null && options.Standing?.Invoke().MayUse(assignment.Shard, now) == false;
+        request.WaitsForLease = request.Request.RevokedWriter is null
+            && options.Standing?.Invoke().MayUse(assignment.Shard, now) == false;
         if (request.WaitsForLease)
         {
             Pause(request, now);

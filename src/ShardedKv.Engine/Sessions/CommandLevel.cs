@@ -42,7 +42,8 @@ internal static class CommandLevel
         Math.Max(Of(command.TokenCheck, command.After, command.Writer), command.Level));
 
     public static int Of(in CommandView write) =>
-        Math.Max(Math.Max(Of(write.Request), Of(write.Digest, write.Name)), Of(write.TokenCheck, write.After, write.Writer));
+        Math.Max(
+            Math.Max(Of(write.Request), Of(write.Digest, write.Name)), Of(write.TokenCheck, write.After, write.Writer));
 
     private static int Of(TokenCheck check, long after, Guid? writer) =>
         writer is not null ? FeatureLevels.Failover

@@ -152,7 +152,8 @@ internal sealed class SessionTable(byte[] prefix)
     /// <summary>A revocation is remembered as a request with the writer's id. So it moves with the shard, and is
     /// kept for as long as a session lives. No connection holds a write for that long.</summary>
     public bool IsRevoked(in CommandView command) => command is { Writer: { } writer, IsRevocation: false }
-        && (identified.ContainsKey(new SessionId(writer)) || identified.ContainsKey(new SessionId(MemberId.OfWriter(writer).Value)));
+        && (identified.ContainsKey(new SessionId(writer))
+            || identified.ContainsKey(new SessionId(MemberId.OfWriter(writer).Value)));
 
     public void Remember(in CommandView command, StoredReply reply)
     {
@@ -213,7 +214,8 @@ internal sealed class SessionTable(byte[] prefix)
     /// Those of clients are never kept out by them: each kind has a bound.</summary>
     private KvReply? JudgeIdentified(in CommandView command, RequestDigest digest, LogTime now, StoreLimits limits) =>
         Known(command.Request, command.Session.Session, digest, now, limits)
-            ?? (!command.IsRevocation && (identifiedCount >= limits.SessionsMax || identifiedValueBytes >= IdentifiedValueBytesMax)
+            ?? (!command.IsRevocation
+                && (identifiedCount >= limits.SessionsMax || identifiedValueBytes >= IdentifiedValueBytesMax)
                 ? new Busy(IdentifiedRetryAfter)
                 : null);
 

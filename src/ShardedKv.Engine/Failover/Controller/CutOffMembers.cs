@@ -16,10 +16,12 @@ internal sealed class CutOffMembers
     private (MemberId Member, MonotonicTime Since)? refused;
 
     public bool IsRefused(MemberId member, MonotonicTime now) =>
-        refused is var (chosen, since) && chosen == member && now.Milliseconds - since.Milliseconds < RefusalMillisecondsMax;
+        refused is var (chosen, since) && chosen == member
+            && now.Milliseconds - since.Milliseconds < RefusalMillisecondsMax;
 
     /// <summary>A member that is dead may hear so.</summary>
-    public void Follow(VerdictRecord record) => refused = refused is var (member, _) && record.On(member) is null ? refused : null;
+    public void Follow(VerdictRecord record) =>
+        refused = refused is var (member, _) && record.On(member) is null ? refused : null;
 
     /// <param name="isHolder">Whether a member is renewing its lease.</param>
     public void Hear(List<RenewalMessage> granted, Func<MemberId, bool> isHolder, MonotonicTime now)
@@ -35,14 +37,16 @@ internal sealed class CutOffMembers
 
         foreach (var (link, reports) in broken)
         {
-            if (now.Milliseconds - reports.Last.Milliseconds > FailoverTimes.Fresh || !isHolder(link.From) || !isHolder(link.To))
+            if (now.Milliseconds - reports.Last.Milliseconds > FailoverTimes.Fresh || !isHolder(link.From)
+                || !isHolder(link.To))
             {
                 broken.Remove(link);
             }
         }
 
         if (!(refused is var (member, _) && IsRefused(member, now))
-            && broken.Values.Any(reports => now.Milliseconds - reports.First.Milliseconds >= FailoverTimes.CutOffHearing))
+            && broken.Values.Any(
+                reports => now.Milliseconds - reports.First.Milliseconds >= FailoverTimes.CutOffHearing))
         {
             var ends = broken.Keys.SelectMany(link => new[] { link.From, link.To }).CountBy(end => end);
             refused = (ends.MaxBy(end => (end.Value, end.Key.Value)).Key, now);

@@ -91,7 +91,8 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         if (record.Keeper != self)
         {
             (confirmedAt, isTakingOver) = (null, true);
-            return proposed ??= new ReplaceVerdicts(newRequest(), record with { Version = record.Version + 1, Keeper = self });
+            return proposed ??= new ReplaceVerdicts(
+                newRequest(), record with { Version = record.Version + 1, Keeper = self });
         }
 
         if (!(now.Milliseconds - confirmedAt?.Milliseconds <= FailoverTimes.KeeperGapMax))
@@ -125,7 +126,8 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     private static RenewalAnswerMessage Answer(
         MemberId member, RenewalMessage renewal, VerdictRecord record, List<HolderMessage> holders)
     {
-        var answer = new RenewalAnswerMessage { Member = renewal.Member, Number = renewal.Number, SentAtMs = renewal.SentAtMs };
+        var answer =
+            new RenewalAnswerMessage { Member = renewal.Member, Number = renewal.Number, SentAtMs = renewal.SentAtMs };
         if (record.On(member) is { } verdict)
         {
             answer.IsDead = true;
@@ -162,13 +164,15 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
                 && verdicts.Length - record.Latest.Length < VerdictRecord.VerdictsMax / 2)
             {
                 var number = record.Forgotten + verdicts.Length + 1;
-                verdicts = verdicts.Add(new Verdict(number, member, suspect.Address, wall, cutOff.IsRefused(member, now), silence));
+                verdicts = verdicts.Add(
+                    new Verdict(number, member, suspect.Address, wall, cutOff.IsRefused(member, now), silence));
             }
         }
 
         var settled = granted.Select(renewal => Math.Min(renewal.Settled, record.Newest)).Append(record.Settled).Max();
         return verdicts == record.Latest && settled == record.Settled ? null : new ReplaceVerdicts(
-            newRequest(), new VerdictRecord(record.Version + 1, self, settled, [.. verdicts.TakeLast(VerdictRecord.VerdictsMax)]));
+            newRequest(),
+            new VerdictRecord(record.Version + 1, self, settled, [.. verdicts.TakeLast(VerdictRecord.VerdictsMax)]));
     }
 
     private IEnumerable<HolderMessage> Holders(MonotonicTime now) => heard

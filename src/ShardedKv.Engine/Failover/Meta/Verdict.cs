@@ -15,10 +15,12 @@ internal sealed record Verdict(
 
     public string Reason => WasCutOff
         ? "it reached the store, but not all other members"
-        : string.Create(CultureInfo.InvariantCulture, $"it did not renew its lease for {SilenceMilliseconds / 1000.0:0.0} s");
+        : string.Create(
+            CultureInfo.InvariantCulture, $"it did not renew its lease for {SilenceMilliseconds / 1000.0:0.0} s");
 
     public static Verdict Of(VerdictMessage message) => new(
-        message.Number, MemberId.Read(message.Member), message.Address, message.AtMs, message.WasCutOff, message.SilenceMs);
+        message.Number, MemberId.Read(message.Member), message.Address, message.AtMs, message.WasCutOff,
+        message.SilenceMs);
 
     public VerdictMessage ToMessage() => new()
     {
