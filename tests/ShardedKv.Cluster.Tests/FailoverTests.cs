@@ -1,5 +1,7 @@
 using System.Formats.Tar;
 using System.IO.Compression;
+using System.Net;
+using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Cluster.Sharding;
@@ -77,6 +79,43 @@ public sealed class FailoverTests
         Assert.IsType<NotFound>(await node.Store.AskAsync(new Get(Written), TestMember.Patience));
         Assert.IsNotType<Core.Requests.Done>(await client.Store.AskAsync(new Put(Written, "late"u8.ToArray())));
         Assert.IsType<NotFound>(await node.Store.AskAsync(new Get(Written), TestMember.Patience));
+    }
+
+    /// <summary>A region does so when a coordinator that has not heard of the removal names a shard's old home.
+    /// </summary>
+    [Trait("Category", "Long")]
+    [Fact]
+    public async Task Whoever_watches_a_region_after_its_member_was_removed_is_told_that_it_has_ended()
+    {
+        const string Patient = """
+            akka.remote {
+              watch-failure-detector.acceptable-heartbeat-pause = 10m
+              dot-netty.tcp.connection-timeout = 10m
+              handshake-timeout = 10m
+              retry-gate-closed-for = 100ms
+            }
+            """;
+        await using var node =
+            await TestMember.StartNodeAsync(akka => WithEntities(akka.AddHocon(Patient, HoconAddMode.Prepend)));
+        await using var client = await node.StartClientAsync(WithEntities);
+        var path = $"{client.Cluster.SelfAddress}/system/sharding/carts";
+        var region = await node.System.ActorSelection(path).ResolveOne(TestMember.Patience);
+
+        ((ExtendedActorSystem)client.System).Abort();
+        await client.System.WhenTerminated.WaitAsync(TestMember.Patience);
+
+        // Like a paused process, the port takes connections and never answers. A refusal would end the watch.
+        using var paused = new TcpListener(IPAddress.Loopback, region.Path.Address.Port!.Value);
+        paused.Start();
+        node.Cluster.Down(region.Path.Address);
+        await TestMember.UntilAsync(() => Task.FromResult(node.Cluster.State.Members.Count == 1));
+
+        // The pause lets Akka.NET finish its own report of the removal, which would end the watch too.
+        await Task.Delay(TimeSpan.FromSeconds(1));
+        using var inbox = Inbox.Create(node.System);
+        inbox.Watch(region);
+        var ended = Assert.IsType<Terminated>(await inbox.ReceiveAsync(TestMember.Patience / 2));
+        Assert.Equal(region, ended.ActorRef);
     }
 
     [Fact]

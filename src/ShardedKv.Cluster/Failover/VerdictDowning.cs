@@ -44,6 +44,7 @@ internal sealed class VerdictDowning : IDowningProvider
         protected override void PreStart()
         {
             var self = Self;
+            Context.ActorOf(Props.Create(() => new LateWatches(cluster)), "late-watches");
             _member.Declared += _wake = () => self.Tell(Look.Instance, ActorRefs.NoSender);
             cluster.Subscribe(self, ClusterEvent.InitialStateAsEvents, typeof(ClusterEvent.IMemberEvent));
             Timers.StartPeriodicTimer(nameof(Look), Look.Instance, LookInterval);

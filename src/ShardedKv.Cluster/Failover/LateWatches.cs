@@ -1,0 +1,79 @@
+using Akka.Actor;
+using Akka.Cluster;
+using Akka.Dispatch.SysMsg;
+using Akka.Remote;
+
+namespace ShardedKv.Cluster.Failover;
+
+/// <summary>Tells whoever begins to watch a removed member's shard region that it has ended.</summary>
+/// <remarks>Members learn of a removal at different moments. A region that has learned of it asks the coordinator for
+/// the lost shards, and a coordinator that has not yet names their old home again. Akka.NET treats the watch that
+/// follows as one outside the cluster, so those shards stay unreachable for about 15 s if the lost member is
+/// paused or cut off.</remarks>
+internal sealed class LateWatches(Akka.Cluster.Cluster cluster) : UntypedActor, IWithTimers
+{
+    private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(200);
+
+    /// <summary>How long after a removal another member may still be unaware of it.</summary>
+    private static readonly TimeSpan CheckTime = TimeSpan.FromSeconds(30);
+
+    private readonly IActorRef _remoteWatcher =
+        ((IRemoteActorRefProvider)((ExtendedActorSystem)Context.System).Provider).RemoteWatcher;
+
+    private readonly string _guardian =
+        Context.System.Settings.Config.GetString("akka.cluster.sharding.guardian-name", "sharding");
+
+    private readonly HashSet<Address> _removed = [];
+
+    public ITimerScheduler Timers { get; set; } = null!;
+
+    protected override void PreStart() => cluster.Subscribe(Self, typeof(ClusterEvent.MemberRemoved));
+
+    protected override void PostStop() => cluster.Unsubscribe(Self);
+
+    protected override void OnReceive(object message)
+    {
+        switch (message)
+        {
+            case ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down, Member.Address: var address }:
+                _removed.Add(address);
+                Timers.StartSingleTimer(address, new Forget(address), CheckTime);
+                CheckSoon();
+                break;
+            case Forget forget:
+                _removed.Remove(forget.Address);
+                break;
+            case Check:
+                _remoteWatcher.Tell(RemoteWatcher.Stats.Empty);
+                break;
+            case RemoteWatcher.Stats watches when _removed.Count > 0:
+                End(watches);
+                CheckSoon();
+                break;
+            default:
+                break;
+        }
+    }
+
+    private void CheckSoon() => Timers.StartSingleTimer(nameof(Check), new Check(), CheckInterval);
+
+    private void End(RemoteWatcher.Stats watches)
+    {
+        // A new process at the same address has to be a member before a coordinator accepts its regions.
+        var gone = _removed.Except(cluster.State.Members.Select(member => member.Address)).ToHashSet();
+        foreach (var (watched, watcher) in watches.WatchingRefs)
+        {
+            if (gone.Contains(watched.Path.Address) && watched.Path.Elements is ["system", var guardian, ..]
+                && guardian == _guardian && (watched, watcher) is (IInternalActorRef region, IInternalActorRef local))
+            {
+                local.SendSystemMessage(
+                    new DeathWatchNotification(region, existenceConfirmed: false, addressTerminated: true));
+                _remoteWatcher.Tell(new RemoteWatcher.UnwatchRemote(region, local));
+            }
+        }
+    }
+
+    private sealed record Check : Akka.Event.IDeadLetterSuppression;
+
+    private sealed record Forget(Address Address) : Akka.Event.IDeadLetterSuppression;
+}
