@@ -9,6 +9,9 @@ namespace ShardedKv.Core.Requests;
 /// alike. So replicas do not make an object of it to ask for <see cref="KvRequest.Footprint"/>.</remarks>
 internal static class LoggedFootprint
 {
+    /// <summary>Whether requests of this type have a <see cref="RequestView.Step"/>.</summary>
+    public static bool IsStep(RequestType type) => type.Kind == RequestKind.Transaction;
+
     /// <returns>Null if the request is no batch, or a malformed one.</returns>
     public static List<RequestView>? BatchOf(in RequestView request) =>
         request.Kind == RequestKind.Batch && BatchCodec.TryRead(request.Value, out var operations) ? operations : null;

@@ -11,7 +11,7 @@ namespace ShardedKv.Core.Requests;
 internal readonly struct RequestView(
     RequestType type, ReadOnlyMemory<byte> key, ReadOnlyMemory<byte> value, ConditionView condition, long expiresAfter, LockToken? holding)
 {
-    private readonly LazyStep? step = type.Kind == RequestKind.Transaction ? new(value) : null;
+    private readonly LazyStep? step = LoggedFootprint.IsStep(type) ? new(value) : null;
 
     public RequestType Type { get; } = type;
 
