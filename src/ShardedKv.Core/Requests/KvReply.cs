@@ -322,6 +322,9 @@ public sealed record ReadOnly(string Reason) : KvReply
 /// <param name="Reason">A description for people. Do not parse it.</param>
 public sealed record OutcomeUnknown(string Reason) : KvReply
 {
+    /// <summary>The end of a reason that is of use only to callers who have chosen the id.</summary>
+    internal const string RetryAdvice = "; send it again with the same id";
+
     /// <summary>
     /// False if the write had no <see cref="KvWrite.Id"/>, because sending it again could apply it twice.
     /// </summary>

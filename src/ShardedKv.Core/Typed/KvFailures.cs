@@ -14,7 +14,9 @@ internal static class KvFailures
     public static KvException Of(string what, KvReply reply) => reply switch
     {
         OutcomeUnknown unknown => new KvOutcomeUnknownException(
-            $"{what} may or may not have been applied: {unknown.Reason}", unknown),
+            $"{what} may or may not have been applied: "
+            + unknown.Reason.Replace(OutcomeUnknown.RetryAdvice, "", StringComparison.Ordinal),
+            unknown),
         Rejected why => new KvRejectedException($"{what} was rejected: {why.Detail}", reply, why.Reason),
         TransactionRefused { Why: var why } refused => new KvRejectedException(
             $"{what} was rejected because of the key '{TextKeys.Excerpt(refused.Key)}': {why.Detail}",

@@ -137,8 +137,11 @@ public static class KvUpdates
             }
 
             var pause = backoff.NextPause() ?? throw new KvConflictException(
-                $"{what} was not applied, because other writers interfered with all of its {attempts} attempts. "
-                + "Try again, or have the writers take a lock.");
+                attempts == 1
+                    ? $"{what} was not applied, because another writer interfered, and the timeout left no time for "
+                        + "a second attempt. Try again, or raise the timeout."
+                    : $"{what} was not applied, because other writers interfered with all of its {attempts} attempts. "
+                        + "Try again, or have the writers take a lock.");
             await Task.Delay(pause, cancellation).ConfigureAwait(true);
         }
     }

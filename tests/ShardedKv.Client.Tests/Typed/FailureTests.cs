@@ -84,6 +84,14 @@ public sealed class FailureTests
     }
 
     [Fact]
+    public void An_unknown_outcome_does_not_advise_an_id_that_the_caller_cannot_give()
+    {
+        var failure = KvFailures.Of("The write", new OutcomeUnknown("a shard is slow" + OutcomeUnknown.RetryAdvice));
+
+        Assert.Equal("The write may or may not have been applied: a shard is slow", failure.Message);
+    }
+
+    [Fact]
     public async Task A_cluster_without_request_ids_gets_the_write_once_without_one()
     {
         _store.AnswerNext(new Rejected(RejectReason.FeatureLevel, "not yet"));

@@ -157,7 +157,7 @@ internal sealed class LegacyTransactionCoordinator : TwoPhaseCommit
         ? Rejections.Of(RejectReason.RequestIdReused)
         : new OutcomeUnknown(
             "the cluster's feature level has just risen, and this node cannot tell yet whether the transaction was "
-            + "applied; send it again with the same id");
+            + "applied" + OutcomeUnknown.RetryAdvice);
 
     private void Fail(KvReply reply)
     {

@@ -135,8 +135,8 @@ internal abstract class TwoPhaseCommit(Transaction transaction) : Coordinator
     {
         // Only the deciding shard knows whether this is a retry of a transaction that has committed.
         _ when transaction.Id is not null && IsTimeout(reply) => new OutcomeUnknown(
-            "a shard did not answer in time, so it is not known whether the transaction was applied; "
-            + "send it again with the same id"),
+            "a shard did not answer in time, so it is not known whether the transaction was applied"
+            + OutcomeUnknown.RetryAdvice),
         OutcomeUnknown when !mayCommit => new Unavailable("a shard did not answer in time; nothing was done"),
         _ => reply,
     };
