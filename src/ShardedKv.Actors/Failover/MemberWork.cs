@@ -40,7 +40,6 @@ internal sealed class MemberWork(
     // Null until the cluster can grant leases.
     private MetaState? _meta;
     private MonotonicTime _sentAt;
-    private bool _hasLapsed;
 
     private Configuration Shards => _meta!.LastConfiguration();
 
@@ -154,11 +153,8 @@ internal sealed class MemberWork(
         {
             case MemberNews.Granted:
                 region.Tell(new LeaseIs(Lapse: null));
-                var level = _hasLapsed ? LogLevel.WarningLevel : LogLevel.InfoLevel;
-                log.Log(level, null, "This member has its membership lease, and serves requests");
                 break;
             case MemberNews.Lapsed:
-                _hasLapsed = true;
                 region.Tell(new LeaseIs(Lapse));
                 member.Lose(Lapse);
                 break;

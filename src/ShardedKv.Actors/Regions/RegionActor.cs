@@ -37,7 +37,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private readonly NodeGate _gate;
     private readonly RegionPartitions _partitions;
     private readonly int _place;
-    private readonly ILoggingAdapter _log = Context.GetLogger();
+    private readonly RegionFencing _fencing;
     private readonly Router<RegionClient> _router;
     private readonly RegionAdmission _admission;
     private readonly OutgoingRequests _outgoing = new();
@@ -54,6 +54,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         _clock = clock;
         _instruments = instruments;
         _gate = gate;
+        _fencing = new RegionFencing(gate, Context.GetLogger());
         _partitions = partitions;
         _place = place;
         _router = new Router<RegionClient>(
@@ -174,8 +175,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 Fence(_gate.Fence.Now.QuarantinedAt(by.System, $"{by.Host}:{by.Port}"));
                 break;
             case LeaseIs lease:
-                _gate.Death = lease.IsDead ? lease.Lapse : null;
-                Fence(_gate.Fence.Now with { AwaitsLease = false, Lapse = lease.Refusal });
+                Fence(_fencing.After(lease));
                 break;
             case NodeDowned:
                 Fence(_gate.Fence.Now.Downed());
@@ -263,25 +263,9 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     private void Fence(ApplicationFence fence)
     {
-        if (fence == _gate.Fence.Now)
+        if (_fencing.ChangeTo(fence) is { } refusal)
         {
-            return;
-        }
-
-        var before = _gate.Fence.Now.Refusal;
-        _gate.Fence.Now = fence;
-        if (fence.Refusal is { } refusal)
-        {
-            if (refusal != before)
-            {
-                _log.Error("Requests from this process are refused: {0}", refusal);
-            }
-
             Close(refusal);
-        }
-        else if (fence.Fault is not null)
-        {
-            _log.Warning("Requests are served, but {0}", fence.Fault);
         }
     }
 

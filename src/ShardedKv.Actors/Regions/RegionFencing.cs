@@ -1,0 +1,46 @@
+using Akka.Event;
+using ShardedKv.Actors.Failover;
+using ShardedKv.Actors.Nodes;
+using ShardedKv.Engine.Routing;
+
+namespace ShardedKv.Actors.Regions;
+
+/// <summary>Changes a node's <see cref="ApplicationFence"/> and logs why. One actor does both, so the last line in the
+/// log says whether requests are served.</summary>
+internal sealed class RegionFencing(NodeGate gate, ILoggingAdapter log)
+{
+    /// <returns>The fence that follows from this news of the membership lease.</returns>
+    public ApplicationFence After(LeaseIs lease)
+    {
+        gate.Death = lease.IsDead ? lease.Lapse : null;
+        if (lease.Lapse is null)
+        {
+            var level = gate.Fence.Now.Lapse is null ? LogLevel.InfoLevel : LogLevel.WarningLevel;
+            log.Log(level, null, "This member has its membership lease, and serves requests");
+        }
+
+        return gate.Fence.Now with { AwaitsLease = false, Lapse = lease.Refusal };
+    }
+
+    /// <returns>Why the requests in progress have to end; null if they go on, or nothing has changed.</returns>
+    public string? ChangeTo(ApplicationFence fence)
+    {
+        var before = gate.Fence.Now;
+        if (fence == before)
+        {
+            return null;
+        }
+
+        gate.Fence.Now = fence;
+        if (fence.Refusal is null && fence.Fault is not null)
+        {
+            log.Warning("Requests are served, but {0}", fence.Fault);
+        }
+        else if (fence.Refusal is not null && fence.Refusal != before.Refusal)
+        {
+            log.Error("Requests from this process are refused: {0}", fence.Refusal);
+        }
+
+        return fence.Refusal;
+    }
+}
