@@ -95,9 +95,7 @@ internal sealed class SystemMember : IExtension
         var wish = new RenewalWish();
         try
         {
-            await (CatchUpWithCluster?.Invoke() ?? Task.CompletedTask).WaitAsync(timeout).ConfigureAwait(false);
-            (await _actor.Task.WaitAsync(timeout).ConfigureAwait(false)).Tell(wish);
-            return await wish.Granted.Task.WaitAsync(timeout).ConfigureAwait(false);
+            return await AskForRenewalAsync(wish).WaitAsync(timeout).ConfigureAwait(false);
         }
         catch (TimeoutException)
         {
@@ -165,6 +163,13 @@ internal sealed class SystemMember : IExtension
             : _dead.Intersect(_fellows.Select(fellow => fellow.Id));
         Volatile.Write(ref _dead, kept.Add(other));
         Declared?.Invoke();
+    }
+
+    private async Task<Guid> AskForRenewalAsync(RenewalWish wish)
+    {
+        await (CatchUpWithCluster?.Invoke() ?? Task.CompletedTask).ConfigureAwait(false);
+        (await _actor.Task.ConfigureAwait(false)).Tell(wish);
+        return await wish.Granted.Task.ConfigureAwait(false);
     }
 
     private static MemberId IdOf(Address address, int uid) => MemberId.Of($"{address.Host}:{address.Port}", uid);

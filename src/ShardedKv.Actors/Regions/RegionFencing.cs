@@ -13,13 +13,15 @@ internal sealed class RegionFencing(NodeGate gate, ILoggingAdapter log)
     public ApplicationFence After(LeaseIs lease)
     {
         gate.Death = lease.IsDead ? lease.Lapse : null;
+        var fence = gate.Fence.Now with { AwaitsLease = false, Lapse = lease.Refusal };
         if (lease.Lapse is null)
         {
             var level = gate.Fence.Now.Lapse is null ? LogLevel.InfoLevel : LogLevel.WarningLevel;
-            log.Log(level, null, "This member has its membership lease, and serves requests");
+            var serves = fence.Refusal is null ? ", and serves requests" : "";
+            log.Log(level, null, "This member has its membership lease{0}", serves);
         }
 
-        return gate.Fence.Now with { AwaitsLease = false, Lapse = lease.Refusal };
+        return fence;
     }
 
     /// <returns>Why the requests in progress have to end; null if they go on, or nothing has changed.</returns>
