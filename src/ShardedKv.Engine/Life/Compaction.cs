@@ -6,6 +6,14 @@ namespace ShardedKv.Core.Life;
 /// <summary>Decides when the log's front goes, and how much of it.</summary>
 internal static class Compaction
 {
+    /// <summary>A sleeping group compacts its log as soon as this much would go.</summary>
+    private const long AtRestBytesMin = 4096;
+
+    /// <summary>The limits for a sleeping group. Its replicas have all caught up, so none of them needs a tail, and a
+    /// node may hold the logs of a thousand such groups.</summary>
+    public static CompactionOptions AtRest(CompactionOptions options) =>
+        options with { BytesMin = Math.Min(options.BytesMin, AtRestBytesMin), TailBytesMin = 0 };
+
     /// <param name="durable">The store holds all up to there durably, and the replica knows it as applied.</param>
     /// <param name="heldFrom">What follows each of them is needed, by a snapshot that is being made or fetched, or by a copy of a shard.</param>
     /// <param name="followers">Of a leader; else none.</param>

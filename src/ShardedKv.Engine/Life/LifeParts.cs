@@ -127,9 +127,12 @@ internal sealed class LifeParts
         Effects.Emit(new LeadershipChanged(status));
     }
 
-    public void CompactWhenDue()
+    /// <param name="isAtRest">The group sleeps.</param>
+    public void CompactWhenDue(bool isAtRest = false)
     {
-        if (Options.Compaction is { } compaction && Compaction.Due(compaction, Log, Store.Durable, HeldFrom, Replica.Status.Followers) is { } start)
+        var limits = isAtRest && Options.Compaction is { } awake ? Compaction.AtRest(awake) : Options.Compaction;
+        if (limits is not null
+            && Compaction.Due(limits, Log, Store.Durable, HeldFrom, Replica.Status.Followers) is { } start)
         {
             Replica.Compact(start);
         }

@@ -95,7 +95,7 @@ public sealed class ReplicaLife
     /// <summary>How much memory the node has for this log now; see <see cref="LogRoom"/>.</summary>
     internal void LogRoomIs(long bytes)
     {
-        if (parts.RoomIs(bytes))
+        if (parts.RoomIs(bytes) || IsAsleep)
         {
             CompactWhenDue();
         }
@@ -371,7 +371,7 @@ public sealed class ReplicaLife
     {
         if (TakesPart)
         {
-            parts.CompactWhenDue();
+            parts.CompactWhenDue(isAtRest: IsAsleep);
             carrier.Pump();
         }
     }

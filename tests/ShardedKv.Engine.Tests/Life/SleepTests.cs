@@ -50,10 +50,26 @@ public sealed class SleepTests
         Assert.False(life.IsAsleep);
     }
 
-    private static ReplicaLife Asleep()
+    [Theory, InlineData(true, 1), InlineData(false, 0)]
+    public void Only_a_sleeping_replica_drops_a_short_log_that_its_store_holds(bool sleeps, long start)
+    {
+        var life = Asleep(Normal(1, 1) with { Payload = new byte[20_000] });
+        if (!sleeps)
+        {
+            life.NodeSuspected(Second);
+        }
+
+        life.AppliedUpTo(new LogIndex(1));
+        life.StoreDurable(new LogIndex(1));
+        Drive.AllOf(life);
+
+        Assert.Equal((start, sleeps), (life.Status.LogStart.Index.Value, life.IsAsleep));
+    }
+
+    private static ReplicaLife Asleep(Entry? only = null)
     {
         var life = Fresh(raft: Sleepy);
-        life.Receive(Append(1, LogPosition.Zero, 1, Normal(1, 1)));
+        life.Receive(Append(1, LogPosition.Zero, 1, only ?? Normal(1, 1)));
         Drive.AllOf(life);
         life.Receive(new Quiesce(Position(1, 1), 1) { From = Second, To = Self, Term = new Term(1) });
         Assert.Single(Sent<QuiesceAgreed>(Drive.AllOf(life)));
