@@ -53,6 +53,9 @@ public sealed class StoreMemory
 
     internal RowCache Rows { get; }
 
+    /// <summary>The number of open RocksDB databases.</summary>
+    internal int OpenDatabases => blockCache.Users;
+
     /// <summary>The native memory that the block cache of the RocksDB stores holds now.</summary>
     internal long BlockCacheBytes => blockCache.Bytes;
 

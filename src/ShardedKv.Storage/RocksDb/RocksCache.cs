@@ -10,7 +10,9 @@ internal sealed class RocksCache(long bytesMax)
     private nint cache;
     private int users;
 
-    public bool IsInUse => Volatile.Read(ref users) > 0;
+    public int Users => Volatile.Read(ref users);
+
+    public bool IsInUse => Users > 0;
 
     /// <summary>The native memory that it holds now.</summary>
     public long Bytes

@@ -32,7 +32,8 @@ internal sealed unsafe class RocksDatabase : IDisposable
         var cache = memory.EnterBlockCache();
         try
         {
-            Options = RocksOptions.Create(path, cache, creates, cutsAtShards, isForFlushes: false);
+            var isOneOfMany = memory.OpenDatabases > RocksOptions.RoomyDatabasesMax;
+            Options = RocksOptions.Create(path, cache, creates, cutsAtShards, isForFlushes: false, isOneOfMany);
             FlushOptions = RocksOptions.Create(path, cache, creates, cutsAtShards: false, isForFlushes: true);
             deletions = new DeletionPace(Options);
             var error = nint.Zero;

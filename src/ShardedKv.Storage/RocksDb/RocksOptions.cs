@@ -19,6 +19,9 @@ internal static unsafe class RocksOptions
     /// <summary>Table files that one store keeps open. A larger store opens the others when it reads them.</summary>
     public const int OpenFilesMax = 1_000;
 
+    /// <summary>Databases that a node opens beyond this number are tuned to take little memory.</summary>
+    public const int RoomyDatabasesMax = 64;
+
     public const int Levels = 9;
 
     public const long TableFileBytes = 32L << 20;
@@ -38,6 +41,10 @@ internal static unsafe class RocksOptions
 
     // A table file in which half of this many neighboring rows are deletions is compacted early, for the sake of scans.
     private const int DeletionsWindow = 32 * 1024;
+
+    // Each database holds two write buffers of up to 64 KiB, which are half of an idle one's memory. Smaller ones cost
+    // its compactions more system calls, so they are only for a node that has many databases.
+    private const string OneOfMany = "writable_file_max_buffer_size=4096; table_cache_numshardbits=0;";
 
     private static readonly string Database = $"""
         max_open_files={OpenFilesMax}; max_file_opening_threads=1; skip_stats_update_on_db_open=true;
@@ -72,7 +79,8 @@ internal static unsafe class RocksOptions
     /// <param name="cutsAtShards">No compaction puts rows of two shards into one file. That leaves a gap in the last
     /// level for a shard that arrives later.</param>
     /// <returns>Native options, which the caller destroys.</returns>
-    public static nint Create(string path, nint cache, bool createsDatabase, bool cutsAtShards, bool isForFlushes)
+    public static nint Create(
+        string path, nint cache, bool createsDatabase, bool cutsAtShards, bool isForFlushes, bool isOneOfMany = false)
     {
         var (defaults, options) = (rocksdb_options_create(), rocksdb_options_create());
         var tables = rocksdb_block_based_options_create();
@@ -82,6 +90,7 @@ internal static unsafe class RocksOptions
 
         var error = nint.Zero;
         var text = $"{Database}create_if_missing={(createsDatabase ? "true" : "false")};"
+            + (isOneOfMany ? OneOfMany : "")
             + $"block_based_table_factory={{{Tables}{(isForFlushes ? OfFlushes : OfLevels)}}};";
         rocksdb_get_options_from_string(defaults, text.ReplaceLineEndings(" "), options, ref error);
         rocksdb_options_destroy(defaults);
