@@ -72,7 +72,10 @@ internal static class NodeVerb
             $"node {settings.Name} listens on {host.HttpAddress} and {settings.RemotingHost}:{settings.RemotingPort}, data in {settings.DataDirectory}"))
             .ConfigureAwait(false);
 
+        using var running = new CancellationTokenSource();
+        _ = IdleMemory.RunAsync(running.Token);
         var first = await Task.WhenAny(stop.Stopped, host.Ended).ConfigureAwait(false);
+        await running.CancelAsync().ConfigureAwait(false);
         using var watchdog = new StopWatchdog();
         await host.StopAsync().ConfigureAwait(false);
         if (first == stop.Stopped)
