@@ -56,7 +56,7 @@ internal sealed class NodeMeter : IDisposable
     /// <summary>All groups write to one journal, so the newest word counts.</summary>
     /// <returns>Null: none has written since.</returns>
     public JournalPace? JournalSince(MonotonicTime time) =>
-        _groups.Values.Select(group => group.Journal).Where(journal => journal?.At >= time).MaxBy(journal => journal!.At);
+        _groups.Select(group => group.Value.Journal).Where(pace => pace?.At >= time).MaxBy(pace => pace!.At);
 
     public void Refused(bool refused) => Volatile.Write(ref _refused, refused ? 1 : 0);
 

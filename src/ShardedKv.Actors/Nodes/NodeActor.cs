@@ -85,7 +85,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 _node.Follow(meta);
                 break;
             case PeerSeen { Peer.IsClient: true } client:
-                _node.Peers.Seen(client.Peer);
+                _node.SeeClient(client.Peer);
                 break;
             case PeerSeen seen:
                 _node.See(seen);

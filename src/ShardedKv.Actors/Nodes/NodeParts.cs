@@ -28,6 +28,7 @@ internal sealed class NodeParts : IDisposable
     private readonly OwnLeaders _leaders;
     private readonly Rehearsal _rehearsal;
     private readonly ClusterLog _clusterLog;
+    private readonly IdlePace _pace = new();
     private bool _hasComparedSettings;
 
     public NodeParts(IActorContext context, ITimerScheduler timers, NodeSpec spec)
@@ -105,7 +106,7 @@ internal sealed class NodeParts : IDisposable
 
     public void See(PeerSeen seen)
     {
-        Peers.Seen(seen.Peer, seen.Detour);
+        Greet(seen.Peer, seen.Detour);
         _clusterLog.Hear(seen);
         LookAtNodes();
         _placements.Hear(seen.Leads);
@@ -116,8 +117,11 @@ internal sealed class NodeParts : IDisposable
         Stop.Look();
     }
 
+    public void SeeClient(PeerIdentity client) => Greet(client, detour: null);
+
     public void Lose(NodeName node)
     {
+        _pace.Changed(_spec.Clock.Now);
         Peers.Lost(node);
         LookAtNodes();
         Replicas.Lose(node);
@@ -175,17 +179,11 @@ internal sealed class NodeParts : IDisposable
         Cluster.Tick(MetaReplica);
         Direct();
         Replicas.LookAround();
-        _leaders.Tell(Replicas.Replicas.Leaders);
         LookAtNodes();
-        if (IsStaying)
-        {
-            _clusterLog.LookAtLeaders(Replicas.Replicas);
-        }
-
         Availability.Look();
-        if (Meta is { } meta)
+        if (_pace.TakeTurn(_spec.Clock.Now, Replicas.Replicas.All.Count))
         {
-            Connections.Follow(meta, Self, Replicas.Hosted(), Entry.Entry.Drained is not null);
+            LookAtGroups();
         }
     }
 
@@ -198,6 +196,7 @@ internal sealed class NodeParts : IDisposable
         }
 
         Connections.Follow(meta, Self, Replicas.Hosted(), Entry.Entry.Drained is not null);
+        _pace.Changed(_spec.Clock.Now);
         CompareSettingsOnce(meta);
         Replicas.Take(meta);
         _spec.Region.Tell(meta);
@@ -221,6 +220,12 @@ internal sealed class NodeParts : IDisposable
 
     public void Take(ReplicaReport report)
     {
+        var before = Replicas.Replicas.Find(report.Group)?.Report;
+        if (before?.MissesUrgentChange(report.Status, report.IsLevel) != false)
+        {
+            _pace.Changed(_spec.Clock.Now);
+        }
+
         var isElected = Replicas.Take(report);
         if (isElected)
         {
@@ -305,6 +310,31 @@ internal sealed class NodeParts : IDisposable
     {
         Replicas.Dispose();
         _spec.Directory.Dispose();
+    }
+
+    private void Greet(PeerIdentity peer, string? detour)
+    {
+        if (Peers.LinkThatIsUp(peer.Node) is null)
+        {
+            _pace.Changed(_spec.Clock.Now);
+        }
+
+        Peers.Seen(peer, detour);
+    }
+
+    private void LookAtGroups()
+    {
+        Replicas.Scrub();
+        _leaders.Tell(Replicas.Replicas.Leaders);
+        if (IsStaying)
+        {
+            _clusterLog.LookAtLeaders(Replicas.Replicas);
+        }
+
+        if (Meta is { } meta)
+        {
+            Connections.Follow(meta, Self, Replicas.Hosted(), Entry.Entry.Drained is not null);
+        }
     }
 
     private void LookAtNodes()

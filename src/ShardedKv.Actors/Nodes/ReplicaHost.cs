@@ -162,7 +162,6 @@ internal sealed class ReplicaHost : IDisposable
     public void LookAround()
     {
         _states.Send(_clock.Now);
-        Scrub();
         _node.Tick();
         CarryOut();
         _liveness.Look(_clock.Now);
@@ -208,7 +207,9 @@ internal sealed class ReplicaHost : IDisposable
         CarryOut();
     }
 
-    private void Scrub() => _scrubs.Begin(_node.Whole.ToDictionary(replica => replica.Group, replica => replica.Actor!));
+    /// <summary>Starts the next store's scrub if one is due.</summary>
+    public void Scrub() =>
+        _scrubs.Begin(_node.Whole.ToDictionary(replica => replica.Group, replica => replica.Actor!));
 
     private void Withdraw(GroupId group, StateVerdict.SelfDiffers differs)
     {

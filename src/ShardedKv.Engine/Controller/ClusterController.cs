@@ -3,6 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Nodes;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
@@ -24,11 +25,14 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     private static readonly TimeSpan HandOverPause = TimeSpan.FromSeconds(2);
 
     private readonly GroupReports reports = new();
+    private readonly IdlePace pace = new();
     private NodeAbsences absences = new();
     private HashSet<NodeName> there = [];
     private Term? term;
     private long? recovery;
+    private long? version;
     private bool hadEpoch;
+    private bool hasNews;
     private MonotonicTime now;
     private MonotonicTime? askedAt;
     private MonotonicTime? handedOverAt;
@@ -42,7 +46,11 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         meta is not null && (meta.Planned is not null || !meta.Left.IsEmpty || meta.Operations.Any(operation => operation.IsPending)
             || meta.Placements.Values.Any(placement => placement.Replicas.Any(replica => replica.IsLeaving)));
 
-    public void Heard(NodeFacts report) => reports.Add(report);
+    public void Heard(NodeFacts report)
+    {
+        reports.Add(report);
+        hasNews = true;
+    }
 
     /// <summary>As <see cref="GroupReports.IsElsewhere"/>; for where g0 is led.</summary>
     public bool IsElsewhere(NodeRecord node, IEnumerable<NodeName> others) => reports.IsElsewhere(node, others.Append(self));
@@ -62,6 +70,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             (term, recovery, hadEpoch, askedAt, plan) = (leadership, meta?.Recovery?.Number, false, null, null);
             absences = new NodeAbsences();
             reports.Clear();
+            pace.Changed(now);
         }
 
         if (meta is null)
@@ -71,8 +80,18 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
 
         // Each leadership counts from its own beginning: nobody here saw what was before.
         absences.Look(now, meta.Nodes.Keys.Where(node => !there.Contains(node)));
+        if (version != meta.Version || IsBusy(meta) || !absences.GoneFor.IsEmpty)
+        {
+            version = meta.Version;
+            pace.Changed(now);
+        }
         // A leadership handed over is to be known before the next is judged, or that one goes for nothing.
         if (!IsBusy(meta) && !(Since(handedOverAt) <= HandOverPause) && Since(askedAt) is { } since && since < IdleInterval)
+        {
+            return false;
+        }
+
+        if (!pace.TakeTurn(now, meta.Placements.Count))
         {
             return false;
         }
@@ -84,6 +103,39 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     /// <summary>After <see cref="Look"/>.</summary>
     /// <returns>Null: nothing.</returns>
     public ControllerStep? Next(MetaState? meta, BootstrapRecord bootstrap)
+    {
+        if (!hasNews && pace.IsIdle(now, meta?.Placements.Count ?? 0))
+        {
+            return null;
+        }
+
+        hasNews = false;
+        var step = Decide(meta, bootstrap);
+        if (step is not null)
+        {
+            pace.Changed(now);
+        }
+
+        return step;
+    }
+
+    /// <summary>What is known beside g0's state, as of the last <see cref="Look"/>.</summary>
+    public ControllerFacts Facts(MetaState? meta) => new()
+    {
+        Close = reports.Close(),
+        CopiesFor = reports.CopiesFor(),
+        EmptyAt = reports.EmptyAt(),
+        ShardBytes = reports.ShardBytes(),
+        PlanAge = PlanAge(meta),
+        HadEpoch = hadEpoch,
+        Disks = reports.Disks(),
+        Members = reports.Members(there),
+        GoneFor = absences.GoneFor,
+        BackFor = absences.BackFor,
+        FeatureLevels = reports.FeatureLevels(there),
+    };
+
+    private ControllerStep? Decide(MetaState? meta, BootstrapRecord bootstrap)
     {
         hadEpoch |= meta?.EpochHolder == Holder;
         var (director, facts) = (settings with { Bootstrap = bootstrap, Holder = Holder }, Facts(meta));
@@ -102,22 +154,6 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         handedOverAt = now;
         return meta.Placements[move.Group].Find(facts.Members[move.Group].Leader) is { } leads ? new ControllerStep.HandOver(move, leads.Node) : null;
     }
-
-    /// <summary>What is known beside g0's state, as of the last <see cref="Look"/>.</summary>
-    public ControllerFacts Facts(MetaState? meta) => new()
-    {
-        Close = reports.Close(),
-        CopiesFor = reports.CopiesFor(),
-        EmptyAt = reports.EmptyAt(),
-        ShardBytes = reports.ShardBytes(),
-        PlanAge = PlanAge(meta),
-        HadEpoch = hadEpoch,
-        Disks = reports.Disks(),
-        Members = reports.Members(there),
-        GoneFor = absences.GoneFor,
-        BackFor = absences.BackFor,
-        FeatureLevels = reports.FeatureLevels(there),
-    };
 
     private TimeSpan PlanAge(MetaState? meta)
     {

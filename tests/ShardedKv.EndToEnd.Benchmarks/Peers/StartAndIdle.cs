@@ -10,8 +10,11 @@ internal static class StartAndIdle
     private const int Windows = 24;
     private const int IdleGroups = 1_000;
 
+    /// <summary>The smallest cluster whose groups sleep.</summary>
+    private const int FewGroups = 32;
+
     private static readonly TimeSpan Window = TimeSpan.FromSeconds(2);
-    private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(90);
+    private static readonly TimeSpan SettlingTime = TimeSpan.FromSeconds(150);
     private static readonly TimeSpan IdleTime = TimeSpan.FromSeconds(30);
 
     private static readonly (string Name, string Value)[] Choices = [("DOTNET_TieredPGO", "1"), ("DOTNET_TieredPGO", "0")];
@@ -40,19 +43,31 @@ internal static class StartAndIdle
         }
     }
 
+    /// <summary>A cluster with few groups runs beside the large one, to show what a node costs without them.</summary>
     public static async Task MeasureIdleAsync(TestFolder folder, TextWriter output)
     {
-        var settings = $"groups = {IdleGroups}, shards = 1024";
-        using var nodes = new SkvStore("idle", 0, 3, folder.Sub("idle"), SkvProcess.Program, settings);
-        var startedAfter = await nodes.StartAsync();
+        using var few = Idle(FewGroups, folder);
+        using var many = Idle(IdleGroups, folder);
+        await few.StartAsync();
+        var startedAfter = await many.StartAsync();
         await Task.Delay(SettlingTime);
+        var costs = await Task.WhenAll(CostOfNodeAsync(many), CostOfNodeAsync(few));
+        await output.WriteLineAsync(string.Create(
+            CultureInfo.InvariantCulture,
+            $"{IdleGroups:n0} groups are created in {startedAfter.TotalSeconds:0} s. While they are idle, each of three "
+            + $"stand-alone nodes takes {costs[0]}. With {FewGroups} groups it takes {costs[1]}."));
+    }
+
+    private static SkvStore Idle(int groups, TestFolder folder) =>
+        new("idle", 0, 3, folder.Sub($"idle-{groups}"), SkvProcess.Program, $"groups = {groups}, shards = 1024");
+
+    private static async Task<string> CostOfNodeAsync(SkvStore nodes)
+    {
         var before = ProcessCosts.Of(nodes.ProcessIds);
         await Task.Delay(IdleTime);
         var after = ProcessCosts.Of(nodes.ProcessIds);
         var share = (after.Microseconds - before.Microseconds) / IdleTime.TotalMicroseconds / 3;
-        await output.WriteLineAsync(string.Create(
-            CultureInfo.InvariantCulture,
-            $"{IdleGroups:n0} groups are created in {startedAfter.TotalSeconds:0} s. While they are idle, each of three "
-            + $"stand-alone nodes takes {100 * share:0.0} % of a core and {after.Resident / 3 >> 20} MiB."));
+        return string.Create(
+            CultureInfo.InvariantCulture, $"{100 * share:0.0} % of a core and {after.Resident / 3 >> 20} MiB");
     }
 }

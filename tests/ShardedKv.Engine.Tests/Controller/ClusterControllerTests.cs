@@ -78,6 +78,20 @@ public sealed class ClusterControllerTests
         Assert.True(Look(1_000));
     }
 
+    [Fact]
+    public void An_idle_cluster_with_many_groups_is_asked_less_often_until_a_node_is_away()
+    {
+        var fleet = new Fleet(nodes: 3, groups: 400);
+        var controller = new ClusterController(First, fleet.Settings(), spreadsLeaders: true);
+
+        Assert.Equal(7, AskedIn(seconds: 21, Others));
+        Assert.Equal(8, AskedIn(seconds: 56, Others));
+        Assert.Equal(10, AskedIn(seconds: 30, Others[0]));
+
+        int AskedIn(int seconds, params NodeName[] there) => Enumerable.Range(0, seconds)
+            .Count(_ => controller.Look(new MonotonicTime(_now += 1_000), new Term(1), fleet.State, there));
+    }
+
     private bool Look(long milliseconds, long term = 1) => Look(milliseconds, term, Others);
 
     private bool Look(long milliseconds, long term, params NodeName[] there) =>
