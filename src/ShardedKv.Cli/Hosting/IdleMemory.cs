@@ -5,9 +5,9 @@ namespace ShardedKv.Cli.Hosting;
 /// has had. An idle node would therefore stay at the size of its busiest moment.</remarks>
 internal sealed class IdleMemory
 {
-    /// <summary>A node that allocates less than this in one interval is idle. That is about 30 requests per second.
-    /// </summary>
-    public const long IdleAllocationMax = 32L << 20;
+    /// <summary>A node that allocates less than this in one interval is idle. A thousand sleeping groups allocate
+    /// about half of it.</summary>
+    public const long IdleAllocationMax = 128L << 20;
 
     /// <summary>The collection stops the process for a moment, which a smaller gain is not worth.</summary>
     public const long GainMin = 64L << 20;
@@ -19,6 +19,7 @@ internal sealed class IdleMemory
 
     private long _allocated;
     private long _committedAfterLast;
+    private bool _wasBusy = true;
 
     public static async Task RunAsync(CancellationToken stop)
     {
@@ -41,10 +42,13 @@ internal sealed class IdleMemory
     {
         var isIdle = allocated - _allocated < IdleAllocationMax;
         _allocated = allocated;
-        return isIdle && committed - _committedAfterLast >= GainMin;
+        _wasBusy |= !isIdle;
+        return isIdle && _wasBusy && committed - _committedAfterLast >= GainMin;
     }
 
-    public void Collected(long committed) => _committedAfterLast = committed;
+    /// <summary>The next collection waits for another busy time, so that a light load is not paused again and again.
+    /// </summary>
+    public void Collected(long committed) => (_committedAfterLast, _wasBusy) = (committed, false);
 
     private static void Collect(IdleMemory memory)
     {

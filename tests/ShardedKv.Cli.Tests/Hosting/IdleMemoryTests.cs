@@ -17,13 +17,15 @@ public sealed class IdleMemoryTests
     }
 
     [Fact]
-    public void The_next_collection_waits_until_the_heap_has_grown_again()
+    public void The_next_collection_waits_until_the_node_was_busy_and_its_heap_has_grown()
     {
         var memory = new IdleMemory();
 
         memory.Collected(Large);
 
-        Assert.False(memory.IsDue(allocated: 0, Large + IdleMemory.GainMin - 1));
-        Assert.True(memory.IsDue(allocated: 0, Large + IdleMemory.GainMin));
+        Assert.False(memory.IsDue(allocated: 0, 2 * Large));
+        Assert.False(memory.IsDue(allocated: IdleMemory.IdleAllocationMax, 2 * Large));
+        Assert.False(memory.IsDue(allocated: IdleMemory.IdleAllocationMax, Large + IdleMemory.GainMin - 1));
+        Assert.True(memory.IsDue(allocated: IdleMemory.IdleAllocationMax, Large + IdleMemory.GainMin));
     }
 }
