@@ -94,6 +94,7 @@ public sealed class ShardedKvExtension : IExtension
                 ? system.SystemActorOf(GatheringActor.Of(gathering, settings.Node, directory, clock, region, end, first => Start(settings.With(first))), GatheringActor.ActorName)
                 : Start(settings);
             Access = new ReplicatedAccess(this, _node, condition.Access, calls);
+            Inspector = new NodeInspector(this, DecidedSettings.Of(system), calls);
             Ended = EndAsync(_node, end, door);
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
             ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
@@ -173,6 +174,8 @@ public sealed class ShardedKvExtension : IExtension
     internal RegionPartitions Partitions { get; }
 
     internal ReplicatedAccess Access { get; }
+
+    internal NodeInspector Inspector { get; }
 
     internal PortWarnings Ports => _condition.Ports;
 

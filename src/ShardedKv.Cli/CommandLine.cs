@@ -6,6 +6,7 @@ using ShardedKv.Cli.Access;
 using ShardedKv.Cli.Certificates;
 using ShardedKv.Cli.Completion;
 using ShardedKv.Cli.Hosting;
+using ShardedKv.Cli.Inspection;
 using ShardedKv.Cli.Persistence;
 using ShardedKv.Cli.Up;
 using ShardedKv.Cli.Verbs;
@@ -40,6 +41,8 @@ internal static class CommandLine
             DeleteVerb.Create(),
             ExpireVerb.Create(),
             LockVerb.Create(),
+            LocksVerb.Create(),
+            BreakLockVerb.Create(),
             PersistenceIdsVerb.Create(),
             EventsVerb.Create(),
             LoginVerbs.Login(),
@@ -54,6 +57,10 @@ internal static class CommandLine
             StatusVerb.Nodes(),
             StatusVerb.Groups(),
             StatusVerb.Shards(),
+            StatusVerb.Balance(),
+            TopVerb.Create(),
+            KeyInfoVerb.Create(),
+            SettingsVerb.Create(),
             QueryVerb.Create(),
             JoinVerb.Create(),
             LeaveVerb.Create(),

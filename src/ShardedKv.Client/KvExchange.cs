@@ -18,7 +18,11 @@ internal static class KvExchange
         var http = request switch
         {
             { Type.IsOperation: true } => KeyRequests.OfOperation(request),
-            { Type.Subject: Subject.Lock } => NodeRequest.To(JsonRoutes.Lock, LockJson.Write(request)),
+            BreakLock broken => NodeRequest.To(JsonRoutes.BreakLock, LockJson.WriteBreak(broken)),
+
+            // The label is in a header, because older nodes refuse a member of the body that they do not know.
+            { Type.Subject: Subject.Lock } => NodeRequest.To(JsonRoutes.Lock, LockJson.Write(request))
+                .With(StoreHeaders.LockLabel, LabelOf(request)),
             Scan scan => KeyRequests.Of(scan),
             Watch watch => KeyRequests.Of(watch),
             Batch batch => NodeRequest.To(JsonRoutes.Batch, ContractJson.Write(
@@ -55,6 +59,9 @@ internal static class KvExchange
         NodeAnswer.Lost lost => new(new Unavailable("no node answers: " + lost.Reason)) { Problem = answer.Foreign },
         _ => throw new InvalidOperationException("Unexpected kind of answer."),
     };
+
+    private static string? LabelOf(KvRequest request) =>
+        request.HolderLabel is { Length: > 0 } label ? Uri.EscapeDataString(LockLabels.Kept(label)) : null;
 
     /// <returns>Null if the response does not fit the request.</returns>
     private static KvReply? Success(KvRequest request, NodeAnswer.Answered answer) => request switch

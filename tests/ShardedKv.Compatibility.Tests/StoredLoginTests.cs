@@ -33,11 +33,29 @@ public sealed class StoredLoginTests
         http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String("admin:fixture password"u8));
         var access = await http.GetStringAsync("/v1/auth");
         http.DefaultRequestHeaders.Authorization = new("Bearer", File.ReadAllText(Path.Combine(fixture, "token")).Trim());
+        var locks = await LocksAsync(http);
         using var release = await http.PostAsync(
             "/v1/lock", new StringContent("""{"op":"release","lock":"cart/lock","holder":"me"}"""));
 
         Assert.Equal(401, (int)anonymous.StatusCode);
         Assert.Equal(File.ReadAllText(Path.Combine(fixture, "access.json")), access);
+        Assert.Contains("\"lock\":\"cart/lock\"", locks, StringComparison.Ordinal);
         Assert.Contains("\"released\":true", await release.Content.ReadAsStringAsync(), StringComparison.Ordinal);
+    }
+
+    /// <summary>Locks can be listed once the feature level has risen, a few seconds after the start.</summary>
+    private static async Task<string> LocksAsync(HttpClient http)
+    {
+        using var patience = new CancellationTokenSource(TimeSpan.FromMinutes(1));
+        while (true)
+        {
+            using var listing = await http.GetAsync("/v1/locks?prefix=cart/", patience.Token);
+            if (listing.IsSuccessStatusCode)
+            {
+                return await listing.Content.ReadAsStringAsync(patience.Token);
+            }
+
+            await Task.Delay(TimeSpan.FromMilliseconds(200), patience.Token);
+        }
     }
 }

@@ -79,6 +79,7 @@ internal sealed class World
         ];
         Watchers = [.. Enumerable.Range(0, 4).Select(number => new WatchingClient(this, number))];
         Mixed = scenario.Mixed is { } mixed ? new MixedLoad(this, mixed) : null;
+        Skew = scenario.Cluster?.Balance is null ? null : new SkewedLoad(this, Source("skew"));
     }
 
     public Scenario Scenario { get; }
@@ -107,6 +108,10 @@ internal sealed class World
 
     /// <summary>Null: the world has clients that each use one feature.</summary>
     public MixedLoad? Mixed { get; }
+
+    /// <summary>The clients of a world in which the balancer, and no operator, moves shards. Null in other worlds.
+    /// </summary>
+    public SkewedLoad? Skew { get; }
 
     /// <summary>Null: <see cref="Placements"/> stands in for the meta group.</summary>
     public RealCluster? Cluster { get; }

@@ -19,6 +19,9 @@ namespace ShardedKv.Actors.Controller;
 /// <summary>Does what a <see cref="ClusterNode{TAsker}"/> decides: tells nodes and this node's replica of g0, answers whoever has asked, and keeps g0's state on disk.</summary>
 internal sealed class ClusterWork
 {
+    /// <summary>So many of the balancer's moves are kept for the status.</summary>
+    public const int BalanceMovesMax = 20;
+
     private readonly ClusterNode<IActorRef> _node;
     private readonly DataDirectory _directory;
     private readonly PeerTable _peers;
@@ -44,6 +47,12 @@ internal sealed class ClusterWork
         _node = new ClusterNode<IActorRef>(
             self, DirectorSettingsOf(settings), settings.SpreadLeaders, () => new RequestId(Guid.NewGuid()), Random.Shared.NextInt64(long.MaxValue / 2));
     }
+
+    /// <inheritdoc cref="ClusterNode{TAsker}.BalanceState"/>
+    public string? BalanceState => _node.BalanceState;
+
+    /// <summary>The newest first.</summary>
+    public IReadOnlyList<BalanceMoveRow> BalanceMoves { get; private set; } = [];
 
     /// <returns>The state that this node kept without a replica of g0; null: none that this program can read, and others tell it again.</returns>
     public MetaState? Kept()
@@ -172,6 +181,7 @@ internal sealed class ClusterWork
         PlanTimeLimit = settings.PlanTimeLimit,
         GroupsAuto = settings.GroupsAuto,
         ReplaceAfter = settings.ReplaceAfter,
+        Balance = settings.Balance,
     };
 
     private void See(LocalReplica<IActorRef>? local) => _node.See(new ClusterView(
@@ -212,6 +222,11 @@ internal sealed class ClusterWork
                     break;
                 case ClusterEffect.HandOver handOver:
                     _moves.Begin(handOver.Move, handOver.From);
+                    break;
+                case ClusterEffect.Explain explain:
+                    _log.Info("{0}", explain.Text);
+                    var move = new BalanceMoveRow { At = DateTimeOffset.UtcNow, Reason = explain.Text };
+                    BalanceMoves = [move, .. BalanceMoves.Take(BalanceMovesMax - 1)];
                     break;
                 case ClusterEffect.AnswerOperation<IActorRef> answer:
                     answer.Asker.Tell(answer.Answer);

@@ -15,6 +15,7 @@ internal sealed class RequestInstruments
 
     private readonly Histogram<double> _duration;
     private readonly RequestLoad _load = new();
+    private readonly KeySamples _keys = new();
     private readonly KeyValuePair<string, object?>[] _node;
     private int _waiting;
 
@@ -41,6 +42,9 @@ internal sealed class RequestInstruments
     /// <summary>What the status shows of them.</summary>
     public LoadReport Load() => _load.Report(Second);
 
+    /// <inheritdoc cref="KeySamples.Busiest"/>
+    public HotKey[] BusiestKeys(KeyRange range, int count) => _keys.Busiest(Second, range, count);
+
     /// <summary>HTTP had no room for a request, so the store never saw it.</summary>
     public void Refused() => _load.Answered(Second, shard: null, isWrite: false, milliseconds: 0, hasFailed: true);
 
@@ -57,7 +61,9 @@ internal sealed class RequestInstruments
 
         var time = Stopwatch.GetElapsedTime(arrivedAt);
         var outcome = RequestWords.OutcomeOf(reply);
-        _load.Answered(Second, shard, request.IsWrite, time.TotalMilliseconds, RequestWords.IsFailure(outcome));
+        var second = Second;
+        _load.Answered(second, shard, request.IsWrite, time.TotalMilliseconds, RequestWords.IsFailure(outcome));
+        _keys.Answered(second, arrivedAt + time.Ticks, request);
         if (_duration.Enabled)
         {
             _duration.Record(

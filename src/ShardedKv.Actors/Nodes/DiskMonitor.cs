@@ -36,6 +36,9 @@ internal sealed class DiskMonitor(
 
     public DiskReport Own => Known.Reports[settings.Node];
 
+    /// <summary>The bytes of this node's disk at the last look; null if they are unknown.</summary>
+    public (long Free, long Total)? Space { get; private set; }
+
     /// <summary>This node is about to stop, and says so with how its disk is.</summary>
     public void StandDown()
     {
@@ -46,7 +49,8 @@ internal sealed class DiskMonitor(
     /// <summary>Called on each tick of the node.</summary>
     public void Look()
     {
-        var free = FreeBytes();
+        Space = MeasureSpace();
+        var free = Space?.Free;
         meter.Free(free);
         if (_watch.Observe(free))
         {
@@ -95,11 +99,12 @@ internal sealed class DiskMonitor(
     private TimeSpan WriteTime() =>
         meter.JournalSince(new MonotonicTime(clock.Now.Milliseconds - (long)WriteTimeKept.TotalMilliseconds))?.WriteTime ?? TimeSpan.Zero;
 
-    private long? FreeBytes()
+    private (long Free, long Total)? MeasureSpace()
     {
         try
         {
-            return new DriveInfo(path).AvailableFreeSpace;
+            var drive = new DriveInfo(path);
+            return (drive.AvailableFreeSpace, drive.TotalSize);
         }
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Controller;
@@ -29,6 +30,7 @@ internal sealed class NodeParts : IDisposable
     private readonly Rehearsal _rehearsal;
     private readonly ClusterLog _clusterLog;
     private readonly IdlePace _pace = new();
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
     private bool _hasComparedSettings;
 
     public NodeParts(IActorContext context, ITimerScheduler timers, NodeSpec spec)
@@ -302,6 +304,9 @@ internal sealed class NodeParts : IDisposable
         CertificateWarning = _spec.Condition.Certificates.Warning,
         SecurityWarning = _spec.Condition.Ports.Text,
         Load = _spec.Meter.Requests.Load(),
+        Vitals = NodeVitals.Measure(_startedAt, Replicas.Disks.Space?.Free, Replicas.Disks.Space?.Total),
+        BalanceState = Cluster.BalanceState,
+        BalanceMoves = Cluster.BalanceMoves,
     };
 
     public StatusCollector.Picture Picture() => new(Self.Cluster, Meta, Self.Address, Self.HttpAddress);

@@ -14,6 +14,8 @@ internal enum NodeCallKind : byte
     Survey = 3,
     RecoveryOrders = 4,
     AwaitAccess = 5,
+    HotKeys = 6,
+    Settings = 7,
 }
 
 /// <summary>A call was not answered, or has failed at the other node.</summary>

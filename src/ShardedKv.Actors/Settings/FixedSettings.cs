@@ -10,6 +10,26 @@ internal static class FixedSettings
     /// <returns>One warning for each setting that differs, with both values.</returns>
     public static IEnumerable<string> Warnings(ShardedKvSettings settings, MetaState cluster)
     {
+        foreach (var (name, here, created) in Overruled(settings, cluster))
+        {
+            yield return $"sharded-kv.{name} is {here} in this node's settings, but the cluster was created with "
+                + $"{created}. Changing the setting does not change an existing cluster.";
+        }
+
+        // A higher factor adds replicas; a lower one removes none.
+        var replicas = cluster.DataGroups().Min(group => (int?)cluster.Placements[group].Staying.Count());
+        if (settings.ReplicationFactor < replicas)
+        {
+            yield return $"sharded-kv.replication-factor is {settings.ReplicationFactor} in this node's settings, but "
+                + $"the cluster's groups have {replicas} replicas. Lowering the setting only affects new groups.";
+        }
+    }
+
+    /// <param name="cluster">It has its first configuration.</param>
+    /// <returns>The settings that have no effect, by their names below <c>sharded-kv</c>.</returns>
+    public static IEnumerable<(string Name, string Here, string Fixed)> Overruled(
+        ShardedKvSettings settings, MetaState cluster)
+    {
         var (own, limits) = (settings.Limits, cluster.Limits);
 
         // Groups that joined later do not count. With more groups than shards, the first configuration names fewer.
@@ -23,19 +43,9 @@ internal static class FixedSettings
             ("limits.value-bytes-max", own.ValueBytesMax, limits.ValueBytesMax),
             ("limits.hashing", WordOf(own.Hashing), WordOf(limits.Hashing)),
         ];
-        foreach (var (name, here, created) in compared.Where(setting => !setting.Here.Equals(setting.Fixed)))
-        {
-            yield return $"sharded-kv.{name} is {here} in this node's settings, but the cluster was created with "
-                + $"{created}. Changing the setting does not change an existing cluster.";
-        }
-
-        // A higher factor adds replicas; a lower one removes none.
-        var replicas = cluster.DataGroups().Min(group => (int?)cluster.Placements[group].Staying.Count());
-        if (settings.ReplicationFactor < replicas)
-        {
-            yield return $"sharded-kv.replication-factor is {settings.ReplicationFactor} in this node's settings, but "
-                + $"the cluster's groups have {replicas} replicas. Lowering the setting only affects new groups.";
-        }
+        return compared
+            .Where(setting => !setting.Here.Equals(setting.Fixed))
+            .Select(setting => (setting.Name, $"{setting.Here}", $"{setting.Fixed}"));
     }
 
     private static string WordOf(KeyHashing hashing) => hashing == KeyHashing.Tag ? "tag" : "whole-key";

@@ -3,6 +3,7 @@ using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Balancing;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 
@@ -18,6 +19,17 @@ internal static class PartOptions
     private static readonly TimeSpan AutoSleepAfter = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AutoMemtableAge = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan AutoRocksDbMemtableAge = TimeSpan.FromSeconds(30);
+
+    /// <returns>Null if balancing is off.</returns>
+    public static BalanceSettings? Balance(SettingsReader read)
+    {
+        var settings = new BalanceSettings(
+            read.Int("balance.threshold-percent", 10, 1_000) / 100.0,
+            read.Duration("balance.pause"),
+            read.Int("balance.requests-per-second-min", 1, int.MaxValue),
+            read.Bytes("balance.bytes-min", 1 << 20, 1L << 50));
+        return read.Switch("balance.enabled") ? settings : null;
+    }
 
     public static StoreLimits Limits(SettingsReader read) => new(
         (int)read.Bytes("limits.key-bytes-max", 1, 4_096), (int)read.Bytes("limits.value-bytes-max", 0, 1_048_576))

@@ -12,6 +12,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Balancing;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
@@ -47,6 +48,9 @@ internal sealed record ShardedKvSettings
     public required TimeSpan? ReplaceAfter { get; init; }
 
     public required bool SpreadLeaders { get; init; }
+
+    /// <summary>Null if balancing is off.</summary>
+    internal BalanceSettings? Balance { get; init; }
 
     public required StoreLimits Limits { get; init; }
 
@@ -133,6 +137,7 @@ internal sealed record ShardedKvSettings
             ReplicationFactor = read.Int("replication-factor", 1, 9),
             ReplaceAfter = read.Text("replace-after") == "off" ? null : read.Duration("replace-after"),
             SpreadLeaders = read.Switch("spread-leaders"),
+            Balance = PartOptions.Balance(read),
             Limits = PartOptions.Limits(read),
             Journal = JournalKind.Read(config, read),
             Memory = memory,

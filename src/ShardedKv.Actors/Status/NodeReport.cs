@@ -41,6 +41,15 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>Null in reports of programs that do not count.</summary>
     public LoadReport? Load { get; init; }
 
+    /// <summary>Null in reports of programs that do not say so.</summary>
+    public NodeVitals? Vitals { get; init; }
+
+    /// <summary>As <see cref="BalanceRow.State"/>; null unless the node leads the meta group.</summary>
+    public string? BalanceState { get; init; }
+
+    /// <summary>The balancer's latest moves while this node led the meta group.</summary>
+    public IReadOnlyList<BalanceMoveRow>? BalanceMoves { get; init; }
+
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this);
 
     /// <exception cref="JsonException">The bytes are no report.</exception>

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Engine.Nodes;
 
@@ -14,5 +15,10 @@ internal static class ReportedFacts
         FeatureLevel = report.FeatureLevel,
         Heard = [.. report.Heard.Select(heard => KeyValuePair.Create(new NodeName(heard.Node), heard.Address))],
         Replicas = [.. report.Replicas.Select(ReplicaRows.FactsOf)],
+        ShardRates = [.. (report.Load?.Shards ?? [])
+            .Select(row => KeyValuePair.Create(new ShardId(row.Shard), RateOf(row.Requests)))],
+        OtherRequestRate = report.Load is { } load ? RateOf(load.Requests - load.Shards.Sum(row => row.Requests)) : 0,
     };
+
+    private static double RateOf(long requests) => (double)requests / LoadReport.Seconds;
 }

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Nodes;
@@ -38,6 +39,11 @@ internal static class StatusMerge
                 Detour = report?.Detour,
                 CertificateWarning = report?.CertificateWarning,
                 SecurityWarning = report?.SecurityWarning,
+                Version = report?.Vitals?.Version,
+                UptimeMs = report?.Vitals?.UptimeMs,
+                DiskFreeBytes = report?.Vitals?.DiskFreeBytes,
+                DiskBytes = report?.Vitals?.DiskBytes,
+                MemoryBytes = report?.Vitals?.MemoryBytes,
                 Load = report?.Load is { } load ? LoadReport.RowOf([load]) : null,
             })
             .ToImmutableArray();
@@ -50,15 +56,35 @@ internal static class StatusMerge
             .OrderBy(p => p.Group.Value)
             .Select(p => Group(p, reports) with { IsLeaving = meta.Left.ContainsKey(p.Group) })
             .ToImmutableArray();
+        nodes = WithLag(nodes, groups);
         return new ClusterStatus(meta.Cluster.Value, meta.LastConfiguration().Number.Value, nodes, groups, Shards(meta, groups, reports))
         {
             PlannedNumber = meta.Planned?.Number.Value,
             PendingOperations = meta.Operations.Count(operation => operation.IsPending),
             Load = LoadReport.RowOf([.. Loads(reports)]),
             Recovery = RecoveryOf(meta, reports),
+            Balance = BalanceOf(groups, reports),
             DeadMembers = meta.Verdicts.Latest.IsEmpty ? null : [.. meta.Verdicts.Latest.Reverse().Take(DeadMembersMax)
                 .Select(verdict => new DeadMemberRow(verdict.Address, verdict.At, verdict.Reason))],
         };
+    }
+
+    private static ImmutableArray<NodeRow> WithLag(ImmutableArray<NodeRow> nodes, ImmutableArray<GroupRow> groups)
+    {
+        var lags = groups
+            .SelectMany(group => group.Replicas, (group, replica) => (replica.Node, Lag: group.Commit - replica.Commit))
+            .Where(replica => replica.Lag is not null)
+            .ToLookup(replica => replica.Node, replica => (long?)Math.Max(0, replica.Lag!.Value));
+        return [.. nodes.Select(node => node with { LagEntries = lags[node.Name].Max() })];
+    }
+
+    private static BalanceRow? BalanceOf(ImmutableArray<GroupRow> groups, IReadOnlyDictionary<NodeName, NodeReport> reports)
+    {
+        var controller = groups.FirstOrDefault(group => group.Group == MetaState.MetaGroup.Value)?.LeaderNode;
+        var moves = reports.Values.SelectMany(report => report.BalanceMoves ?? []).OrderByDescending(move => move.At);
+        return reports.Values.FirstOrDefault(report => report.Node == controller)?.BalanceState is { } state
+            ? new BalanceRow { State = state, Moves = [.. moves.Take(ClusterWork.BalanceMovesMax)] }
+            : null;
     }
 
     private static RecoveryRow? RecoveryOf(MetaState meta, IReadOnlyDictionary<NodeName, NodeReport> reports)

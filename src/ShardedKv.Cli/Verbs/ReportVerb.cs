@@ -1,6 +1,8 @@
 using System.CommandLine;
 using System.Text;
+using System.Text.Json.Serialization.Metadata;
 using ShardedKv.Client.Http;
+using ShardedKv.Core.Http;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -28,27 +30,50 @@ internal sealed class ReportVerb
         CancellationToken cancellation,
         Func<ReadOnlyMemory<byte>, string>? json = null)
     {
-        var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
-        using var cluster = new ClusterHttp(_connection.Read(arguments));
-        switch (await cluster.SendAsync(new NodeRequest(HttpMethod.Get, target), patience, cancellation).ConfigureAwait(false))
-        {
-            case NodeAnswer.Answered { IsSuccess: true } answer:
-                var (text, code) = table(answer.Body);
-                await Output.TextAsync(arguments.GetValue(_json) ? (json ?? Whole)(answer.Body) : text).ConfigureAwait(false);
-                return (int)code;
-            case NodeAnswer.Answered refused:
-                await ErrorOutput.LineAsync(refused.Words).ConfigureAwait(false);
-                return (int)(refused.Status switch
-                {
-                    400 or 401 or 403 => ExitCode.Refused,
-                    404 => ExitCode.Failed,
-                    _ => ExitCode.Unavailable,
-                });
-            case var failure:
-                await ErrorOutput.LineAsync("no node answers: " + failure.Words).ConfigureAwait(false);
-                return (int)ExitCode.Unavailable;
-        }
+        using var cluster = Connect(arguments);
+        var body = await GetAsync(arguments, cluster, target, cancellation).ConfigureAwait(false);
+        var (text, code) = table(body);
+        await Output.TextAsync(WantsJson(arguments) ? (json ?? Whole)(body) : text).ConfigureAwait(false);
+        return (int)code;
+    }
+
+    public ClusterHttp Connect(ParseResult arguments) => new(_connection.Read(arguments));
+
+    public bool WantsJson(ParseResult arguments) => arguments.GetValue(_json);
+
+    /// <summary>Prints a document, as JSON or as a table.</summary>
+    public Task PrintAsync<T>(ParseResult arguments, T document, JsonTypeInfo<T> type, Func<T, string> table) =>
+        Output.TextAsync(
+            WantsJson(arguments) ? Encoding.UTF8.GetString(ContractJson.Line(document, type).Span) : table(document));
+
+    /// <inheritdoc cref="GetAsync(ParseResult, ClusterHttp, string, CancellationToken)"/>
+    public async Task<T> GetAsync<T>(
+        ParseResult arguments, ClusterHttp cluster, string target, JsonTypeInfo<T> type, CancellationToken cancellation)
+        where T : class
+    {
+        var body = await GetAsync(arguments, cluster, target, cancellation).ConfigureAwait(false);
+        return ContractJson.TryRead(body, type, document => document) ?? throw new UsageException(
+            "The response did not come from a node of this store, or a proxy changed it.", ExitCode.Unavailable);
     }
 
     private static string Whole(ReadOnlyMemory<byte> body) => Encoding.UTF8.GetString(body.Span) + Environment.NewLine;
+
+    /// <exception cref="UsageException">No node has answered with a success.</exception>
+    private async Task<ReadOnlyMemory<byte>> GetAsync(
+        ParseResult arguments, ClusterHttp cluster, string target, CancellationToken cancellation)
+    {
+        var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
+        var request = new NodeRequest(HttpMethod.Get, target);
+        return await cluster.SendAsync(request, patience, cancellation).ConfigureAwait(false) switch
+        {
+            NodeAnswer.Answered { IsSuccess: true } answer => answer.Body,
+            NodeAnswer.Answered refused => throw new UsageException(refused.Words, refused.Status switch
+            {
+                400 or 401 or 403 => ExitCode.Refused,
+                404 => ExitCode.Failed,
+                _ => ExitCode.Unavailable,
+            }),
+            var failure => throw new UsageException("no node answers: " + failure.Words, ExitCode.Unavailable),
+        };
+    }
 }

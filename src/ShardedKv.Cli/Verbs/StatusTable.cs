@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using ShardedKv.Actors.Status;
+using ShardedKv.Cli.Inspection;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -63,6 +64,20 @@ internal static class StatusTable
         return text.ToString();
     }
 
+    /// <summary>What each node runs, and how it is doing.</summary>
+    public static string Vitals(ClusterStatus status) => TextTable.Of(
+        ["NODE", "VERSION", "UPTIME", "DISK FREE", "MEMORY", "LAG (ENTRIES)", "REQUESTS/S"],
+        status.Nodes.Select(node => new[]
+        {
+            node.Name,
+            MessageText.Cell(node.Version ?? "?"),
+            Cells.Time(node.UptimeMs),
+            node.DiskBytes is null ? "?" : $"{Cells.Size(node.DiskFreeBytes)} of {Cells.Size(node.DiskBytes)}",
+            Cells.Size(node.MemoryBytes),
+            Cells.Number(node.LagEntries),
+            Cells.Number(node.Load?.RequestsPerSecond ?? (node.Reachable ? 0 : null)),
+        }));
+
     public static string Groups(ClusterStatus status)
     {
         var text = new StringBuilder()
@@ -82,28 +97,20 @@ internal static class StatusTable
     public static string Shards(ClusterStatus status)
     {
         var text = new StringBuilder()
-            .AppendLine($"{"SHARD",-8}{"RANGE",-24}{"GROUP",-8}{"STATE",-10}{"SIZE",-12}{"KEYS",-12}COPY");
+            .AppendLine($"{"SHARD",-8}{"RANGE",-24}{"GROUP",-8}{"STATE",-10}{"SIZE",-12}{"KEYS",-12}{"REQUESTS/S",-12}COPY");
         foreach (var shard in status.Shards)
         {
             var range = $"[{shard.First}, {shard.End})";
             var frozen = status.Groups.Where(group => group.Frozen.Contains(shard.Shard)).Select(group => $"not collected at g{group.Group}");
             var copy = string.Join("; ", frozen.Prepend(Copy(shard)).Where(word => word.Length > 0));
             var keys = shard.Keys?.ToString(CultureInfo.InvariantCulture) ?? "?";
+            var rate = Cells.Number(shard.Load?.RequestsPerSecond ?? 0);
             var place = $"{"s" + shard.Shard,-8}{range,-24}{"g" + shard.Group,-8}{shard.State + " ",-10}";
-            text.AppendLine($"{place}{Size(shard.Bytes),-12}{keys,-12}{copy}".TrimEnd());
+            text.AppendLine($"{place}{Cells.Size(shard.Bytes),-12}{keys,-12}{rate,-12}{copy}".TrimEnd());
         }
 
         return text.ToString();
     }
-
-    private static string Size(long? bytes) => bytes switch
-    {
-        null => "?",
-        < 1 << 10 => FormattableString.Invariant($"{bytes.Value} B"),
-        < 1 << 20 => FormattableString.Invariant($"{bytes.Value / 1024.0:0.#} KiB"),
-        < 1 << 30 => FormattableString.Invariant($"{bytes.Value / (double)(1 << 20):0.#} MiB"),
-        _ => FormattableString.Invariant($"{bytes.Value / (double)(1 << 30):0.#} GiB"),
-    };
 
     private static string Going(NodeRow node) => node.IsDrained ? ", drained: stop it"
         : node.IsDraining ? $", draining: {node.Replicas} {(node.Replicas == 1 ? "replica" : "replicas")} left"

@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ShardedKv.Actors.Status;
+using ShardedKv.Cli.Inspection;
 using ShardedKv.Core.Http;
 using ShardedKv.Node.Http;
 
@@ -16,7 +17,16 @@ internal static class StatusVerb
         json: null);
 
     public static Command Nodes() => Part(
-        "nodes", "Show the nodes, their addresses, and whether they are reachable.", StatusTable.Nodes);
+        "nodes",
+        "Show the nodes with their versions and health. "
+        + "For each node, lists its addresses, uptime, free disk space, memory, and how far its replicas lag.",
+        status => StatusTable.Nodes(status) + Environment.NewLine + StatusTable.Vitals(status));
+
+    public static Command Balance() => Part(
+        "balance",
+        "Show how load and data are spread, and what was moved and why. "
+        + "The settings under sharded-kv.balance control the balancer.",
+        BalanceTable.Of);
 
     public static Command Groups() => Part(
         "groups",
@@ -35,7 +45,8 @@ internal static class StatusVerb
         Create(name, description, status => (table(Known(status, name)), ExitCode.Ok), body =>
         {
             using var report = JsonDocument.Parse(body);
-            return report.RootElement.GetProperty(name).GetRawText() + Environment.NewLine;
+            var part = report.RootElement.TryGetProperty(name, out var member) ? member.GetRawText() : "null";
+            return part + Environment.NewLine;
         });
 
     /// <summary>A node that has not joined yet reports no groups and shards, although there are some.</summary>

@@ -58,8 +58,12 @@ internal sealed class LockLease(LeaseSettings settings, ExtendedActorSystem syst
         try
         {
             var asked = Stopwatch.GetTimestamp();
-            var reply = await AskAsync(new AcquireLock(_name, _holder, Times.HeartbeatTimeout) { Waits = false })
-                .ConfigureAwait(false);
+            var acquire = new AcquireLock(_name, _holder, Times.HeartbeatTimeout)
+            {
+                Waits = false,
+                Label = Settings.OwnerName,
+            };
+            var reply = await AskAsync(acquire).ConfigureAwait(false);
             if (reply is not (LockHeld or LockTaken))
             {
                 throw Failure("acquired", reply);

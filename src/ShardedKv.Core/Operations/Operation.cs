@@ -77,9 +77,16 @@ public sealed record Leave(ImmutableArray<GroupId> Groups) : OperationBody;
 
 /// <summary>
 /// Moves one shard to another group. It stays there until the next <see cref="Join"/>, <see cref="JoinAuto"/> or
-/// <see cref="Leave"/> rebalances the shards.
+/// <see cref="Leave"/> rebalances the shards. The balancer leaves it alone until then.
 /// </summary>
-public sealed record Move(ShardId Shard, GroupId To) : OperationBody;
+public sealed record Move(ShardId Shard, GroupId To) : OperationBody
+{
+    /// <summary>Why the cluster's balancer has made this move, or null if an operator has asked for it.</summary>
+    public string? Reason { get; internal init; }
+
+    /// <summary>Further shards that the balancer moves to the same group; null if there are none.</summary>
+    internal IReadOnlyList<ShardId>? Others { get; init; }
+}
 
 /// <summary>
 /// Moves all replicas from these nodes to other nodes. Each node leaves the cluster once it is empty, and can then be

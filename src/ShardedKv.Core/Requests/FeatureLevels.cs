@@ -150,7 +150,11 @@ public static class FeatureLevels
     /// revoke a member's writes.</summary>
     internal const int Failover = 44;
 
+    /// <summary>A lock keeps its holder's label and age, and can be broken. Replicas list locks and the sizes of keys.
+    /// The meta group records which shards were moved by hand, and why the balancer has moved others.</summary>
+    internal const int Operators = 45;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = Failover;
+    public const int Known = Operators;
 #pragma warning restore RS0016
 }

@@ -86,6 +86,12 @@ public abstract record KvRequest
     /// <summary>The same request for another holder, if it is one that names a lock's holder.</summary>
     internal virtual KvRequest WithHolder(LockHolder holder) => this;
 
+    /// <summary>The label of a request that acquires a lock; null if it has none.</summary>
+    internal virtual string? HolderLabel => null;
+
+    /// <summary>Only a request that acquires a lock has a label.</summary>
+    internal virtual KvRequest WithLabel(string? label) => this;
+
     /// <summary>Decides the shard.</summary>
     internal virtual RoutingKey PlaceBy(KeyHashing hashing) => RoutingKey.Of(Key.Span, hashing);
 

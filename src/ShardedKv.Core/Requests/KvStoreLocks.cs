@@ -37,7 +37,7 @@ public static class KvStoreLocks
     /// </exception>
     public static async Task<HeldLock> LockAsync(this IKvStore store, Key name, TimeSpan? lasts = null, CancellationToken cancellation = default)
     {
-        var request = new AcquireLock(name, LockHolder.New(), lasts ?? Usual);
+        var request = new AcquireLock(name, LockHolder.New(), lasts ?? Usual) { Label = LockLabels.OfThisProcess };
         try
         {
             while (true)
@@ -75,7 +75,11 @@ public static class KvStoreLocks
     /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public static async Task<HeldLock?> TryLockAsync(this IKvStore store, Key name, TimeSpan? lasts = null, CancellationToken cancellation = default)
     {
-        var request = new AcquireLock(name, LockHolder.New(), lasts ?? Usual) { Waits = false };
+        var request = new AcquireLock(name, LockHolder.New(), lasts ?? Usual)
+        {
+            Waits = false,
+            Label = LockLabels.OfThisProcess,
+        };
         var asked = TimeProvider.System.GetTimestamp();
         var reply = await store.AskAsync(request, null, cancellation).ConfigureAwait(false);
         if (reply is OutcomeUnknown)

@@ -40,13 +40,25 @@ public sealed record AcquireLock(Key Key, LockHolder Holder, TimeSpan For) : KvR
     /// </summary>
     public bool Waits { get; init; } = true;
 
+    /// <summary>
+    /// Tells operators who holds or waits for the lock, in <c>skv locks</c> and the console. Only its first 128 bytes
+    /// are kept. It has no other effect.
+    /// </summary>
+    public string? Label { get; init; }
+
     public override bool IsWrite => true;
+
+    internal override string? HolderLabel => Label;
+
+    internal override int NeededLevel => Label is null ? 0 : Groups.FeatureLevels.Operators;
 
     internal override RequestType Type => Waits ? RequestTypes.AcquireLock : RequestTypes.TryLock;
 
     internal override Operands Operands => new(ExpiresAfter: For, Holder: Holder);
 
     internal override KvRequest WithHolder(LockHolder holder) => this with { Holder = holder };
+
+    internal override KvRequest WithLabel(string? label) => label == Label ? this : this with { Label = label };
 }
 
 /// <summary>
@@ -89,6 +101,33 @@ public sealed record ReleaseLock(Key Key, LockHolder Holder) : KvRequest(Key)
     internal override Operands Operands => new(Holder: Holder);
 
     internal override KvRequest WithHolder(LockHolder holder) => this with { Holder = holder };
+}
+
+/// <summary>
+/// Takes a lock away from its holder, who can then no longer renew it. The lock passes to the next waiter when the
+/// holder releases it or its time to live ends, so the two never hold it at once.
+/// </summary>
+/// <remarks>
+/// The reply is <see cref="LockTaken"/> with the time that the lock has left, <see cref="LockReleased"/> with
+/// <see cref="AtOnce"/>, or <see cref="LockLost"/> if the lock is not held with this token.
+/// </remarks>
+/// <param name="Key">The lock's name.</param>
+/// <param name="Number">
+/// The <see cref="LockToken.Number"/> of the holder's token. A later holder has another, and keeps the lock.
+/// </param>
+public sealed record BreakLock(Key Key, long Number) : KvRequest(Key)
+{
+    /// <summary>
+    /// True to pass the lock on immediately. A holder that is still running learns of it only at its next renewal.
+    /// Until then, only fencing tokens keep it from acting beside the next holder.
+    /// </summary>
+    public bool AtOnce { get; init; }
+
+    public override bool IsWrite => true;
+
+    internal override RequestType Type => AtOnce ? RequestTypes.BreakLock : RequestTypes.RevokeLock;
+
+    internal override Operands Operands => new(Number: Number);
 }
 
 /// <summary>

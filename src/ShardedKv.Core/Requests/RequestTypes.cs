@@ -40,6 +40,10 @@ internal enum RequestKind
 
     /// <summary>One group's step of a TakeCut.</summary>
     CutStep = 26,
+
+    /// <summary>A BreakLock that lets the lock run out.</summary>
+    RevokeLock = 27,
+    BreakLock = 28,
 }
 
 /// <summary>The declaration of every request type.</summary>
@@ -147,6 +151,10 @@ internal static class RequestTypes
 
     public static readonly RequestType GetLock = Lock(RequestKind.GetLock, Access.Read, Has.None, None);
 
+    public static readonly RequestType RevokeLock = LockBreak(RequestKind.RevokeLock);
+
+    public static readonly RequestType BreakLock = LockBreak(RequestKind.BreakLock);
+
     // A cut changes neither a log nor a store, so it needs no feature level. An older leader rejects its steps.
     public static readonly RequestType CutStep = Declare(
         new("cut", RequestKind.CutStep, FeatureLevels.First, Subject.Shard, Access.Read), Urgent | HoldsWrites);
@@ -205,4 +213,8 @@ internal static class RequestTypes
 
     private static RequestType Lock(RequestKind kind, Access access, OperandKinds takes, RequestTraits traits) =>
         Declare(new("lock", kind, FeatureLevels.Locks, Subject.Lock, access) { Takes = takes }, traits);
+
+    private static RequestType LockBreak(RequestKind kind) => Declare(
+        new("lock", kind, FeatureLevels.Operators, Subject.Lock, Access.ReadWrite) { Takes = Has.Number },
+        Logged | Urgent | StoresNothing);
 }

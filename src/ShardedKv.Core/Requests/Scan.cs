@@ -79,12 +79,21 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
     /// dropped before the other shards have replied.</summary>
     internal const long HeldBytesMax = 2L * BytesMax;
 
+    /// <summary>What the rows stand for. The other views have only ascending order, and rows with values.</summary>
+    internal ScanView View { get; init; }
+
+    /// <summary>With <see cref="ScanView.Sizes"/>, keys with shorter values are left out.</summary>
+    internal long ValueBytesMin { get; init; }
+
+    internal override int NeededLevel => View == ScanView.Keys ? 0 : Groups.FeatureLevels.Operators;
+
     internal override RequestType Type => RequestTypes.Scan;
 
     internal override KvRequest WithPrefix(KeyPrefix prefix) =>
         this with { Range = prefix.Add(Range), After = prefix.Add(After) };
 
-    internal override IEnumerable<Touch> OwnFootprint => [Touch.OfRange(Range, Access.Read)];
+    internal override IEnumerable<Touch> OwnFootprint =>
+        [View == ScanView.Locks ? Touch.OfLocks(Range) : Touch.OfRange(Range, Access.Read)];
 
     internal override bool ListsOnlyKeys => Content == ScanContent.Keys;
 

@@ -11,6 +11,8 @@ internal readonly record struct Touch(Subject Subject, Access Access, Key Key, K
 
     public static Touch OfLock(Key name, Access access) => new(Subject.Lock, access, name);
 
+    public static Touch OfLocks(KeyRange names) => new(Subject.Lock, Access.Read, default, names);
+
     public static Touch OfRange(KeyRange range, Access access) => new(Subject.Range, access, default, range);
 }
 

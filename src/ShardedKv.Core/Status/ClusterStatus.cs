@@ -35,6 +35,9 @@ public sealed record ClusterStatus(
     /// </summary>
     public IReadOnlyList<DeadMemberRow>? DeadMembers { get; init; }
 
+    /// <summary>What the balancer is doing and has done, or null if that is unknown.</summary>
+    public BalanceRow? Balance { get; init; }
+
     /// <summary>The request load on all nodes together, or null if there is none or it is unknown.</summary>
     public LoadRow? Load { get; init; }
 }

@@ -47,6 +47,30 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// <summary>True if the node has less free disk space than <c>sharded-kv.disk.free-bytes-min</c>.</summary>
     public bool IsDiskFull { get; init; }
 
+    /// <summary>
+    /// The version of the node's program. Like the figures below, it is null if the node did not answer, or if its
+    /// version does not report it.
+    /// </summary>
+    public string? Version { get; init; }
+
+    /// <summary>The milliseconds since the node started.</summary>
+    public long? UptimeMs { get; init; }
+
+    /// <summary>The free space on the disk of the node's data directory.</summary>
+    public long? DiskFreeBytes { get; init; }
+
+    /// <summary>The size of that disk.</summary>
+    public long? DiskBytes { get; init; }
+
+    /// <summary>The physical memory that the node's process uses.</summary>
+    public long? MemoryBytes { get; init; }
+
+    /// <summary>
+    /// The most log entries by which one of the node's replicas trails its leader. Replicas report five times a second,
+    /// so under load even one that keeps up can seem to trail a little.
+    /// </summary>
+    public long? LagEntries { get; init; }
+
     /// <summary>The request load on this node, or null if there is none or it is unknown.</summary>
     public LoadRow? Load { get; init; }
 }

@@ -4,6 +4,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Balancing;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
@@ -30,6 +31,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     private HashSet<NodeName> there = [];
     private Term? term;
     private long? recovery;
+    private BalanceDirector? balance;
     private long? version;
     private bool hadEpoch;
     private bool hasNews;
@@ -40,6 +42,9 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
 
     // One leadership, not one node: what a deposed leader still plans conflicts.
     private string Holder => $"{self}/{term}";
+
+    /// <summary>What the balancer is doing, in a sentence.</summary>
+    public string BalanceState => balance?.State ?? "Balancing is turned off (sharded-kv.balance.enabled).";
 
     /// <summary>Something is under way that reports of the groups decide: they are asked for more often than the node's own tick.</summary>
     public static bool IsBusy(MetaState? meta) =>
@@ -70,6 +75,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             (term, recovery, hadEpoch, askedAt, plan) = (leadership, meta?.Recovery?.Number, false, null, null);
             absences = new NodeAbsences();
             reports.Clear();
+            balance = settings.Balance is { } rules ? new BalanceDirector(rules, spreadsLeaders) : null;
             pace.Changed(now);
         }
 
@@ -80,7 +86,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
 
         // Each leadership counts from its own beginning: nobody here saw what was before.
         absences.Look(now, meta.Nodes.Keys.Where(node => !there.Contains(node)));
-        if (version != meta.Version || IsBusy(meta) || !absences.GoneFor.IsEmpty)
+        if (version != meta.Version || IsBusy(meta) || !absences.GoneFor.IsEmpty || balance?.IsWatching == true)
         {
             version = meta.Version;
             pace.Changed(now);
@@ -107,6 +113,11 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         if (!hasNews && pace.IsIdle(now, meta?.Placements.Count ?? 0))
         {
             return null;
+        }
+
+        if (hasNews && meta is not null)
+        {
+            balance?.Hear(now, meta, reports.Of(there));
         }
 
         hasNews = false;
@@ -144,16 +155,25 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             return new ControllerStep.Propose(command);
         }
 
-        // A transfer holds up a group's writes for a moment, and its copies begin again where it is led then.
-        if (!spreadsLeaders || meta is null || meta.FeatureLevel < FeatureLevels.Members || meta.Planned is not null || Since(handedOverAt) < HandOverPause
-            || LeaderSpread.Next(meta, director, facts) is not { } move)
+        if (meta is null || Since(handedOverAt) < HandOverPause)
         {
             return null;
         }
 
-        handedOverAt = now;
-        return meta.Placements[move.Group].Find(facts.Members[move.Group].Leader) is { } leads ? new ControllerStep.HandOver(move, leads.Node) : null;
+        var weights = balance?.Weigh(meta, director, facts);
+        var step = Spread(meta, director, facts with { Overloads = balance?.Overloads(weights) })
+            ?? balance?.Next(now, meta, director, facts, weights);
+        handedOverAt = step is ControllerStep.HandOver ? now : handedOverAt;
+        return step;
     }
+
+    // A transfer holds up a group's writes for a moment, and its copies begin again where it is led then.
+    private ControllerStep.HandOver? Spread(MetaState meta, DirectorSettings director, ControllerFacts facts) =>
+        spreadsLeaders && meta is { FeatureLevel: >= FeatureLevels.Members, Planned: null }
+        && LeaderSpread.Next(meta, director, facts) is { } move
+        && meta.Placements[move.Group].Find(facts.Members[move.Group].Leader) is { } leads
+            ? new ControllerStep.HandOver(move, leads.Node)
+            : null;
 
     private TimeSpan PlanAge(MetaState? meta)
     {

@@ -33,6 +33,9 @@ internal abstract record ClusterEffect
     /// <param name="From">Where the group is led.</param>
     public sealed record HandOver(LeaderMove Move, NodeName From) : ClusterEffect;
 
+    /// <summary>Tell operators what the balancer is moving, and why.</summary>
+    public sealed record Explain(string Text) : ClusterEffect;
+
     public sealed record AnswerOperation<TAsker>(TAsker Asker, OperationAnswer Answer) : ClusterEffect;
 
     public sealed record AnswerState<TAsker>(TAsker Asker, MetaConfirmation Answer) : ClusterEffect;

@@ -39,6 +39,9 @@ internal sealed class ClusterNode<TAsker>
     /// <summary>Somebody waits, or something is under way: <see cref="Direct"/> is to be called soon, before the node's own tick.</summary>
     public bool IsBusy => operations.IsWaitedFor || confirmations.IsWaitedFor || (view.Local is { Leads: not null } && ClusterController.IsBusy(Meta));
 
+    /// <summary>What the balancer is doing; null unless g0 is led here.</summary>
+    public string? BalanceState => view.Local is { Leads: not null } ? controller.BalanceState : null;
+
     /// <summary>Before every other input.</summary>
     public void See(ClusterView now) => view = now;
 
@@ -172,7 +175,13 @@ internal sealed class ClusterNode<TAsker>
                 effects.Enqueue(new ClusterEffect.AskReports());
             }
 
-            switch (controller.Next(Meta, bootstrap))
+            var step = controller.Next(Meta, bootstrap);
+            if (step?.Reason is { } reason)
+            {
+                effects.Enqueue(new ClusterEffect.Explain(reason));
+            }
+
+            switch (step)
             {
                 case ControllerStep.Propose next:
                     effects.Enqueue(new ClusterEffect.Propose(MetaCommandCodec.Encode(next.Command)));

@@ -60,6 +60,9 @@ public sealed record ControllerFacts
     /// <summary>What shards hold; one whose size is unknown is left out.</summary>
     public IReadOnlyDictionary<ShardId, long> ShardBytes { get; init; } = ImmutableDictionary<ShardId, long>.Empty;
 
+    /// <summary>Whether a node would get too much load if it led a group. Null if load does not count.</summary>
+    internal Func<GroupId, NodeName, bool>? Overloads { get; init; }
+
     /// <summary>This holder has had the epoch. When another has it now, this one is deposed and directs nothing more under its name: two that took
     /// the epoch from each other in turn would both get nothing done. Who is still meant to direct takes a new name.</summary>
     public bool HadEpoch { get; init; }

@@ -10,6 +10,9 @@ internal abstract record ControllerStep
     {
     }
 
+    /// <summary>Why the balancer takes this step; null for other steps.</summary>
+    public string? Reason { get; init; }
+
     /// <summary>To be proposed to g0.</summary>
     public sealed record Propose(MetaCommand Command) : ControllerStep;
 

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Balancing;
 
 namespace ShardedKv.Core.Controller;
 
@@ -24,4 +25,7 @@ public sealed record DirectorSettings(
 
     /// <summary>Groups are formed for nodes that come (<see cref="GroupPlanner"/>), without anybody's Join.</summary>
     public bool GroupsAuto { get; init; }
+
+    /// <summary>Null if nothing is moved for the sake of load or size.</summary>
+    internal BalanceSettings? Balance { get; init; }
 }

@@ -17,6 +17,9 @@ internal sealed class GroupReports
 
     public void Clear() => reports.Clear();
 
+    public IEnumerable<NodeFacts> Of(IReadOnlySet<NodeName> nodes) =>
+        reports.Values.Where(report => nodes.Contains(report.Node));
+
     /// <summary>Copies ahead that lack little.</summary>
     public ImmutableHashSet<PreCopy> Close() => [.. Replicas.SelectMany(replica => replica.Close)];
 

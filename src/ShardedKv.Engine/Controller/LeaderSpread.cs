@@ -27,7 +27,7 @@ public static class LeaderSpread
             links.AddRange(LinksOf(new PlacedGroup(placement, fact), leader, loads));
         }
 
-        var from = links.ToLookup(link => link.From);
+        var from = links.Where(link => facts.Overloads?.Invoke(link.Group, link.To) != true).ToLookup(link => link.From);
         return Leaving(loads, led, links) ?? Chained(loads, led, from);
     }
 
@@ -64,7 +64,7 @@ public static class LeaderSpread
     private static IEnumerable<Link> LinksOf(PlacedGroup group, ReplicaPlacement leader, NodeLoads loads) => group.IsUnderWay
         ? []
         : group.Placement.Staying
-            .Where(replica => replica != leader && loads.IsUsable(replica) && loads.IsSettled(replica.Node) && !loads.HoldsUp(group.Placement, replica))
+            .Where(replica => replica != leader && loads.MayLead(group.Placement, replica))
             .Select(replica => new Link(
                 group.Placement.Group, leader.Node, replica.Node, replica.Replica, replica == group.Placement.Staying.First()));
 

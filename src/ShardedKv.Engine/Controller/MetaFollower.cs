@@ -89,5 +89,5 @@ internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects
 
     /// <summary>Without what is the nodes' affair. Clients may run an older program than the cluster, whose level does not wait for them: operations that it does not know it could not read.</summary>
     private static MetaState OfClients(MetaState state) =>
-        state with { Operations = [], Drained = [], Access = AccessRecord.None };
+        state with { Operations = [], Drained = [], Pinned = [], Access = AccessRecord.None };
 }

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 
 namespace ShardedKv.Core.Controller;
@@ -16,4 +17,10 @@ internal sealed record NodeFacts(NodeName Node)
     public ImmutableArray<KeyValuePair<NodeName, string>> Heard { get; init; } = [];
 
     public ImmutableArray<ReplicaFacts> Replicas { get; init; } = [];
+
+    /// <summary>The requests per second that the node has received for the busiest shards.</summary>
+    public ImmutableArray<KeyValuePair<ShardId, double>> ShardRates { get; init; } = [];
+
+    /// <summary>Its other requests per second: those for several shards, or for shards that it does not name.</summary>
+    public double OtherRequestRate { get; init; }
 }

@@ -56,6 +56,9 @@ internal sealed class NodeLoads
     /// <summary>It is there, and has not come back just now.</summary>
     public bool IsSettled(NodeName node) => !facts.GoneFor.ContainsKey(node) && (!facts.BackFor.TryGetValue(node, out var back) || back >= settings.SettledAfter);
 
+    public bool MayLead(Placement placement, ReplicaPlacement replica) =>
+        IsUsable(replica) && IsSettled(replica.Node) && !HoldsUp(placement, replica);
+
     /// <summary>As its group's leader it would hand over at once, to one of those whose disks are much better.</summary>
     public bool HoldsUp(Placement placement, ReplicaPlacement replica)
     {

@@ -71,7 +71,8 @@ internal static class OperationDirector
         var current = state.LastConfiguration().Shards;
         return operation.Body switch
         {
-            Move move => Rebalancer.Move(current, move.Shard, move.To),
+            Move move => (move.Others ?? []).Append(move.Shard)
+                .Aggregate(current, (shards, shard) => Rebalancer.Move(shards, shard, move.To)),
             Leave leave => Rebalancer.Balance(current, [.. state.Members().Except(leave.Groups)], facts.ShardBytes),
             _ => Rebalancer.Balance(current, [.. state.Members(), .. operation.Formed], facts.ShardBytes),
         };

@@ -1,3 +1,4 @@
+using System.Text;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Engine.Batches;
@@ -92,6 +93,7 @@ public static class RequestCodec
             + ConditionView.Of(operands.Condition).Size
             + ReadTierView.Of(request).Size
             + WireWriter.SizeOfNumber(ExpiryField.Of(operands.ExpiresAfter))
+            + LockCodec.SizeOfLabel(request.HolderLabel)
             + LockCodec.SizeOf(request.Holding);
     }
 
@@ -112,6 +114,7 @@ public static class RequestCodec
 
         ConditionView.Of(operands.Condition).Write(ref writer);
         ReadTierView.Of(request).Write(ref writer);
+        LockCodec.WriteLabel(ref writer, request.HolderLabel);
         writer.Number(ExpiryField.Number, ExpiryField.Of(operands.ExpiresAfter));
         LockCodec.Write(ref writer, request.Holding);
     }
@@ -125,7 +128,10 @@ public static class RequestCodec
             new AcquireLock(key, LockCodec.ReadHolder(view.Value), TimeSpan.FromMilliseconds(view.ExpiresAfter))
             {
                 Waits = view.Kind == RequestKind.AcquireLock,
+                Label = view.Label is { } label ? Encoding.UTF8.GetString(label.Span) : null,
             },
+        RequestKind.RevokeLock or RequestKind.BreakLock =>
+            new BreakLock(key, OperandsOf(view).Number) { AtOnce = view.Kind == RequestKind.BreakLock },
         RequestKind.RenewLock =>
             new RenewLock(key, LockCodec.ReadHolder(view.Value), TimeSpan.FromMilliseconds(view.ExpiresAfter)),
         RequestKind.ReleaseLock => new ReleaseLock(key, LockCodec.ReadHolder(view.Value)),

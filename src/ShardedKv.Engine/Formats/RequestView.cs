@@ -30,6 +30,9 @@ internal readonly struct RequestView(
     /// <summary>As <see cref="KvRequest.Holding"/>.</summary>
     public LockToken? Holding { get; } = holding;
 
+    /// <summary>As <see cref="AcquireLock.Label"/>, in UTF-8.</summary>
+    public ReadOnlyMemory<byte>? Label { get; private init; }
+
     /// <summary>Null if the request is no transaction's step, or a malformed one.</summary>
     public StepView? Step => step?.Value;
 
@@ -43,6 +46,7 @@ internal readonly struct RequestView(
         ReadOnlyMemory<byte> expected = default;
         var expiresAfter = 0L;
         LockToken? holding = null;
+        ReadOnlyMemory<byte>? label = null;
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var wire))
         {
@@ -68,6 +72,9 @@ internal readonly struct RequestView(
                     break;
                 case ExpiryField.Number:
                     expiresAfter = ExpiryField.Checked(reader.ReadNumber(wire));
+                    break;
+                case LockCodec.LabelField:
+                    label = reader.ReadBytes(wire);
                     break;
                 case LockCodec.HoldingField:
                     holding = LockCodec.ReadToken(reader.ReadBytes(wire));
@@ -95,7 +102,10 @@ internal readonly struct RequestView(
         }
 
         return new RequestView(
-            type, key, value, new ConditionView((ConditionKind)condition, revision, expected), expiresAfter, holding);
+            type, key, value, new ConditionView((ConditionKind)condition, revision, expected), expiresAfter, holding)
+        {
+            Label = label,
+        };
     }
 
     public KvRequest ToRequest()

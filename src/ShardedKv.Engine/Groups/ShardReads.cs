@@ -92,6 +92,13 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
             return new TooStale(null);
         }
 
+        if (request.Scan.View != ScanView.Keys)
+        {
+            var listed = ShardInspection.Read(
+                request, served, LoggedTime(served), now.After(served.TimeOffset), snapshot);
+            return listed with { Mark = KvReply.MarkOf(served.Shard, revision) };
+        }
+
         if (hasLocks && MustWait(request.Scan, served))
         {
             return LockedKeys.Refusal(served, snapshot);

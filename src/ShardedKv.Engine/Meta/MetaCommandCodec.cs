@@ -21,6 +21,7 @@ public static class MetaCommandCodec
         RestoreMeta restore => restore.State.FeatureLevel,
         ReplaceAccess => FeatureLevels.Logins,
         ReplaceVerdicts => FeatureLevels.Failover,
+        SubmitOperation { Body: Move { Reason: not null } } => FeatureLevels.Operators,
         AcquireEpoch { Expected: not null } or FormGroup { Part: not null } or PutConfiguration { Operation: not null } =>
             FeatureLevels.HandOff,
         PlaceReplica or RemoveReplica or SubmitOperation { Body: Drain } => FeatureLevels.Members,

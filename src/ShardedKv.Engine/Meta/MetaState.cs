@@ -68,6 +68,10 @@ public sealed record MetaState(
 
     internal VerdictRecord Verdicts { get; init; } = VerdictRecord.None;
 
+    /// <summary>As <see cref="PinnedShards.Of"/>, when the last operation finished. Empty below its feature level.
+    /// </summary>
+    internal ImmutableSortedSet<ShardId> Pinned { get; init; } = [];
+
     /// <summary>Short: it stands in logs.</summary>
     public override string ToString() => $"state {Version} of cluster {Cluster}";
 

@@ -63,6 +63,7 @@ public static class MetaStateCodec
         message.Recovery = state.Recovery?.ToMessage();
         message.Access = state.Access.ToMessage();
         message.Verdicts = state.Verdicts.ToMessage();
+        message.Pinned.AddRange(state.Pinned.Select(shard => shard.Value));
         if (state.Planned is { } planned && state.PlannedFor is { } operation)
         {
             message.Planned = ConfigurationChanges.Write(planned, state.LastConfiguration());
@@ -104,6 +105,7 @@ public static class MetaStateCodec
             Recovery = message.Recovery is null ? null : RecoveryRecord.Of(message.Recovery),
             Access = AccessRecord.Of(message.Access),
             Verdicts = VerdictRecord.Of(message.Verdicts),
+            Pinned = [.. message.Pinned.Select(shard => new ShardId(shard))],
             PlannedFor = message.PlannedFor.IsEmpty ? null : new RequestId(Ids.Read(message.PlannedFor)),
         };
     }

@@ -41,6 +41,8 @@ internal static class OperationCodec
                 break;
             case Move move:
                 message.Move = new MoveMessage { Shard = move.Shard.Value, To = move.To.Value };
+                message.Move.Reason = move.Reason ?? "";
+                message.Move.Others.AddRange(move.Others?.Select(shard => shard.Value) ?? []);
                 break;
             case Drain drain:
                 message.Drain = Write(drain.Nodes);
@@ -58,7 +60,7 @@ internal static class OperationCodec
         OperationBodyMessage.BodyOneofCase.Join => new Join([.. message.Join.Groups.Select(Read)]),
         OperationBodyMessage.BodyOneofCase.JoinAuto => new JoinAuto(message.JoinAuto.Groups, message.JoinAuto.Replicas),
         OperationBodyMessage.BodyOneofCase.Leave => new Leave([.. message.Leave.Groups.Select(group => new GroupId(group))]),
-        OperationBodyMessage.BodyOneofCase.Move => new Move(new ShardId(message.Move.Shard), new GroupId(message.Move.To)),
+        OperationBodyMessage.BodyOneofCase.Move => Read(message.Move),
         OperationBodyMessage.BodyOneofCase.Drain => new Drain(Read(message.Drain)),
         _ => throw new CoreFormatException("an operation of no known kind"),
     };
@@ -78,6 +80,12 @@ internal static class OperationCodec
         OutcomeMessage.OutcomeOneofCase.Done => new OperationDone(new ConfigNumber(message.Done)),
         OutcomeMessage.OutcomeOneofCase.Refused => new OperationRefused(message.Refused),
         _ => throw new CoreFormatException("unknown outcome kind"),
+    };
+
+    private static Move Read(MoveMessage message) => new(new ShardId(message.Shard), new GroupId(message.To))
+    {
+        Reason = message.Reason.Length == 0 ? null : message.Reason,
+        Others = message.Others.Count == 0 ? null : [.. message.Others.Select(shard => new ShardId(shard))],
     };
 
     private static NodesMessage Write(ImmutableArray<NodeName> nodes)

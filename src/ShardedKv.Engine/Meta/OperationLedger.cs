@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Groups;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Meta;
@@ -32,6 +33,9 @@ internal static class OperationLedger
         {
             Operations = (oldest is null ? others : others.Remove(oldest)).Add(finished),
             Left = state.Left.AddRange(leaving.Select(group => KeyValuePair.Create(group, number))),
+            Pinned = state.FeatureLevel < FeatureLevels.Operators
+                ? state.Pinned
+                : PinnedShards.After(PinnedShards.Of(state), finished),
             Planned = state.PlannedFor == operation.Id ? null : state.Planned,
             PlannedFor = state.PlannedFor == operation.Id ? null : state.PlannedFor,
         };

@@ -27,7 +27,7 @@ public sealed class PendingRequest<TClient>
 
     public TClient Client { get; }
 
-    public KvRequest Request { get; }
+    public KvRequest Request { get; internal set; }
 
     /// <summary>What travels, encoded once: a stamped command for a write, the request itself for a read.</summary>
     public ReadOnlyMemory<byte> Bytes { get; internal set; }

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
@@ -42,6 +43,11 @@ internal sealed class RouterAdmission<TClient>(
     /// <summary>Starts an accepted request, or pauses it if it cannot start yet.</summary>
     public void TryStart(PendingRequest<TClient> pending, MonotonicTime now)
     {
+        if (routes.IsKnown)
+        {
+            pending.Request = LockRequestRules.AtLevel(pending.Request, routes.Meta.FeatureLevel);
+        }
+
         var request = pending.Request;
         if (!routes.IsKnown)
         {

@@ -4,6 +4,8 @@ using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
@@ -14,7 +16,7 @@ namespace ShardedKv.Node.Door;
 
 /// <summary>The door of this process's actor system.</summary>
 internal sealed class ExtensionDoor(ShardedKvExtension extension)
-    : IStoreDoor, IExportsCuts, IReportsLiveness, IKnowsAddresses, IDisposable
+    : IStoreDoor, IExportsCuts, IReportsLiveness, IKnowsAddresses, IInspectsNodes, IDisposable
 {
     private readonly MeterCollector _metrics = new(extension.Meter);
 
@@ -100,6 +102,14 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     /// <inheritdoc />
     public (IEnumerable<RoutingRange> Ranges, KeyHashing Hashing)? Led =>
         (extension.Placement.RangesLedBy(extension.Settings.Node), extension.Placement.Hashing);
+
+    /// <inheritdoc />
+    public Task<(IEnumerable<HotKey> Keys, NodeName[] Missing)> HotKeysAsync(
+        KeyRange range, CancellationToken cancellation) => extension.Inspector.HotKeysAsync(range, cancellation);
+
+    /// <inheritdoc />
+    public Task<SettingsDocument?> SettingsAsync(NodeName? name, CancellationToken cancellation) =>
+        extension.Inspector.SettingsAsync(name, cancellation);
 
     public void Dispose() => _metrics.Dispose();
 }

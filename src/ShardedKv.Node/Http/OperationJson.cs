@@ -23,7 +23,10 @@ public static class OperationJson
     public static OperationDocument Of(Operation operation)
     {
         var asked = JsonElement.Parse(OperationBodyJson.Write(operation.Body));
-        var document = new OperationDocument(operation.Id.ToString(), OperationBodyJson.KindOf(operation.Body), Asked: asked);
+        var document = new OperationDocument(operation.Id.ToString(), OperationBodyJson.KindOf(operation.Body), Asked: asked)
+        {
+            Reason = (operation.Body as Move)?.Reason,
+        };
         return operation.Outcome switch
         {
             OperationPending => document with { State = "pending" },

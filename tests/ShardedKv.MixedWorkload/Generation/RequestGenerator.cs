@@ -152,6 +152,8 @@ internal sealed class RequestGenerator
         < 4 => new AcquireLock(_plan.Lock, _holder, _options.LockTime) { Waits = _random.Percent(50) },
         < 5 => new RenewLock(_plan.Lock, _holder, _options.LockTime),
         < 7 => new ReleaseLock(_plan.Lock, _holder),
+        _ when _seen.LastToken is { } token && _random.Percent(50) =>
+            new BreakLock(_plan.Lock, token.Number) { AtOnce = _random.Percent(40) },
         _ => new GetLock(_plan.Lock),
     };
 

@@ -60,6 +60,7 @@ internal static class Wording
         Watch watch => $"watch {watch.Range.From}..{watch.Range.To} from {watch.From?.ToString() ?? "now"}",
         DeleteRange delete => $"delete {delete.Range.From}..{delete.Range.To}",
         AcquireLock acquire => $"acquire {acquire.Key}{(acquire.Waits ? " waiting" : "")}{Expiry(acquire.For)}",
+        BreakLock broken => $"break {broken.Number}@{broken.Key}{(broken.AtOnce ? " at once" : "")}",
         _ => $"{request.GetType().Name} {request.Key}",
     };
 

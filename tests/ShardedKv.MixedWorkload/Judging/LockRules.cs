@@ -9,7 +9,7 @@ namespace ShardedKv.MixedWorkload.Judging;
 internal sealed class LockRules(WorkloadOptions options, IReadOnlyList<Exchange> history, IReadOnlyList<Step> steps)
 {
     private readonly List<Exchange> _requests =
-        [.. history.Where(exchange => exchange.Request is AcquireLock or RenewLock or ReleaseLock or GetLock)];
+        [.. history.Where(sent => sent.Request is AcquireLock or RenewLock or ReleaseLock or GetLock or BreakLock)];
 
     private readonly List<Step> _fenced =
         [.. steps.Where(step =>
@@ -21,7 +21,9 @@ internal sealed class LockRules(WorkloadOptions options, IReadOnlyList<Exchange>
         {
             var fits = (exchange.Request, exchange.Reply)
                 is (AcquireLock, LockHeld or LockTaken) or (RenewLock, LockHeld or LockLost)
-                or (ReleaseLock, LockReleased or LockLost) or (GetLock, LockTaken or NotFound);
+                or (ReleaseLock, LockReleased or LockLost) or (GetLock, LockTaken or NotFound)
+                or (BreakLock { AtOnce: true }, LockReleased or LockLost)
+                or (BreakLock { AtOnce: false }, LockTaken or LockLost);
             ViolationException.Unless(fits, "A lock request got a reply of the wrong kind.", exchange);
         }
 
@@ -45,6 +47,9 @@ internal sealed class LockRules(WorkloadOptions options, IReadOnlyList<Exchange>
     }
 
     private static bool IsRefusedAtTheDoor(Step step) => step.Reply is Rejected { Reason: RejectReason.SeveralShards };
+
+    private static bool Breaks(Exchange exchange, LockToken token) =>
+        exchange.Request is BreakLock broken && new LockToken(broken.Key, broken.Number) == token;
 
     private static LockToken? TokenOf(Exchange exchange) => exchange.Reply switch
     {
@@ -71,8 +76,18 @@ internal sealed class LockRules(WorkloadOptions options, IReadOnlyList<Exchange>
             throw new ViolationException("Two holders got the same token.", grants[0], second);
         }
 
+        var breaks = _requests.FindAll(exchange => Breaks(exchange, token));
+        foreach (var broken in breaks.Where(exchange => exchange.Reply is LockTaken or LockReleased))
+        {
+            if (grants.Find(grant => grant.Sent > broken.Answered) is { } renewal)
+            {
+                throw new ViolationException("A lock was renewed after it was broken.", broken, renewal);
+            }
+        }
+
         var begun = sightings.Min(exchange => exchange.Answered);
         var end = _requests.Where(exchange => ProvesEnd(exchange, token, holder, begun))
+            .Where(exchange => exchange.Request is not RenewLock || !breaks.Exists(one => one.Sent <= exchange.Answered))
             .Concat(_fenced.Where(step => step.Request.Holding == token && Outcomes.IsLockLost(step.Reply))
                 .Select(step => step.Source))
             .MinBy(exchange => exchange.Answered);
@@ -85,7 +100,8 @@ internal sealed class LockRules(WorkloadOptions options, IReadOnlyList<Exchange>
         ViolationException.Unless(last.Sent <= end.Answered, "A lock is held under a token that had ended.", end, last);
 
         var isReleased = _requests.Exists(exchange =>
-            exchange.Request is ReleaseLock release && release.Holder == holder && release.Key == token.Lock
+            ((exchange.Request is ReleaseLock release && release.Holder == holder && release.Key == token.Lock)
+                || (exchange.Request is BreakLock { AtOnce: true } && Breaks(exchange, token)))
             && exchange.Sent <= end.Answered && (exchange.Reply is OutcomeUnknown || exchange.Answered >= last.Sent));
         var cut = grants.Find(grant => end.Answered < options.EarliestEnd(grant.Sent, AskerOf(grant).For));
         if (cut is not null && !isReleased)
@@ -100,6 +116,8 @@ internal sealed class LockRules(WorkloadOptions options, IReadOnlyList<Exchange>
         {
             LockHeld or LockTaken => TokenOf(exchange)!.Value.Number > token.Number,
             NotFound => exchange.Sent > begun,
+            LockLost or LockReleased when exchange.Request is BreakLock =>
+                exchange.Sent > begun && Breaks(exchange, token),
             LockLost or LockReleased => exchange.Sent > begun && AskerOf(exchange).Holder == holder,
             _ => false,
         };

@@ -21,11 +21,12 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         (Users, "getConfiguration getAddresses changePassword"),
 
         // These have no valid body here. The other test sends their requests.
-        (Users, "getMany putMany batch transaction deleteRange lock sendCalls"),
-        ("read backup+read", "getKey listKeys watchKeys"),
+        (Users, "getMany putMany batch transaction deleteRange lock sendCalls getKeyInfo"),
+        ("read backup+read", "getKey listKeys watchKeys listKeySizes findLargestKeys"),
+        ("lock", "listLocks"),
         ("write backup+write", "putKey changeKey deleteKey putKey64 changeKey64 deleteKey64"),
-        ("monitor", "getStatus getMetrics listOperations getOperation queryShardMap"),
-        ("operate", "join leave move drain planRecovery recover"),
+        ("monitor", "getStatus getMetrics listOperations getOperation queryShardMap findHotKeys getSettings"),
+        ("operate", "join leave move drain planRecovery recover breakLock"),
         ("backup+read", "takeCut exportShard"),
         ("backup+write", "restoreShard"),
         ("administer", "getAccess requireLogin allowAnonymous addUser changeUser deleteUser addRole changeRole"),
@@ -38,6 +39,7 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         ("write", "Put Append Expire Delete Overwrite PutMany DeleteRange Batch"),
         ("read+write", "CompareAndSet CompareAndDelete Increment PutHash GetAndDelete Transaction"),
         ("lock", "AcquireLock TryLock RenewLock ReleaseLock GetLock"),
+        ("lock+operate", "RevokeLock BreakLock"),
     ];
 
     /// <summary>Steps that only nodes send, and the requests behind the routes takeCut and restoreShard.</summary>
@@ -79,7 +81,7 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
 
     [Theory]
     [InlineData("nothing"), InlineData("read"), InlineData("write"), InlineData("lock"), InlineData("read+write")]
-    [InlineData("read+write+lock"), InlineData("monitor+operate+backup+administer")]
+    [InlineData("lock+operate"), InlineData("read+write+lock"), InlineData("monitor+operate+backup+administer")]
     public async Task Every_request_needs_its_rights_on_each_of_its_keys(string role)
     {
         var own = $"{{m}}{role}/";
@@ -134,6 +136,8 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
             RequestKind.TryLock => [new AcquireLock(key, holder, time) { Waits = false }],
             RequestKind.RenewLock => [new RenewLock(key, holder, time)],
             RequestKind.ReleaseLock => [new ReleaseLock(key, holder)],
+            RequestKind.RevokeLock => [new BreakLock(key, 1)],
+            RequestKind.BreakLock => [new BreakLock(key, 1) { AtOnce = true }],
             RequestKind.GetLock => [new GetLock(key)],
             _ => throw new ArgumentException($"Add an example of a {type.Name} request.", nameof(type)),
         };

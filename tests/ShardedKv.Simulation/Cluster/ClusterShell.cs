@@ -175,6 +175,7 @@ internal sealed class ClusterShell
         FeatureLevel = _setup.FeatureLevel,
         Heard = [.. Links.There.Select(peer => KeyValuePair.Create(peer, _world.NodeOf(peer).Record.Address))],
         Replicas = [.. ReplicaRows.Of(Replicas).Select(ReplicaRows.FactsOf)],
+        ShardRates = _world.Skew?.RatesAt(_node) ?? [],
     };
 
     private void Read(NodePacket packet)
@@ -293,6 +294,10 @@ internal sealed class ClusterShell
                 break;
             case ClusterEffect.HandOver order:
                 Links.Send(order.From, new NodePacket.HandOver(_node.Name, order.Move));
+                break;
+            case ClusterEffect.Explain explain:
+                _world.Trace.Line($"{_node.Name}", explain.Text);
+                _world.Skew?.Moves.Add((_world.Time.Now, explain.Text));
                 break;
             case ClusterEffect.AnswerOperation<Action<object>> answer:
                 answer.Asker(answer.Answer);

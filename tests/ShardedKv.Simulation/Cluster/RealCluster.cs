@@ -50,6 +50,7 @@ internal sealed class RealCluster
             AwayAfter = TimeSpan.FromSeconds(1),
             SettledAfter = TimeSpan.FromSeconds(1),
             GroupsAuto = members.Even,
+            Balance = profile.Balance,
         };
         Clients =
         [
@@ -116,8 +117,11 @@ internal sealed class RealCluster
 
         _world.SetCalm(false);
         _world.Trace.Line("world", "the cluster is founded");
-        _operator.Begin();
-        new Administrators(_world, _world.Source("administrators")).Begin();
+        if (_world.Skew is null)
+        {
+            _operator.Begin();
+            new Administrators(_world, _world.Source("administrators")).Begin();
+        }
     }
 
     public void Send(NodeName to, NodePacket packet)

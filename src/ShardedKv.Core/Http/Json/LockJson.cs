@@ -13,6 +13,8 @@ internal static class LockJson
     private const string Form =
         "a lock request must be an object such as {\"op\":\"acquire\",\"lock\":\"backup\",\"holder\":\"job 17\"}";
 
+    private const string BreakForm = "the request must be an object such as {\"token\":\"12@nightly\"}";
+
     private static readonly Op[] Ops =
     [
         new("acquire", RequestTypes.AcquireLock, (name, with, waits) =>
@@ -45,8 +47,28 @@ internal static class LockJson
         var operands = new Operands(
             ExpiresAfter: JsonFields.ExpiryOf(document.ExpiresAfterMs) ?? KvStoreLocks.Usual,
             Holder: document.Holder is { } holder ? LockHolder.FromText(holder) : default);
-        return op.Create(name, operands, document.Wait ?? true);
+        return op.Create(name, operands, document.Wait ?? true).WithLabel(document.Holder);
     });
+
+    /// <exception cref="FormatException">The text is not a valid request. The message says why.</exception>
+    public static KvRequest ReadBreak(ReadOnlyMemory<byte> text) => JsonFields.Read(text, BreakForm, static root =>
+    {
+        var fields = new JsonFields(root, "The request", null);
+        fields.MustBeObject();
+        string[] names = ["token", "now"];
+        foreach (var unknown in root.EnumerateObject().Where(field => !names.Contains(field.Name)))
+        {
+            throw fields.Unknown(unknown, "it", names);
+        }
+
+        return LockToken.TryParse(fields.Text("token"), out var token)
+            ? new BreakLock(token.Lock, token.Number) { AtOnce = fields.Flag("now") ?? false }
+            : throw fields.Wrong("has no valid token; set it to the holder's token, such as 12@nightly");
+    });
+
+    public static byte[] WriteBreak(BreakLock request) => ContractJson.Write(
+        new() { Token = new LockToken(request.Key, request.Number).ToString(), Now = request.AtOnce },
+        ContractJson.Types.BreakLockDocument);
 
     /// <exception cref="ArgumentException">It is not a lock request that HTTP has.</exception>
     public static byte[] Write(KvRequest request)

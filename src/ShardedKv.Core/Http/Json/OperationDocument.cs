@@ -8,7 +8,7 @@ namespace ShardedKv.Node.Http;
 /// <param name="Kind">"join", "leave", "move" or "drain"; absent in the answer to whoever asked for it.</param>
 /// <param name="State">"pending", "done" or "refused".</param>
 /// <param name="Number">Of the configuration that it made; the last one then, when there was nothing to change. Present when it is done.</param>
-/// <param name="Reason">Present when it was refused.</param>
+/// <param name="Reason">Present when it was refused, and for a move by the balancer.</param>
 /// <param name="Asked">As it was asked for: the body of the request. Absent in the answer to whoever asked for it.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OperationDocument(

@@ -143,7 +143,17 @@ internal static class JsonRoutes
         Summary = "Acquire, renew, release or inspect a lock",
         Description = "Returns 200 whether or not the caller holds the lock. `acquire` waits for the lock, and "
             + "waiting clients get it in order of arrival.",
-        Parameters = [Parameters.Timeout, Parameters.SessionToken],
+        Parameters =
+        [
+            Parameters.Timeout, Parameters.SessionToken,
+            new(
+                Place.Header, StoreHeaders.LockLabel, ValueForms.Text,
+                "With `acquire`: what `GET /v1/locks` shows instead of `holder`, percent-encoded. Its first 128 bytes "
+                + "are kept.")
+            {
+                Example = "web-3",
+            },
+        ],
         Body = new(typeof(LockRequestDocument))
         {
             Example = """{"op":"acquire","lock":"nightly","holder":"job 4711"}""",
@@ -167,5 +177,37 @@ internal static class JsonRoutes
         ],
     };
 
-    public static readonly ImmutableArray<HttpRoute> All = [GetMany, PutMany, Batch, Transaction, DeleteRange, Lock];
+    public static readonly HttpRoute BreakLock = new("POST", "/v1/locks/break", Resource.BreakLock, "breakLock")
+    {
+        Tag = RouteTags.Locks,
+        Rule = RouteRule.Operate,
+        Summary = "Take a lock away from its holder",
+        Description = "The holder can no longer renew the lock, which passes on when it is released or expires. The "
+            + "caller also needs the right to use the lock.",
+        Parameters = [Parameters.Timeout, Parameters.SessionToken],
+        Body = new(typeof(BreakLockDocument)) { Example = """{"token":"12@nightly"}""" },
+        Responses = () =>
+        [
+            new(
+                200,
+                "With `by`, the lock passes on within `expiresInMs`. With `released`, it has passed on. With neither, "
+                + "it was not held with this token.")
+            {
+                Headers = [ResponseHeaders.SessionToken],
+                Contents =
+                [
+                    new(typeof(LockAnswerDocument))
+                    {
+                        Example = """{"held":false,"ahead":1,"by":"12@nightly","expiresInMs":9000}""",
+                    },
+                ],
+            },
+            Responses.Malformed, Responses.BodyStalled, new([ProblemTypes.UploadRefused]), Responses.TooLarge,
+            Responses.BodyNotTaken, Responses.NotKnownYet, Responses.NothingDone, Responses.OutcomeUnknown,
+            Responses.ReadOnly,
+        ],
+    };
+
+    public static readonly ImmutableArray<HttpRoute> All =
+        [GetMany, PutMany, Batch, Transaction, DeleteRange, Lock, BreakLock];
 }

@@ -16,6 +16,8 @@ internal static class QueryNames
     public const string Key64 = "key64";
     public const string Limit = "limit";
     public const string MaxStaleness = "max-staleness";
+    public const string MinBytes = "min-bytes";
+    public const string Node = "node";
     public const string Number = "number";
     public const string Offset = "offset";
     public const string Op = "op";

@@ -13,6 +13,8 @@ internal enum Resource
     Transaction,
     DeleteRange,
     Lock,
+    BreakLock,
+    Inspection,
     Status,
     Live,
     Ready,

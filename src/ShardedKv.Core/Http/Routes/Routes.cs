@@ -6,7 +6,10 @@ namespace ShardedKv.Core.Http;
 internal static class Routes
 {
     public static readonly ImmutableArray<HttpRoute> All =
-        [.. KeyRoutes.All, .. JsonRoutes.All, .. ClusterRoutes.All, .. AuthRoutes.All, .. NodeRoutes.All];
+    [
+        .. KeyRoutes.All, .. JsonRoutes.All, .. InspectionRoutes.All, .. ClusterRoutes.All, .. AuthRoutes.All,
+        .. NodeRoutes.All,
+    ];
 
     /// <summary>The first route with this path. Only the paths of keys have several, one for each method.</summary>
     /// <param name="argument">What the path has in place of the route's parameter.</param>

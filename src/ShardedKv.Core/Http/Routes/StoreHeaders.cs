@@ -8,6 +8,7 @@ internal static class StoreHeaders
     public const string ExportRelayed = "Export-Relayed";
     public const string IdempotencyKey = "Idempotency-Key";
     public const string LastEventId = "Last-Event-ID";
+    public const string LockLabel = "Lock-Label";
     public const string LockToken = "Lock-Token";
     public const string Object = "Object";
     public const string ReprDigest = "Repr-Digest";

@@ -13,6 +13,9 @@ internal static class LockCodec
     /// <summary>Of RequestMessage.</summary>
     public const int HoldingField = 13;
 
+    /// <summary>Of RequestMessage.</summary>
+    public const int LabelField = 10;
+
     private const int HolderBytes = 16;
 
     /// <summary>In the place of a request's value.</summary>
@@ -64,6 +67,20 @@ internal static class LockCodec
             sizeof(long) => new GetLock(key) { Owner = BinaryPrimitives.ReadInt64BigEndian(holder.Span) },
             _ => new AwaitLock(key, ReadHolder(holder)),
         };
+    }
+
+    public static int SizeOfLabel(string? label) =>
+        label is null ? 0 : WireWriter.SizeOfMessage(LockLabels.BytesOf(label).Length);
+
+    /// <summary>An empty label is written too. It makes the shard record the lock's age.</summary>
+    public static void WriteLabel(ref WireWriter writer, string? label)
+    {
+        if (label is not null)
+        {
+            var bytes = LockLabels.BytesOf(label);
+            writer.Message(LabelField, bytes.Length);
+            writer.Raw(bytes);
+        }
     }
 
     public static int SizeOf(LockToken? holding) => holding is { } token ? WireWriter.SizeOfMessage(InnerSize(token)) : 0;

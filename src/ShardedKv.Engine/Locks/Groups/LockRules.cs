@@ -24,26 +24,37 @@ internal static class LockRules
     public static StoredReply Apply(in RequestView request, ShardGeneration shard, LogTime time, ApplyScope scope)
     {
         var stored = StoreKeys.Value(shard.LocksPrefix, request.Key.Span);
-        var holder = LockCodec.ReadHolder(request.Value);
         var row = Current(stored, shard, time, scope);
+        if (request.Kind is RequestKind.RevokeLock or RequestKind.BreakLock)
+        {
+            return Break(request, row, stored, shard, time, scope);
+        }
+
+        var holder = LockCodec.ReadHolder(request.Value);
+        var note = request.Label is { } label ? new LockNote(label, time) : null;
         var place = row?.Line.FindIndex(waiter => waiter.Holder == holder) ?? -1;
         var lasts = TimeSpan.FromMilliseconds(request.ExpiresAfter);
         switch (request.Kind)
         {
-            case RequestKind.AcquireLock or RequestKind.TryLock or RequestKind.RenewLock when row?.Holder == holder:
+            case RequestKind.AcquireLock or RequestKind.TryLock or RequestKind.RenewLock
+                when row?.Holder == holder && !row.IsRevoked:
                 return Held(Keep(row with { Due = time.After(request.ExpiresAfter) }));
             case RequestKind.AcquireLock or RequestKind.TryLock when row is null:
-                return Held(Keep(Given(holder, lasts, stored, shard, time, scope)));
+                return Held(Keep(Given(holder, lasts, stored, shard, time, scope) with { Note = note }));
             case RequestKind.TryLock:
                 return StoredReply.LockTaken(TokenOf(row!), row!.Line.Count + 1, row.Due.Since(time));
             case RequestKind.AcquireLock when place < 0 && row!.Line.Count >= AcquireLock.WaitersMax:
                 return StoredReply.Rejected(RejectReason.LockLine);
             case RequestKind.AcquireLock:
-                var waiter = new LockWaiter(holder, lasts, time.After((long)AcquireLock.PlaceLasts.TotalMilliseconds));
+                var waiter = new LockWaiter(holder, lasts, time.After((long)AcquireLock.PlaceLasts.TotalMilliseconds))
+                {
+                    Note = place < 0 ? note : row!.Line[place].Note,
+                };
                 Keep(row! with { Line = place < 0 ? row.Line.Add(waiter) : row.Line.SetItem(place, waiter) });
                 return StoredReply.LockTaken(TokenOf(row!), (place < 0 ? row!.Line.Count : place) + 1, row!.Due.Since(time));
             case RequestKind.ReleaseLock when row?.Holder == holder:
-                Pass(row, stored, shard, time, scope);
+                // The holder of a revoked lock can also be in its queue.
+                Pass(place < 0 ? row : row with { Line = row.Line.RemoveAt(place) }, stored, shard, time, scope);
                 return new StoredReply(ReplyKind.LockReleased, 0);
             case RequestKind.ReleaseLock when place >= 0:
                 Keep(row! with { Line = row.Line.RemoveAt(place) });
@@ -129,9 +140,28 @@ internal static class LockRules
             return holder.Owner == owner ? new LockHeld(token, left) : new LockTaken(token, known.Line.Count + 1, left);
         }
 
-        return holder == turn ? new LockHeld(token, left)
+        return holder == turn && !known.IsRevoked ? new LockHeld(token, left)
             : known.Line.FindIndex(other => other.Holder == turn) is var place and >= 0 ? new LockTaken(token, place + 1, left)
             : new LockLost();
+    }
+
+    private static StoredReply Break(
+        in RequestView request, LockRow? row, byte[] stored, ShardGeneration shard, LogTime time, ApplyScope scope)
+    {
+        if (row is null || !CounterText.TryRead(request.Value.Span, out var number) || row.Token != number)
+        {
+            return new StoredReply(ReplyKind.LockLost, 0);
+        }
+
+        if (request.Kind == RequestKind.BreakLock)
+        {
+            Pass(row, stored, shard, time, scope);
+            return new StoredReply(ReplyKind.LockReleased, 0);
+        }
+
+        shard.Locks.Put(stored, (row with { IsRevoked = true }).Encode(), scope);
+        var token = new LockToken(Key.Of(KeyOf(stored)), row.Token);
+        return StoredReply.LockTaken(token, row.Line.Count + 1, row.Due.Since(time));
     }
 
     /// <summary>As it is now, with its time and those of the places in its line.</summary>
@@ -165,7 +195,11 @@ internal static class LockRules
 
         // Whoever has died in the line is found out soon. The others ask again, and have it for as long as they want.
         var lasts = next.For < AcquireLock.PlaceLasts ? next.For : AcquireLock.PlaceLasts;
-        var passed = Given(next.Holder, lasts, stored, shard, time, scope) with { Line = line.RemoveAt(0) };
+        var passed = Given(next.Holder, lasts, stored, shard, time, scope) with
+        {
+            Line = line.RemoveAt(0),
+            Note = next.Note is { } note ? note with { Since = time } : null,
+        };
         shard.Locks.Put(stored, passed.Encode(), scope);
         scope.Passed.Add((Key.Of(KeyOf(stored)), next.Holder));
         return passed;

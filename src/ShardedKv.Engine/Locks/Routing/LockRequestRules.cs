@@ -1,3 +1,4 @@
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
@@ -18,6 +19,11 @@ internal static class LockRequestRules
             $"a {request.GetType().Name} cannot have a lock token; use a batch or a transaction of gets and puts"),
         _ => null,
     };
+
+    /// <summary>A lock must not be refused for its label during an upgrade, so the label is left out until all nodes
+    /// know labels. From then on every request has one, which makes the shard record the lock's age.</summary>
+    public static KvRequest AtLevel(KvRequest request, int level) =>
+        request.WithLabel(level < FeatureLevels.Operators ? null : request.HolderLabel ?? "");
 
     private static Rejected NoHolder => Malformed(
         "the lock's holder is all zeros, so it is not unique; create one with LockHolder.New or LockHolder.FromText");

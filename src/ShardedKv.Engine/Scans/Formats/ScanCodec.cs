@@ -53,6 +53,8 @@ internal static class ScanCodec
         writer.Number(7, shard?.First ?? 0);
         writer.Number(8, shard?.End ?? 0);
         writer.Number(9, bytesMax);
+        writer.Number(10, (long)scan.View);
+        writer.Number(11, scan.ValueBytesMin);
         return bytes;
     }
 
@@ -115,12 +117,13 @@ internal static class ScanCodec
 
     private static int SizeOfFields(Scan scan) =>
         WireWriter.SizeOfBytes(Bytes(scan.Range.From).Length) + WireWriter.SizeOfBytes(Bytes(scan.Range.To).Length) + WireWriter.SizeOfBytes(Bytes(scan.After).Length)
-        + WireWriter.SizeOfNumber(scan.Limit) + WireWriter.SizeOfNumber(scan.Descending ? 1 : 0) + WireWriter.SizeOfNumber((long)scan.Content);
+        + WireWriter.SizeOfNumber(scan.Limit) + WireWriter.SizeOfNumber(scan.Descending ? 1 : 0) + WireWriter.SizeOfNumber((long)scan.Content)
+        + WireWriter.SizeOfNumber((long)scan.View) + WireWriter.SizeOfNumber(scan.ValueBytesMin);
 
     private static KvRequest Read(ReadOnlyMemory<byte> bytes, ReadTier tier)
     {
         ReadOnlyMemory<byte> from = default, to = default, after = default;
-        long limit = 0, descending = 0, content = 0, first = 0, end = 0, bytesMax = 0;
+        long limit = 0, descending = 0, content = 0, first = 0, end = 0, bytesMax = 0, view = 0, valueBytesMin = 0;
         var reader = new WireReader(bytes);
         while (reader.TryReadTag(out var field, out var type))
         {
@@ -153,6 +156,12 @@ internal static class ScanCodec
                 case 9:
                     bytesMax = reader.ReadNumber(type);
                     break;
+                case 10:
+                    view = reader.ReadNumber(type);
+                    break;
+                case 11:
+                    valueBytesMin = reader.ReadNumber(type);
+                    break;
                 default:
                     reader.Skip(type);
                     break;
@@ -161,7 +170,7 @@ internal static class ScanCodec
 
         if (limit is < 1 or > Scan.LimitMax || content is < (long)ScanContent.Values or > (long)ScanContent.Count
             || first < 0 || end is < 0 or > RoutingRange.EndMax || (end != 0 && first >= end)
-            || bytesMax is < 0 or > Scan.BytesMax)
+            || bytesMax is < 0 or > Scan.BytesMax || view is < 0 or > (long)ScanView.Locks)
         {
             throw new CoreFormatException(
                 $"a scan is invalid: limit of {limit} rows and {bytesMax} bytes, content {content}, range [{first}, "
@@ -175,6 +184,8 @@ internal static class ScanCodec
             Descending = descending != 0,
             Content = (ScanContent)content,
             Tier = tier,
+            View = (ScanView)view,
+            ValueBytesMin = valueBytesMin,
         };
         return end == 0 ? scan : new ScanShard(scan, new RoutingRange(first, end), (int)bytesMax);
     }

@@ -66,6 +66,16 @@ internal static class ShardScan
         return first.AsSpan().SequenceCompareTo(end) < 0 && snapshot.Scan(first, end).Any();
     }
 
+    /// <summary>The stored rows of an ascending scan, whole.</summary>
+    public static IEnumerable<KeyValuePair<ReadOnlyMemory<byte>, ReadOnlyMemory<byte>>> Stored(
+        Scan scan, byte[] prefix, IStoreSnapshot snapshot)
+    {
+        var (first, end) = Bounds(scan, prefix);
+        return first.AsSpan().SequenceCompareTo(end) >= 0
+            ? []
+            : Shown(scan, prefix, first, end).SelectMany(range => snapshot.Scan(range.First, range.End));
+    }
+
     /// <summary>The range without the store's own keys, which only those see who ask for them.</summary>
     private static IEnumerable<(byte[] First, byte[] End)> Shown(Scan scan, byte[] prefix, byte[] first, byte[] end)
     {
@@ -121,7 +131,7 @@ internal static class ShardScan
     }
 
     /// <summary>A key that is still shown has at least a millisecond left, so that a put accepts the time.</summary>
-    private static TimeSpan? TimeLeft(LogTime? expiry, LogTime now) => expiry is { } at
+    public static TimeSpan? TimeLeft(LogTime? expiry, LogTime now) => expiry is { } at
         ? TimeSpan.FromMilliseconds(
             Math.Clamp(at.UnixMilliseconds - now.UnixMilliseconds, 1, (long)ExpiryBounds.Max.TotalMilliseconds))
         : null;

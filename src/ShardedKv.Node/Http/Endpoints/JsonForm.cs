@@ -23,6 +23,9 @@ internal sealed record JsonForm(
     /// <summary>Released routes ignore If-Match and If-None-Match, and must go on doing so.</summary>
     public bool RefusesConditions { get; init; }
 
+    /// <summary>Adds what the request has outside of its body.</summary>
+    public Func<KvRequest, Exchange, KvRequest> Complete { get; init; } = (request, _) => request;
+
     public async Task HandleAsync(Exchange exchange, RequestTarget target, KvEndpoint keys)
     {
         RequestId? id = null;
@@ -58,7 +61,7 @@ internal sealed record JsonForm(
         KvRequest request;
         try
         {
-            request = Read(text, tier);
+            request = Complete(Read(text, tier), exchange);
         }
         catch (FormatException failure)
         {

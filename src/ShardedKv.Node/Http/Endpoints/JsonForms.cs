@@ -1,6 +1,7 @@
 using System.Collections.Frozen;
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Node.Http.Targets;
 
 namespace ShardedKv.Node.Http.Endpoints;
 
@@ -35,13 +36,29 @@ internal static class JsonForms
         [Resource.Lock] = new(
             "lock request", ProblemTypes.MalformedLock, LockJson.TextBytesMax,
             (text, _) => LockJson.Read(text),
-            (reply, _) => LockJson.Write(reply)),
+            (reply, _) => LockJson.Write(reply))
+        {
+            Complete = LockLabelHeader.Apply,
+        },
+        [Resource.BreakLock] = new(
+            "lock request", ProblemTypes.MalformedLock, LockJson.TextBytesMax,
+            (text, _) => LockJson.ReadBreak(text),
+            (reply, _) => LockJson.Write(reply))
+        {
+            Complete = Audit,
+        },
     }.ToFrozenDictionary();
 
     private static ReadOnlyMemory<byte>? Failure => null;
 
     /// <returns>Null if the resource has another kind of endpoint.</returns>
     public static JsonForm? Of(Resource resource) => All.GetValueOrDefault(resource);
+
+    private static KvRequest Audit(KvRequest request, Exchange exchange)
+    {
+        exchange.AuditedChange = LockJson.WriteBreak((BreakLock)request);
+        return request;
+    }
 
     private static ReadOnlyMemory<byte>? WriteMany(KvReply reply, bool isIdentified) =>
         reply is ManyAnswered many ? RepliesJson.Write(many.Replies, isIdentified) : Failure;

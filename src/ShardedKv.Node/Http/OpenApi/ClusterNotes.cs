@@ -68,7 +68,8 @@ internal static class ClusterNotes
             },
             [nameof(OperationDocument.Number)] = new(
                 "The number of the resulting configuration. Present when the change is done."),
-            [nameof(OperationDocument.Reason)] = new("Why the change was refused. Present only if it was."),
+            [nameof(OperationDocument.Reason)] = new(
+                "Why the change was refused. Otherwise, for a move by the balancer: all shards that move, and why."),
             [nameof(OperationDocument.Asked)] = new("The body of the request. Absent in the response to that request."),
         },
         new(typeof(OperationsDocument), "ControllerOperations", "A list of cluster changes.")

@@ -21,10 +21,21 @@ internal static class StatusNotes
             [nameof(ClusterStatus.Nodes)] = new("The nodes, sorted by name."),
             [nameof(ClusterStatus.Groups)] = new("The groups, sorted by number. Group 0 is the meta group."),
             [nameof(ClusterStatus.Shards)] = new("The shards, sorted by number."),
+            [nameof(ClusterStatus.Balance)] = new("What the balancer is doing. Null if that is unknown."),
             [nameof(ClusterStatus.Recovery)] = new(
                 "What is left to do after a recovery from a lost majority. Null if nothing is."),
             [nameof(ClusterStatus.DeadMembers)] = new(
                 "The last 20 members of Akka.Cluster that were declared dead, the newest first. Null if none ever was."),
+        },
+        new(typeof(BalanceRow), "Balance", "The balancer, which moves leaders and shards to even out load and size.")
+        {
+            [nameof(BalanceRow.State)] = new("A sentence that says what it is doing, or why it does nothing."),
+            [nameof(BalanceRow.Moves)] = new("Its last 20 moves, the newest first."),
+        },
+        new(typeof(BalanceMoveRow), "BalanceMove", "A move that the balancer has begun.")
+        {
+            [nameof(BalanceMoveRow.At)] = new("When it began, by the clock of the meta group's leader."),
+            [nameof(BalanceMoveRow.Reason)] = new("A sentence that says what moves and why."),
         },
         new(typeof(DeadMemberRow), "DeadMember", "A member of Akka.Cluster that the store has declared dead.")
         {
@@ -78,6 +89,12 @@ internal static class StatusNotes
             [nameof(NodeRow.Detour)] = new(
                 "A warning that the node reaches some peers through Akka.Remote instead of a direct link, with the "
                 + "reason and how to fix it."),
+            [nameof(NodeRow.Version)] = new("The version of its program. Null if the node has not reported it."),
+            [nameof(NodeRow.UptimeMs)] = new("The milliseconds since it started."),
+            [nameof(NodeRow.DiskFreeBytes)] = new("The free space on the disk of its data directory."),
+            [nameof(NodeRow.DiskBytes)] = new("The size of that disk."),
+            [nameof(NodeRow.MemoryBytes)] = new("The physical memory that its process uses."),
+            [nameof(NodeRow.LagEntries)] = new("The most log entries by which one of its replicas trails the leader."),
             [nameof(NodeRow.Load)] = new("The recent client load. Null if there was none or it is unknown."),
         },
         new(typeof(GroupRow), "GroupStatus", "A group of replicas.")

@@ -49,7 +49,7 @@ internal readonly record struct RequestTarget(
     /// <summary>Set for <see cref="Resource.Change"/>, <see cref="Resource.Operations"/> and <see cref="Resource.Query"/> alone.</summary>
     public ControllerTarget? Controller { get; init; }
 
-    /// <summary>As it was sent, for <see cref="Resource.Scan"/> and <see cref="Resource.Watch"/> alone, whose endpoints read it.</summary>
+    /// <summary>As it was sent. It is set only for the resources whose endpoints read it themselves.</summary>
     public string? Query { get; init; }
 
     /// <summary>Set for <see cref="Resource.Console"/> alone: a name in its folder. Null: what leads there.</summary>
@@ -77,7 +77,7 @@ internal readonly record struct RequestTarget(
         }
 
         target = found;
-        if (route.Resource is Resource.Scan or Resource.Watch)
+        if (route.Resource is Resource.Scan or Resource.Watch or Resource.Inspection)
         {
             target = found with { Query = query.ToString() };
             return null;

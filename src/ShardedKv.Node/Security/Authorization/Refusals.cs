@@ -26,6 +26,7 @@ internal static class Refusals
         var verbs = string.Join(" or ", AccessInput.WordsOf(missing));
         return Forbidden(caller, touch switch
         {
+            { Subject: Subject.Lock, Range: { } names } => $"may not use all locks{Describe(names)}",
             { Subject: Subject.Lock } => $"may not use the lock {Quoted(touch.Key)}",
             { Range: { } range } => $"may not {verbs} all keys{Describe(range)}",
             _ => $"may not {verbs} the key {Quoted(touch.Key)}",

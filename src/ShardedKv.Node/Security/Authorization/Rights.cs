@@ -30,7 +30,7 @@ internal sealed class Rights(Permissions permissions, ImmutableArray<Grant> gran
     {
         if (touch.Subject == Subject.Lock)
         {
-            return KeyRights.Lock & ~On(touch.Key.Span);
+            return KeyRights.Lock & ~(touch.Range is { } names ? On(names) : On(touch.Key.Span));
         }
 
         var needed = (touch.Access.HasFlag(Access.Read) ? KeyRights.Read : KeyRights.None)

@@ -1,0 +1,24 @@
+using System.Diagnostics;
+using System.Reflection;
+
+namespace ShardedKv.Actors.Status;
+
+/// <summary>What a node reports of its program and its machine. The members are as in <see cref="NodeRow"/>.</summary>
+internal sealed record NodeVitals(string Version, long UptimeMs, long? DiskFreeBytes, long? DiskBytes, long MemoryBytes)
+{
+    private static readonly string OwnVersion = Shorten(
+        typeof(NodeVitals).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion
+        ?? "unknown");
+
+    /// <param name="startedAt">As <see cref="Stopwatch"/> counts.</param>
+    public static NodeVitals Measure(long startedAt, long? diskFreeBytes, long? diskBytes) => new(
+        OwnVersion,
+        (long)Stopwatch.GetElapsedTime(startedAt).TotalMilliseconds,
+        diskFreeBytes,
+        diskBytes,
+        Environment.WorkingSet);
+
+    /// <summary>Keeps the first seven digits of the commit, by which the manual names versions.</summary>
+    private static string Shorten(string version) =>
+        version.Split('+') is [var number, { Length: >= 40 } commit] ? $"{number}+{commit[..7]}{commit[40..]}" : version;
+}

@@ -1,0 +1,21 @@
+namespace ShardedKv.Actors.Status;
+
+/// <summary>What the balancer, which moves leaders and shards to even out load and size, is doing.</summary>
+public sealed class BalanceRow
+{
+    /// <summary>A sentence that says what it is doing, or why it does nothing.</summary>
+    public required string State { get; init; }
+
+    /// <summary>Its latest moves, the newest first. A node forgets the moves that it has made when it restarts.</summary>
+    public required IReadOnlyList<BalanceMoveRow> Moves { get; init; }
+}
+
+/// <summary>One move that the balancer has begun.</summary>
+public sealed class BalanceMoveRow
+{
+    /// <summary>When it began, by the clock of the meta group's leader.</summary>
+    public required DateTimeOffset At { get; init; }
+
+    /// <summary>A sentence that says what moves and why.</summary>
+    public required string Reason { get; init; }
+}

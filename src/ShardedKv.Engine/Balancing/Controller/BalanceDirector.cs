@@ -1,0 +1,76 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Balancing;
+
+/// <summary>The controller's side of balancing: it feeds the <see cref="Balancer"/>, and turns its moves into steps.
+/// </summary>
+internal sealed class BalanceDirector(BalanceSettings settings, bool movesLeaders)
+{
+    private readonly Balancer balancer = new(settings, movesLeaders);
+    private readonly ShardRates rates = new();
+
+    /// <inheritdoc cref="Balancer.State"/>
+    public string State => balancer.State;
+
+    /// <inheritdoc cref="Balancer.IsWatching"/>
+    public bool IsWatching => balancer.IsWatching;
+
+    /// <inheritdoc cref="ShardRates.Look"/>
+    public void Hear(MonotonicTime now, MetaState state, IEnumerable<NodeFacts> reports) =>
+        rates.Look(now, state.LastConfiguration(), reports);
+
+    /// <returns>Null while the cluster cannot be weighed.</returns>
+    public ClusterWeights? Weigh(MetaState state, DirectorSettings director, ControllerFacts facts) =>
+        state.FeatureLevel < FeatureLevels.Operators ? null : ClusterWeights.Of(state, director, facts, rates);
+
+    /// <inheritdoc cref="Balancer.Overloads"/>
+    public Func<GroupId, NodeName, bool>? Overloads(ClusterWeights? cluster) => balancer.Overloads(cluster);
+
+    /// <param name="cluster">From <see cref="Weigh"/>.</param>
+    public ControllerStep? Next(
+        MonotonicTime now, MetaState state, DirectorSettings director, ControllerFacts facts, ClusterWeights? cluster)
+    {
+        if (state.OldestPending() is { Body: Move { Reason: not null } })
+        {
+            return null;
+        }
+
+        var obstacle = state.FeatureLevel < FeatureLevels.Operators ? "Waiting until all nodes are upgraded."
+            : facts.GoneFor.Count > 0 ? "Waiting until all nodes are up."
+            : ClusterController.IsBusy(state) ? "Waiting until the cluster's operations have finished."
+            : cluster is null ? "Waiting until every group has a leader and all of its replicas."
+            : null;
+        if (obstacle is not null)
+        {
+            balancer.Suspend(obstacle);
+            return null;
+        }
+
+        return balancer.Next(now, cluster!, PinnedShards.Of(state)) switch
+        {
+            BalanceMove.OfLeader move =>
+                new ControllerStep.HandOver(new LeaderMove(move.Group.Group, move.To.Replica), move.Group.Leader)
+                {
+                    Reason = move.Reason,
+                },
+            BalanceMove.OfShards move => new ControllerStep.Propose(Submit(move, state, director))
+            {
+                Reason = move.Reason,
+            },
+            _ => null,
+        };
+    }
+
+    private static SubmitOperation Submit(BalanceMove.OfShards move, MetaState state, DirectorSettings director) => new(
+        StepId.Of(state, director, $"balance {move.Shards[0]}", state.Version),
+        new Move(move.Shards[0], move.To)
+        {
+            Reason = move.Reason,
+            Others = move.Shards.Length > 1 ? move.Shards[1..] : null,
+        });
+}

@@ -1,0 +1,130 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Balancing;
+
+/// <summary>One move that makes the cluster more even.</summary>
+/// <param name="Reason">A sentence for operators that says what moves and why.</param>
+internal abstract record BalanceMove(string Reason)
+{
+    public sealed record OfLeader(GroupWeight Group, ReplicaPlacement To, string Reason) : BalanceMove(Reason);
+
+    public sealed record OfShards(ImmutableArray<ShardId> Shards, GroupId To, string Reason) : BalanceMove(Reason);
+}
+
+/// <summary>Chooses the next move. Each one lowers the share of the node that has the most, without raising another's
+/// as high, so moves come to an end.</summary>
+/// <param name="mayLeadElsewhere">Whether a group's leader may be moved now.</param>
+/// <param name="mayMove">Whether a shard may be moved now.</param>
+internal sealed class BalancePlans(
+    ClusterWeights cluster, BalanceSettings settings, Func<GroupId, bool> mayLeadElsewhere, Func<ShardId, bool> mayMove)
+{
+    /// <summary>One move takes at most so many shards, and after its first shard at most so many bytes.</summary>
+    public const int ShardsMax = 256;
+    public const long BytesMax = 1L << 30;
+
+    /// <summary>A move is not worth its cost unless it takes this share of the threshold off the busiest node.</summary>
+    private const double GainMin = 0.4;
+
+    /// <summary>Only so many of the fullest node's groups are compared with all the others.</summary>
+    private const int SourcesMax = 8;
+
+    private NodeShares Load => cluster.Load;
+
+    private double LoadGainMin => GainMin * settings.Threshold * Load[Load.Top] / (1 + settings.Threshold);
+
+    /// <summary>Leaders go first, because moving one copies no data.</summary>
+    /// <returns>Null if no move would help.</returns>
+    public BalanceMove? ForLoad() => (BalanceMove?)LeaderForLoad() ?? ShardsForLoad();
+
+    /// <inheritdoc cref="ForLoad" path="/returns"/>
+    public BalanceMove? ForSize()
+    {
+        var (size, top) = (cluster.Size, cluster.Size.Top);
+        var sources = cluster.Groups.Where(group => group.Nodes.Contains(top)).OrderByDescending(group => group.Bytes);
+        var pairs =
+            from source in sources.Take(SourcesMax)
+            from target in cluster.Groups
+            where target.TakesShards && !target.Nodes.Contains(top) && target.Nodes.Except(source.Nodes).Any()
+            let gap = size[top] - target.Nodes.Except(source.Nodes).Max(node => size[node])
+            orderby gap descending
+            select (source, target, gap);
+        foreach (var (source, target, gap) in pairs)
+        {
+            var wanted = Math.Min(gap / 2, size[top] - size.Mean);
+            var room = Load.Total < settings.RequestsMin || source.Leader == target.Leader
+                ? double.MaxValue
+                : Math.Max(Load.Limit(settings.Goal) - Load[target.Leader], Load.Mean * settings.Goal / 4);
+            var shards = Pick(source.Shards, shard => shard.Bytes, wanted, gap, room);
+            if (shards.Sum(shard => shard.Bytes) >= settings.BytesMin / 4)
+            {
+                return Move(shards, target, BalanceWords.OfSize(size));
+            }
+        }
+
+        return null;
+    }
+
+    private static BalanceMove.OfShards Move(List<ShardWeight> shards, GroupWeight target, string why)
+    {
+        var bytes = 0L;
+        var first = shards.Take(ShardsMax).TakeWhile((shard, place) => (bytes += shard.Bytes) <= BytesMax || place == 0);
+        ImmutableArray<ShardId> ids = [.. first.Select(shard => shard.Shard).Order()];
+        return new(ids, target.Group, $"Moving {BalanceWords.Of(ids)} to {target.Group}, because {why}.");
+    }
+
+    private BalanceMove.OfLeader? LeaderForLoad()
+    {
+        var moves =
+            from led in cluster.Groups
+            where led.Leader == Load.Top && mayLeadElsewhere(led.Group)
+            from replica in led.Candidates
+            let peak = Math.Max(Load[Load.Top] - led.Rate, Load[replica.Node] + led.Rate)
+            where Load[Load.Top] - peak >= LoadGainMin
+            orderby peak, Load[replica.Node]
+            select new BalanceMove.OfLeader(
+                led, replica, $"Moving the leader of {led.Group} to {replica.Node}, because {BalanceWords.OfLoad(Load)}.");
+        return moves.FirstOrDefault();
+    }
+
+    private BalanceMove.OfShards? ShardsForLoad()
+    {
+        var target = cluster.Groups.Where(group => group.TakesShards && group.Leader != Load.Top)
+            .OrderBy(group => Load[group.Leader]).ThenBy(group => group.Rate)
+            .FirstOrDefault();
+        if (target is null)
+        {
+            return null;
+        }
+
+        var (top, low) = (Load[Load.Top], Load[target.Leader]);
+        var wanted = Math.Min((top - low) / 2, Math.Max(Load.Mean - low, 1.25 * LoadGainMin));
+        var candidates = cluster.Groups.Where(group => group.Leader == Load.Top).SelectMany(group => group.Shards);
+        var shards = Pick(candidates, shard => shard.Rate, wanted, top - low - LoadGainMin, rateMax: double.MaxValue);
+        return shards.Sum(shard => shard.Rate) >= LoadGainMin ? Move(shards, target, BalanceWords.OfLoad(Load)) : null;
+    }
+
+    /// <summary>The heaviest shards that together come nearest to the wanted weight, so that few have to move.</summary>
+    /// <param name="limit">Their weight stays below this.</param>
+    /// <param name="rateMax">Their requests per second stay below this.</param>
+    private List<ShardWeight> Pick(
+        IEnumerable<ShardWeight> shards, Func<ShardWeight, double> weight, double wanted, double limit, double rateMax)
+    {
+        List<ShardWeight> picked = [];
+        var (sum, rate) = (0.0, 0.0);
+        foreach (var shard in shards.Where(shard => weight(shard) > 0 && mayMove(shard.Shard)).OrderByDescending(weight))
+        {
+            // Light shards would be copied for next to nothing once most of the weight is found.
+            var isWorthIt = sum < 0.9 * wanted && sum + (weight(shard) / 2) <= wanted;
+            if (isWorthIt && sum + weight(shard) < limit && rate + shard.Rate < rateMax)
+            {
+                picked.Add(shard);
+                (sum, rate) = (sum + weight(shard), rate + shard.Rate);
+            }
+        }
+
+        return picked;
+    }
+}

@@ -1,0 +1,44 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
+using ShardedKv.Core.Keys;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Balancing;
+
+/// <summary>Each shard's requests per second, smoothed over the nodes' reports.</summary>
+/// <remarks>A shard's rate does not depend on where it is, so the effect of a move is known without waiting for new
+/// reports.</remarks>
+internal sealed class ShardRates
+{
+    /// <summary>A report's weight falls to about a third in this time.</summary>
+    private const double MemoryMilliseconds = 8_000;
+
+    private readonly Dictionary<ShardId, double> rates = [];
+    private MonotonicTime? lookedAt;
+
+    public double Of(ShardId shard) => rates.GetValueOrDefault(shard);
+
+    /// <param name="reports">The newest of each node that can be heard.</param>
+    public void Look(MonotonicTime now, Configuration shards, IEnumerable<NodeFacts> reports)
+    {
+        var (reported, others) = (new Dictionary<ShardId, double>(), 0.0);
+        foreach (var report in reports)
+        {
+            others += report.OtherRequestRate;
+            foreach (var (shard, rate) in report.ShardRates)
+            {
+                reported[shard] = reported.GetValueOrDefault(shard) + rate;
+            }
+        }
+
+        var weight = lookedAt is { } then
+            ? 1 - Math.Exp((then.Milliseconds - now.Milliseconds) / MemoryMilliseconds)
+            : 1;
+        lookedAt = now;
+        foreach (var shard in shards.Shards.Select(assignment => assignment.Shard))
+        {
+            var rate = reported.GetValueOrDefault(shard) + (others / shards.Shards.Length);
+            rates[shard] = Of(shard) + (weight * (rate - Of(shard)));
+        }
+    }
+}

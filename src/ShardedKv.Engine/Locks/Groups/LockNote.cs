@@ -1,0 +1,46 @@
+using ShardedKv.Core.Formats;
+using ShardedKv.Core.Sessions;
+
+namespace ShardedKv.Engine.Locks;
+
+/// <summary>What operators see of a lock's holder or waiter: LockNoteMessage of store.proto.</summary>
+/// <param name="Since">In the shard's time: when the client got the lock, or began to wait.</param>
+internal sealed record LockNote(ReadOnlyMemory<byte> Label, LogTime Since)
+{
+    private int Size => WireWriter.SizeOfBytes(Label.Length) + WireWriter.SizeOfNumber(Since.UnixMilliseconds);
+
+    public static int SizeOf(LockNote? note) => note is null ? 0 : WireWriter.SizeOfMessage(note.Size);
+
+    public static void Write(ref WireWriter writer, int field, LockNote? note)
+    {
+        if (note is not null)
+        {
+            writer.Message(field, note.Size);
+            writer.Bytes(1, note.Label.Span);
+            writer.Number(2, note.Since.UnixMilliseconds);
+        }
+    }
+
+    public static LockNote Decode(ReadOnlyMemory<byte> bytes)
+    {
+        var note = new LockNote(default, default);
+        var reader = new WireReader(bytes);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            switch (field)
+            {
+                case 1:
+                    note = note with { Label = reader.ReadBytes(type) };
+                    break;
+                case 2:
+                    note = note with { Since = new LogTime(reader.ReadNumber(type)) };
+                    break;
+                default:
+                    reader.Skip(type);
+                    break;
+            }
+        }
+
+        return note;
+    }
+}

@@ -1,0 +1,20 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Keys;
+
+namespace ShardedKv.Core.Meta;
+
+/// <summary>The shards that an operator has moved since the last join or leave. The balancer leaves them alone.
+/// </summary>
+internal static class PinnedShards
+{
+    /// <summary>The operations that the state remembers count too, for the moves made before an upgrade.</summary>
+    public static ImmutableSortedSet<ShardId> Of(MetaState state) => state.Operations.Aggregate(state.Pinned, After);
+
+    public static ImmutableSortedSet<ShardId> After(ImmutableSortedSet<ShardId> pinned, Operation operation) =>
+        operation switch
+        {
+            { Outcome: OperationDone, Body: Move { Reason: null } move } => pinned.Add(move.Shard),
+            { Outcome: OperationDone, Body: Join or JoinAuto or Leave } => [],
+            _ => pinned,
+        };
+}

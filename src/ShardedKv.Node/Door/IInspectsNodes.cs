@@ -1,0 +1,16 @@
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Http;
+using ShardedKv.Core.Keys;
+
+namespace ShardedKv.Node.Door;
+
+/// <summary>A door that can ask the cluster's nodes about themselves.</summary>
+internal interface IInspectsNodes
+{
+    /// <inheritdoc cref="NodeInspector.HotKeysAsync"/>
+    Task<(IEnumerable<HotKey> Keys, NodeName[] Missing)> HotKeysAsync(KeyRange range, CancellationToken cancellation);
+
+    /// <inheritdoc cref="NodeInspector.SettingsAsync"/>
+    Task<SettingsDocument?> SettingsAsync(NodeName? name, CancellationToken cancellation);
+}

@@ -1,0 +1,16 @@
+using ShardedKv.Core.Http;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Node.Http.Targets;
+
+/// <summary>Gives a lock's client the label that operators see.</summary>
+internal static class LockLabelHeader
+{
+    /// <summary>The user's name comes first, so that a client can neither hide it nor claim another.</summary>
+    public static KvRequest Apply(KvRequest request, Exchange exchange)
+    {
+        var given = exchange.RequestHeaders[StoreHeaders.LockLabel].ToString();
+        var label = given.Length > 0 ? Uri.UnescapeDataString(given) : request.HolderLabel;
+        return request.WithLabel(exchange.Caller.Credential is { User: var user } ? $"{user}: {label}" : label);
+    }
+}
