@@ -107,6 +107,20 @@ switch (args)
             return 0;
         }
 
+    case ["balance", .. var rest] when Count(rest, otherwise: 240, max: 86_400) is { } seconds:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await BalanceMeasurement.RunAsync(seconds, folder.Sub("data"), Console.Out);
+            return 0;
+        }
+
+    case ["top-keys", .. var rest] when Count(rest, otherwise: 5, max: 100) is { } rounds:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            await TopKeysMeasurement.RunAsync(rounds, folder.Sub("data"), Console.Out);
+            return 0;
+        }
+
     case ["idle-watchers", .. var rest] when Count(rest, otherwise: 5, max: 100) is { } rounds:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
@@ -209,7 +223,8 @@ switch (args)
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage, FailoverOptions.Usage,
             IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, JournalComparison.Usage,
-            CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage));
+            CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage,
+            BalanceMeasurement.Usage, TopKeysMeasurement.Usage));
         return 1;
 }
 
