@@ -72,7 +72,7 @@ public sealed class ShardedKvClientNode : IExtension
         var partitions = RegionPartitions.Start(system, settings, clock, requests, gate);
         var region = Region = partitions.First;
         _client = system.SystemActorOf(
-            Props.Create(() => new ClientActor(settings, unnamed, links, partitions, clock, fence, placement)),
+            Props.Create(() => new ClientActor(settings, unnamed, links, partitions, clock, fence, placement, requests)),
             NodeActor.ActorName);
         if (options.Search is { } search)
         {

@@ -83,6 +83,7 @@ public sealed class ShardedKvExtension : IExtension
 
             var end = new NodeEnd(CoordinatedShutdown.Get(system));
             var (placement, condition, calls) = (_placement, _condition, new NodeCalls(settings.Node));
+            var clients = new ClientLoads(clock);
             var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
             var gate = _gate = new NodeGate(fence);
             var regions = Partitions = RegionPartitions.Start(system, settings, clock, meter.Requests, gate);
@@ -94,14 +95,14 @@ public sealed class ShardedKvExtension : IExtension
                 ? system.SystemActorOf(GatheringActor.Of(gathering, settings.Node, directory, clock, region, end, first => Start(settings.With(first))), GatheringActor.ActorName)
                 : Start(settings);
             Access = new ReplicatedAccess(this, _node, condition.Access, calls);
-            Inspector = new NodeInspector(this, DecidedSettings.Of(system), calls);
+            Inspector = new NodeInspector(this, DecidedSettings.Of(system), calls, clients);
             Ended = EndAsync(_node, end, door);
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
             ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
 
             IActorRef Start(ShardedKvSettings with) => system.SystemActorOf(
                 Props.Create(() => new NodeActor(new NodeSpec(with, directory, clock, region, fence, meter, end, opened,
-                    placement, condition, calls, regions))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
+                    placement, condition, calls, regions, clients))).WithDispatcher(NodeActor.Dispatcher), NodeActor.ActorName);
         }
         catch
         {

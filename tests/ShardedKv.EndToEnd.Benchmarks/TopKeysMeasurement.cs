@@ -14,9 +14,9 @@ internal static class TopKeysMeasurement
     public const string Usage = """
         top-keys [ROUNDS]
 
-        First times the sampling of keys by itself, which every request passes. Then 32 clients get keys from three nodes
-        with 500,000 keys. Each round (5) measures with and without an operator who searches for the largest keys and
-        asks for the busiest every two seconds, in alternating order.
+        First times the sampling of keys by itself, which every request passes. Then 32 clients get keys from three
+        nodes with 500,000 keys. Each round (5) measures with and without an operator who searches for the largest keys
+        and asks for the busiest every two seconds, in alternating order.
         """;
 
     private const int Keys = 500_000;
@@ -47,7 +47,7 @@ internal static class TopKeysMeasurement
 
         ratios.Sort();
         output.WriteLine(Invariant(
-            $"Gets with the operator: {ratios[rounds / 2]:0.000} times as many ({ratios[0]:0.00} to {ratios[^1]:0.00})."));
+            $"With the operator: {ratios[rounds / 2]:0.000} times the gets ({ratios[0]:0.00} to {ratios[^1]:0.00})."));
     }
 
     /// <returns>The time for a thousand requests, at a million requests per second.</returns>
@@ -86,7 +86,8 @@ internal static class TopKeysMeasurement
         while (true)
         {
             // As in all but the first moments of a search, few keys are larger than those that were found.
-            var page = JsonNode.Parse(await http.GetStringAsync($"/v1/largest-keys?min-bytes=9999&after64={after}", end))!;
+            var text = await http.GetStringAsync($"/v1/largest-keys?min-bytes=9999&after64={after}", end);
+            var page = JsonNode.Parse(text)!;
             after = (string?)page["next64"] ?? "";
             await Task.Delay(TimeSpan.FromMilliseconds((long?)page["pauseMs"] ?? Phase.TotalMilliseconds), end);
         }

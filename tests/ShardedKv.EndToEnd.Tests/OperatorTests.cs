@@ -3,7 +3,7 @@ using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.EndToEnd.Tests;
 
-/// <summary>An operator's jobs on three real nodes. They share one cluster, because starting it takes longest.</summary>
+/// <summary>An operator's jobs on three real nodes. They share one cluster, which is slow to start.</summary>
 public sealed class OperatorTests
 {
     private const string Settings = """
@@ -33,7 +33,8 @@ public sealed class OperatorTests
             "the load is spread",
             status => status.Balance?.Moves.Count > 0 && Skew.BusiestShare(status) < 0.5);
         Assert.Matches(@"Moving shards s\d+, .* to g\d, because n\d leads", await SkvAsync("balance"));
-        Assert.Contains("Moving shards", await http.GetStringAsync("/v1/controller/operations"), StringComparison.Ordinal);
+        Assert.Contains(
+            "Moving shards", await http.GetStringAsync("/v1/controller/operations"), StringComparison.Ordinal);
         Assert.Matches(@"^REQUESTS/S .*\n[\d.]+ +0 +s\d+ +skew/\d+\n$", await SkvAsync("top", "skew/", "-n", "1"));
 
         await end.CancelAsync();
@@ -56,7 +57,8 @@ public sealed class OperatorTests
         var token = (string)JsonNode.Parse(await acquired.Content.ReadAsStringAsync())!["token"]!;
 
         Assert.Matches($@"\n{token} +job \\x1b\[2J7 +\d+m?s +3652\dd\d+h +0\n$", await SkvAsync("locks"));
-        Assert.StartsWith("The holder can no longer renew", await SkvAsync("break-lock", token), StringComparison.Ordinal);
+        Assert.StartsWith(
+            "The holder can no longer renew", await SkvAsync("break-lock", token), StringComparison.Ordinal);
         Assert.True((bool)JsonNode.Parse(await SkvAsync("locks", "night", "--json"))!["locks"]![0]!["broken"]!);
         Assert.Equal("The lock was taken from its holder.\n", await SkvAsync("break-lock", token, "--now"));
         Assert.Equal(1, (await SkvProcess.RunAsync("break-lock", token, "-a", _address)).Code);
@@ -80,7 +82,8 @@ public sealed class OperatorTests
 
     private async Task NodesAndSettingsAreShownAsync()
     {
-        Assert.Matches(@"\nn3 +\d\S+ +\S+s +[\d.]+ .iB of [\d.]+ .iB +[\d.]+ MiB +\d+ +[\d.]+\n", await SkvAsync("nodes"));
+        Assert.Matches(
+            @"\nn3 +\d\S+ +\S+s +[\d.]+ .iB of [\d.]+ .iB +[\d.]+ MiB +\d+ +[\d.]+\n", await SkvAsync("nodes"));
 
         var settings = await SkvAsync("settings", "n3", "--changed");
         Assert.Contains("sharded-kv.node.name = n3\n", settings, StringComparison.Ordinal);

@@ -4,6 +4,7 @@ using Akka.Event;
 using ShardedKv.Actors.Gatherings;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Links.Remoting;
+using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
@@ -12,6 +13,8 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
 using ShardedKv.Raft;
@@ -36,6 +39,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     private readonly IActorRef _region;
     private readonly SharedFence _fence;
     private readonly CertificateFiles? _certificates;
+    private readonly RequestInstruments _requests;
     private readonly PeerTable _peers;
     private readonly PeerConnections _connections;
     private readonly PlacementFeed _placements;
@@ -47,8 +51,9 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     /// <param name="unnamed">Nodes that are known by their actor systems' addresses only, beside those that the settings name.</param>
     public ClientActor(
         ShardedKvSettings settings, IReadOnlyList<Address> unnamed, ILinkTransport links, RegionPartitions regions,
-        NodeClock clock, SharedFence fence, SharedPlacement placement)
+        NodeClock clock, SharedFence fence, SharedPlacement placement, RequestInstruments requests)
     {
+        _requests = requests;
         _unnamed = unnamed;
         _settings = settings;
         var region = _region = regions.First;
@@ -111,6 +116,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
                 Greet();
                 Ask();
                 Follow();
+                ReportLoad();
                 break;
             case RegionRestarted:
                 _region.Tell(new PeerLinks(_peers.Links));
@@ -197,6 +203,17 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         if (_meta is not null)
         {
             _connections.Follow(_meta, _self, _none, isDrained: false);
+        }
+    }
+
+    /// <summary>Always to the same node while that is there, so that no request is counted twice.</summary>
+    private void ReportLoad()
+    {
+        if (_meta?.FeatureLevel >= FeatureLevels.Operators && _requests.Load() is { Requests: > 0 } load
+            && _peers.There.Where(_meta.Nodes.ContainsKey).Order().ToList() is [var node, ..])
+        {
+            var report = new ClientLoad(load, _requests.BusiestKeys(KeyRange.All, ClientLoad.KeysMax));
+            _peers.Tell(node, new PeerMessage(node, PeerMessageKind.ClientLoad, report.Encode()));
         }
     }
 

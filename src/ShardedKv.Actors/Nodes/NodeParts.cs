@@ -143,6 +143,13 @@ internal sealed class NodeParts : IDisposable
             case PeerMessageKind.Call or PeerMessageKind.CallAnswer:
                 _spec.Calls.Read(peerMessage);
                 break;
+            case PeerMessageKind.ClientLoad:
+                if (!_spec.Clients.Take(peerMessage))
+                {
+                    _log.Warning("Cannot read the load that the client {0} has reported", peerMessage.Peer);
+                }
+
+                break;
             case PeerMessageKind.StatusQuery:
                 Peers.Tell(peerMessage.Peer, new PeerMessage(peerMessage.Peer, PeerMessageKind.StatusAnswer, OwnReport().Encode()));
                 break;
@@ -304,6 +311,7 @@ internal sealed class NodeParts : IDisposable
         CertificateWarning = _spec.Condition.Certificates.Warning,
         SecurityWarning = _spec.Condition.Ports.Text,
         Load = _spec.Meter.Requests.Load(),
+        ClientLoad = _spec.Clients.Load,
         Vitals = NodeVitals.Measure(_startedAt, Replicas.Disks.Space?.Free, Replicas.Disks.Space?.Total),
         BalanceState = Cluster.BalanceState,
         BalanceMoves = Cluster.BalanceMoves,

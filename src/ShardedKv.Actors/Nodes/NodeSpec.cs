@@ -4,6 +4,7 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Status;
 using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Nodes;
@@ -17,4 +18,4 @@ namespace ShardedKv.Actors.Nodes;
 /// <param name="Condition">Written by the node, read by health checks and by the cleaning of large values.</param>
 internal sealed record NodeSpec(
     ShardedKvSettings Settings, DataDirectory Directory, NodeClock Clock, IActorRef Region, SharedFence Fence, NodeMeter Meter, NodeEnd End, LinkDoor? Door, SharedPlacement Placement,
-    NodeCondition Condition, NodeCalls Calls, RegionPartitions Regions);
+    NodeCondition Condition, NodeCalls Calls, RegionPartitions Regions, ClientLoads Clients);

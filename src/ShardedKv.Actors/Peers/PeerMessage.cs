@@ -43,4 +43,7 @@ internal enum PeerMessageKind
 
     /// <summary>A RenewalAnswerMessage of the engine's failover.proto.</summary>
     RenewalAnswer = 14,
+
+    /// <summary>From a client node to one of the nodes: a <c>ClientLoad</c> as JSON.</summary>
+    ClientLoad = 15,
 }

@@ -25,6 +25,18 @@ internal sealed record LoadReport(long Requests, long Writes, double Millisecond
     /// <returns>Milliseconds.</returns>
     public static double BoundOf(int place) => FirstBound * Math.Pow(2, (double)place / PlacesADoubling);
 
+    public static LoadReport Sum(IReadOnlyCollection<LoadReport> reports) => new(
+        reports.Sum(report => report.Requests),
+        reports.Sum(report => report.Writes),
+        reports.Sum(report => report.Milliseconds),
+        [.. Enumerable.Range(0, reports.Max(report => report.Times.Length))
+            .Select(place => reports.Sum(report => report.Times.ElementAtOrDefault(place)))],
+        [.. reports.SelectMany(report => report.Shards).GroupBy(row => row.Shard).Select(rows => new ShardLoadRow(
+            rows.Key, rows.Sum(row => row.Requests), rows.Sum(row => row.Writes), rows.Sum(row => row.Milliseconds)))])
+    {
+        Failures = reports.Sum(report => report.Failures),
+    };
+
     /// <returns>Null: there were none.</returns>
     public static LoadRow? RowOf(IReadOnlyCollection<LoadReport> nodes)
     {

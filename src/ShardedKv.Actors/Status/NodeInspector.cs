@@ -22,13 +22,15 @@ internal sealed class NodeInspector
     private readonly NodeCalls _calls;
 
     /// <param name="config">What the node's settings were read from.</param>
-    public NodeInspector(ShardedKvExtension node, Config config, NodeCalls calls)
+    public NodeInspector(ShardedKvExtension node, Config config, NodeCalls calls, ClientLoads clients)
     {
         (_node, _calls) = (node, calls);
         calls.Handle(NodeCallKind.HotKeys, body =>
         {
             var range = JsonSerializer.Deserialize<Bounds>(body.Span)!.ToRange();
-            var keys = node.Requests.BusiestKeys(range, KeysPerNodeMax);
+            var ofClients = clients.Keys.Where(hot => range.Contains(Key.Of(hot.Key)));
+            var keys = HotKey.Sum(node.Requests.BusiestKeys(range, KeysPerNodeMax).Concat(ofClients))
+                .Take(KeysPerNodeMax);
             return Task.FromResult(JsonSerializer.SerializeToUtf8Bytes(keys));
         });
         calls.Handle(NodeCallKind.Settings, async _ => ContractJson.Write(

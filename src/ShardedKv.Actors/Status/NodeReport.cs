@@ -41,6 +41,9 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>Null in reports of programs that do not count.</summary>
     public LoadReport? Load { get; init; }
 
+    /// <summary>Of the client nodes that report to this node; null if there is none.</summary>
+    public LoadReport? ClientLoad { get; init; }
+
     /// <summary>Null in reports of programs that do not say so.</summary>
     public NodeVitals? Vitals { get; init; }
 
@@ -49,6 +52,9 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
 
     /// <summary>The balancer's latest moves while this node led the meta group.</summary>
     public IReadOnlyList<BalanceMoveRow>? BalanceMoves { get; init; }
+
+    /// <summary>The load of the node and that of its clients.</summary>
+    public IEnumerable<LoadReport> Loads() => new[] { Load, ClientLoad }.OfType<LoadReport>();
 
     public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this);
 

@@ -19,6 +19,7 @@ internal sealed record NodeVitals(string Version, long UptimeMs, long? DiskFreeB
         Environment.WorkingSet);
 
     /// <summary>Keeps the first seven digits of the commit, by which the manual names versions.</summary>
-    private static string Shorten(string version) =>
-        version.Split('+') is [var number, { Length: >= 40 } commit] ? $"{number}+{commit[..7]}{commit[40..]}" : version;
+    private static string Shorten(string version) => version.Split('+') is [var number, { Length: >= 40 } commit]
+        ? $"{number}+{commit[..7]}{commit[40..]}"
+        : version;
 }

@@ -15,9 +15,9 @@ internal static class ReportedFacts
         FeatureLevel = report.FeatureLevel,
         Heard = [.. report.Heard.Select(heard => KeyValuePair.Create(new NodeName(heard.Node), heard.Address))],
         Replicas = [.. report.Replicas.Select(ReplicaRows.FactsOf)],
-        ShardRates = [.. (report.Load?.Shards ?? [])
+        ShardRates = [.. report.Loads().SelectMany(load => load.Shards)
             .Select(row => KeyValuePair.Create(new ShardId(row.Shard), RateOf(row.Requests)))],
-        OtherRequestRate = report.Load is { } load ? RateOf(load.Requests - load.Shards.Sum(row => row.Requests)) : 0,
+        OtherRequestRate = RateOf(report.Loads().Sum(load => load.Requests - load.Shards.Sum(row => row.Requests))),
     };
 
     private static double RateOf(long requests) => (double)requests / LoadReport.Seconds;

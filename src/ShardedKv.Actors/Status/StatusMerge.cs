@@ -78,7 +78,8 @@ internal static class StatusMerge
         return [.. nodes.Select(node => node with { LagEntries = lags[node.Name].Max() })];
     }
 
-    private static BalanceRow? BalanceOf(ImmutableArray<GroupRow> groups, IReadOnlyDictionary<NodeName, NodeReport> reports)
+    private static BalanceRow? BalanceOf(
+        ImmutableArray<GroupRow> groups, IReadOnlyDictionary<NodeName, NodeReport> reports)
     {
         var controller = groups.FirstOrDefault(group => group.Group == MetaState.MetaGroup.Value)?.LeaderNode;
         var moves = reports.Values.SelectMany(report => report.BalanceMoves ?? []).OrderByDescending(move => move.At);
@@ -102,7 +103,8 @@ internal static class StatusMerge
         return row is { IsUnfinished: false, LostNodes: [], ShortGroups: [] } ? null : row;
     }
 
-    private static IEnumerable<LoadReport> Loads(IReadOnlyDictionary<NodeName, NodeReport> reports) => reports.Values.Select(report => report.Load).OfType<LoadReport>();
+    private static IEnumerable<LoadReport> Loads(IReadOnlyDictionary<NodeName, NodeReport> reports) =>
+        reports.Values.SelectMany(report => report.Loads());
 
     private static string? Shown(string? text) => string.IsNullOrEmpty(text) ? null : text;
 

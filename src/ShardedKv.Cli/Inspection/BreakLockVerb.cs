@@ -40,8 +40,8 @@ internal sealed class BreakLockVerb
     }
 
     private static string WordsOf(KvReply reply) => reply is LockTaken taken
-        ? $"The holder can no longer renew the lock. It passes on in {Cells.Time((long)taken.ExpiresIn.TotalMilliseconds)} "
-            + "at the latest, or at once if you add --now."
+        ? "The holder can no longer renew the lock. It passes on in "
+            + $"{Cells.Time((long)taken.ExpiresIn.TotalMilliseconds)} at the latest, or at once if you add --now."
         : "The lock was taken from its holder.";
 
     private async Task<int> RunAsync(ParseResult arguments, CancellationToken cancellation)

@@ -24,7 +24,8 @@ internal static class LocksVerb
             var (locks, page) = (new List<ListedLockDocument>(), new LocksDocument());
             do
             {
-                var target = InspectionRoutes.Locks.TargetWith(prefix.Read(arguments), PrefixArgument.After(page.Next64));
+                var target = InspectionRoutes.Locks.TargetWith(
+                    prefix.Read(arguments), PrefixArgument.After(page.Next64));
                 page = await report.GetAsync(arguments, cluster, target, ContractJson.Types.LocksDocument, cancellation)
                     .ConfigureAwait(false);
                 locks.AddRange(page.Locks);

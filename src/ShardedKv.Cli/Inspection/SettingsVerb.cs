@@ -15,7 +15,7 @@ internal static class SettingsVerb
             Description = "The node's name. The default is the node that answers.",
             Arity = ArgumentArity.ZeroOrOne,
         };
-        var changed = new Option<bool>("--changed") { Description = "Leave out the settings that have their defaults." };
+        var changed = new Option<bool>("--changed") { Description = "Leave out settings that have their defaults." };
         var command = new Command(
             "settings", "Show the settings that are in force on a node. Passwords and connection strings are hidden.")
         {
@@ -45,5 +45,5 @@ internal static class SettingsVerb
 
     private static string LineOf(SettingDocument setting) =>
         $"{setting.Name} = {(setting.Value.Length == 0 ? "\"\"" : setting.Value)}"
-        + (setting.IgnoredValue is { } own ? $"  # fixed when the cluster was created; this node's {own} is ignored" : "");
+        + (setting.IgnoredValue is { } own ? $"  # fixed for the cluster; this node's {own} is ignored" : "");
 }

@@ -100,7 +100,9 @@ internal sealed class TopVerb
                 break;
             }
 
-            var pause = page.PauseMs > 0 ? $" Pausing for {Cells.Time(page.PauseMs)}, because the cluster is in use." : "";
+            var pause = page.PauseMs > 0
+                ? $" Pausing for {Cells.Time(page.PauseMs)}, because the cluster is in use."
+                : "";
             await ErrorOutput.LineAsync($"Examined the keys up to {Cells.Key(null, page.Next64)}.{pause}")
                 .ConfigureAwait(false);
             await Task.Delay(TimeSpan.FromMilliseconds(page.PauseMs ?? 0), cancellation).ConfigureAwait(false);

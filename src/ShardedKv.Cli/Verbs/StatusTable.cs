@@ -97,7 +97,8 @@ internal static class StatusTable
     public static string Shards(ClusterStatus status)
     {
         var text = new StringBuilder()
-            .AppendLine($"{"SHARD",-8}{"RANGE",-24}{"GROUP",-8}{"STATE",-10}{"SIZE",-12}{"KEYS",-12}{"REQUESTS/S",-12}COPY");
+            .AppendLine($"{"SHARD",-8}{"RANGE",-24}{"GROUP",-8}{"STATE",-10}{"SIZE",-12}{"KEYS",-12}"
+                + $"{"REQUESTS/S",-12}COPY");
         foreach (var shard in status.Shards)
         {
             var range = $"[{shard.First}, {shard.End})";

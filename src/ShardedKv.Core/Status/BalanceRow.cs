@@ -6,7 +6,7 @@ public sealed class BalanceRow
     /// <summary>A sentence that says what it is doing, or why it does nothing.</summary>
     public required string State { get; init; }
 
-    /// <summary>Its latest moves, the newest first. A node forgets the moves that it has made when it restarts.</summary>
+    /// <summary>Its latest moves, the newest first. A node forgets its own moves when it restarts.</summary>
     public required IReadOnlyList<BalanceMoveRow> Moves { get; init; }
 }
 

@@ -2,7 +2,7 @@ namespace ShardedKv.Actors.Status;
 
 /// <summary>
 /// The rate and latency of requests in the last five seconds, measured at the nodes that received them. Requests from
-/// client nodes, which store no data, are not included.
+/// client nodes, which store no data, count for the cluster and for shards, but for no node.
 /// </summary>
 /// <param name="RequestsPerSecond">The rate of all requests.</param>
 /// <param name="WritesPerSecond">

@@ -27,7 +27,8 @@ public static class LeaderSpread
             links.AddRange(LinksOf(new PlacedGroup(placement, fact), leader, loads));
         }
 
-        var from = links.Where(link => facts.Overloads?.Invoke(link.Group, link.To) != true).ToLookup(link => link.From);
+        var from = links.Where(link => facts.Overloads?.Invoke(link.Group, link.To) != true)
+            .ToLookup(link => link.From);
         return Leaving(loads, led, links) ?? Chained(loads, led, from);
     }
 

@@ -35,6 +35,23 @@ public sealed class ClientNodeTests
     }
 
     [Fact]
+    public async Task A_clients_requests_count_for_their_shard_and_among_the_busiest_keys()
+    {
+        await using var cluster = await TestCluster.StartAsync(nodes: 3);
+        var client = await cluster.ClientAsync();
+
+        await TestCluster.UntilAsync(async () =>
+        {
+            await client.Store.AskAsync(new Get(_key));
+            var status = await cluster[1].StatusAsync(TimeSpan.FromSeconds(2));
+            var (keys, _) = await cluster[2].Inspector.HotKeysAsync(KeyRange.All, CancellationToken.None);
+            var shard = client.Placement.Find(_key)?.Shard.Value;
+            return status.Shards.Any(row => row.Load is not null && row.Shard == shard)
+                && keys.Any(hot => Key.Of(hot.Key) == _key);
+        });
+    }
+
+    [Fact]
     public async Task A_client_goes_on_with_other_nodes_when_the_leader_of_its_key_stops_and_hears_who_leads_then()
     {
         await using var cluster = await TestCluster.StartAsync(nodes: 3);

@@ -54,8 +54,8 @@ internal static class StartAndIdle
         var costs = await Task.WhenAll(CostOfNodeAsync(many), CostOfNodeAsync(few));
         await output.WriteLineAsync(string.Create(
             CultureInfo.InvariantCulture,
-            $"{IdleGroups:n0} groups are created in {startedAfter.TotalSeconds:0} s. While they are idle, each of three "
-            + $"stand-alone nodes takes {costs[0]}. With {FewGroups} groups it takes {costs[1]}."));
+            $"{IdleGroups:n0} groups are created in {startedAfter.TotalSeconds:0} s. While they are idle, each of "
+            + $"three stand-alone nodes takes {costs[0]}. With {FewGroups} groups it takes {costs[1]}."));
     }
 
     private static SkvStore Idle(int groups, TestFolder folder) =>

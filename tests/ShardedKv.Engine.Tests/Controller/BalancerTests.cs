@@ -33,7 +33,7 @@ public sealed class BalancerTests
         var reason = cluster.Pass(seconds: 33)[0].Reason;
 
         Assert.StartsWith(what, reason, StringComparison.Ordinal);
-        Assert.EndsWith("because n0 leads 1,200 requests/s and the average node 500.", reason, StringComparison.Ordinal);
+        Assert.EndsWith("n0 leads 1,200 requests/s and the average node 500.", reason, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -36,7 +36,8 @@ internal sealed class WeighedCluster
         new GroupId(group),
         _leaders[group],
         [.. members],
-        [.. members.Where(node => node != _leaders[group]).Select(node => new ReplicaPlacement(default, node, default))],
+        [.. members.Where(node => node != _leaders[group])
+            .Select(node => new ReplicaPlacement(default, node, default))],
         [.. Enumerable.Range(0, _groupOf.Length).Where(shard => _groupOf[shard] == group)
             .Select(shard => new ShardWeight(new ShardId(shard), Rate(shard), Bytes(shard)))]))]);
 

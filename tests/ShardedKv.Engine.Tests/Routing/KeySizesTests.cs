@@ -11,7 +11,8 @@ public sealed class KeySizesTests
     {
         var bench = new WatchBench(shards: 2);
         var count = limit == 7 ? 100 : 3 * ShardInspection.ExaminedRowsMax;
-        var sizes = Enumerable.Range(0, count).ToDictionary(number => Key.FromText($"{number:d5}"), number => number % 100);
+        var sizes = Enumerable.Range(0, count)
+            .ToDictionary(number => Key.FromText($"{number:d5}"), number => number % 100);
         foreach (var chunk in sizes.Chunk(5_000))
         {
             bench.Do(new PutMany([.. chunk.Select(row => new Put(row.Key, new byte[row.Value]))]));

@@ -87,7 +87,7 @@ internal sealed class LockRules(WorkloadOptions options, IReadOnlyList<Exchange>
 
         var begun = sightings.Min(exchange => exchange.Answered);
         var end = _requests.Where(exchange => ProvesEnd(exchange, token, holder, begun))
-            .Where(exchange => exchange.Request is not RenewLock || !breaks.Exists(one => one.Sent <= exchange.Answered))
+            .Where(proof => proof.Request is not RenewLock || !breaks.Exists(one => one.Sent <= proof.Answered))
             .Concat(_fenced.Where(step => step.Request.Holding == token && Outcomes.IsLockLost(step.Reply))
                 .Select(step => step.Source))
             .MinBy(exchange => exchange.Answered);

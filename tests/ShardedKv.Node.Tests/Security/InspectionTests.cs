@@ -13,12 +13,12 @@ public sealed class InspectionTests(SecuredNodes nodes)
         var token = await nodes.GrantedAsync("locker", "jobs/", "lock");
         using var client = nodes.Client(token);
         await client.Store.AskAsync(
-            new AcquireLock(Key.FromText("jobs/1"), LockHolder.New(), TimeSpan.FromMinutes(5)) { Label = "büro 100%" });
+            new AcquireLock(Key.FromText("jobs/1"), LockHolder.New(), TimeSpan.FromMinutes(5)) { Label = "ü 100%" });
 
         var own = await nodes.SendAsync(token, "GET /v1/locks?prefix=jobs/");
         var all = await nodes.SendAsync(token, "GET /v1/locks");
 
-        Assert.Equal("locker: büro 100%", (string?)own.Json["locks"]![0]!["holder"]);
+        Assert.Equal("locker: ü 100%", (string?)own.Json["locks"]![0]!["holder"]);
         Assert.Equal((403, "The user 'locker' may not use all locks."), (all.Status, (string?)all.Json["detail"]));
     }
 
@@ -26,7 +26,8 @@ public sealed class InspectionTests(SecuredNodes nodes)
     public async Task The_busiest_keys_and_the_sizes_are_only_those_that_the_caller_may_read()
     {
         var addGrants = new[] { new { prefix = "seen/", rights = (string[])["read"] } };
-        await nodes.AdministerAsync("roles/add", new { name = "watcher", addGrants, addPermissions = (string[])["monitor"] });
+        await nodes.AdministerAsync(
+            "roles/add", new { name = "watcher", addGrants, addPermissions = (string[])["monitor"] });
         var token = await nodes.UserAsync("watcher", "watcher");
         var hot = "";
 

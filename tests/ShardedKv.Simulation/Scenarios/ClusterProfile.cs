@@ -11,8 +11,8 @@ namespace ShardedKv.Simulation.Scenarios;
 internal sealed record ClusterProfile(
     TimeSpan OperationPause, TimeSpan PlanTimeLimit, int SaveErrorPercent, bool FoundsUnderFaults)
 {
-    /// <summary>The balancer has the product's defaults, except that it needs fewer requests: simulated ones are costly.
-    /// </summary>
+    /// <summary>The balancer has the product's defaults, except that it needs fewer requests, because simulated ones are
+    /// costly.</summary>
     public static ClusterProfile OfBalancer => new(TimeSpan.FromHours(1), TimeSpan.FromMinutes(10), 0, false)
     {
         Balance = new BalanceSettings(0.25, TimeSpan.FromSeconds(30), SkewedLoad.RequestsPerSecond / 2, 1 << 30),

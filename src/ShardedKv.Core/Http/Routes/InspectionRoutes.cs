@@ -47,7 +47,8 @@ internal static class InspectionRoutes
         Responses = () => Answer("One page.", typeof(KeySizesDocument), SizesExample),
     };
 
-    public static readonly HttpRoute LargestKeys = new("GET", "/v1/largest-keys", Resource.Inspection, "findLargestKeys")
+    public static readonly HttpRoute LargestKeys = new(
+        "GET", "/v1/largest-keys", Resource.Inspection, "findLargestKeys")
     {
         Tag = RouteTags.Cluster,
         Rule = RouteRule.Keys,

@@ -25,7 +25,7 @@ internal sealed class BalancePlans(
     public const int ShardsMax = 256;
     public const long BytesMax = 1L << 30;
 
-    /// <summary>A move is not worth its cost unless it takes this share of the threshold off the busiest node.</summary>
+    /// <summary>A move must take this share of the threshold off the busiest node to be worth its cost.</summary>
     private const double GainMin = 0.4;
 
     /// <summary>Only so many of the fullest node's groups are compared with all the others.</summary>
@@ -70,7 +70,8 @@ internal sealed class BalancePlans(
     private static BalanceMove.OfShards Move(List<ShardWeight> shards, GroupWeight target, string why)
     {
         var bytes = 0L;
-        var first = shards.Take(ShardsMax).TakeWhile((shard, place) => (bytes += shard.Bytes) <= BytesMax || place == 0);
+        var first = shards.Take(ShardsMax)
+            .TakeWhile((shard, place) => (bytes += shard.Bytes) <= BytesMax || place == 0);
         ImmutableArray<ShardId> ids = [.. first.Select(shard => shard.Shard).Order()];
         return new(ids, target.Group, $"Moving {BalanceWords.Of(ids)} to {target.Group}, because {why}.");
     }
@@ -85,7 +86,9 @@ internal sealed class BalancePlans(
             where Load[Load.Top] - peak >= LoadGainMin
             orderby peak, Load[replica.Node]
             select new BalanceMove.OfLeader(
-                led, replica, $"Moving the leader of {led.Group} to {replica.Node}, because {BalanceWords.OfLoad(Load)}.");
+                led,
+                replica,
+                $"Moving the leader of {led.Group} to {replica.Node}, because {BalanceWords.OfLoad(Load)}.");
         return moves.FirstOrDefault();
     }
 
@@ -106,7 +109,7 @@ internal sealed class BalancePlans(
         return shards.Sum(shard => shard.Rate) >= LoadGainMin ? Move(shards, target, BalanceWords.OfLoad(Load)) : null;
     }
 
-    /// <summary>The heaviest shards that together come nearest to the wanted weight, so that few have to move.</summary>
+    /// <summary>The heaviest shards that together come near the wanted weight, so that few have to move.</summary>
     /// <param name="limit">Their weight stays below this.</param>
     /// <param name="rateMax">Their requests per second stay below this.</param>
     private List<ShardWeight> Pick(
@@ -114,7 +117,7 @@ internal sealed class BalancePlans(
     {
         List<ShardWeight> picked = [];
         var (sum, rate) = (0.0, 0.0);
-        foreach (var shard in shards.Where(shard => weight(shard) > 0 && mayMove(shard.Shard)).OrderByDescending(weight))
+        foreach (var shard in shards.Where(one => weight(one) > 0 && mayMove(one.Shard)).OrderByDescending(weight))
         {
             // Light shards would be copied for next to nothing once most of the weight is found.
             var isWorthIt = sum < 0.9 * wanted && sum + (weight(shard) / 2) <= wanted;

@@ -6,8 +6,8 @@ namespace ShardedKv.Engine.Balancing;
 
 /// <summary>Decides when to move leaders and shards so that no node has much more load or data than the others.
 /// </summary>
-/// <remarks>Three things keep it from oscillating. A node must stay above the threshold for a while, moves then go on to
-/// well below the threshold, and what has moved stays for some minutes. One leadership of the meta group has one
+/// <remarks>Three things keep it from oscillating. A node must stay above the threshold for a while, moves then go on
+/// to well below the threshold, and what has moved stays for some minutes. One leadership of the meta group has one
 /// balancer, which starts by waiting.</remarks>
 /// <param name="movesLeaders">False if the settings say that leaders stay where they were elected.</param>
 internal sealed class Balancer(BalanceSettings settings, bool movesLeaders)

@@ -57,7 +57,8 @@ internal sealed class ClusterWeights
     public NodeShares Size { get; }
 
     /// <returns>Null while a group has no known leader, or its members are changing.</returns>
-    public static ClusterWeights? Of(MetaState state, DirectorSettings settings, ControllerFacts facts, ShardRates rates)
+    public static ClusterWeights? Of(
+        MetaState state, DirectorSettings settings, ControllerFacts facts, ShardRates rates)
     {
         var nodes = new NodeLoads(state, settings, facts);
         var shards = state.LastConfiguration().Shards.ToLookup(

@@ -63,7 +63,8 @@ internal sealed class InspectionEndpoint(IStoreDoor door, HttpSettings settings)
 
     private async Task<Problem?> LargestAsync(Exchange exchange, MeteredStore store, InspectionQuery query)
     {
-        var search = new LargestKeys(query.Range, query.After, query.Limit ?? InspectionRoutes.UsualRanks, query.BytesMin);
+        var search = new LargestKeys(
+            query.Range, query.After, query.Limit ?? InspectionRoutes.UsualRanks, query.BytesMin);
         var time = query.Timeout ?? settings.Deadline;
         if (await search.RunAsync(store, door, time, exchange.Gone).ConfigureAwait(false) is { } failure)
         {
@@ -129,7 +130,8 @@ internal sealed class InspectionEndpoint(IStoreDoor door, HttpSettings settings)
             return await nodes.SettingsAsync(query.Node, exchange.Gone).ConfigureAwait(false) is { } document
                 ? await SendAsync(exchange, document, Types.SettingsDocument).ConfigureAwait(false)
                 : new Problem(
-                    ProblemTypes.Malformed, $"The cluster has no node '{QuotedText.Excerpt(query.Node!.Value.Value)}'.");
+                    ProblemTypes.Malformed,
+                    $"The cluster has no node '{QuotedText.Excerpt(query.Node!.Value.Value)}'.");
         }
         catch (TimeoutException failure)
         {

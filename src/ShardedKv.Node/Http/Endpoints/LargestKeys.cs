@@ -33,7 +33,8 @@ internal sealed class LargestKeys(KeyRange range, Key? after, int count, long by
     /// <summary>Reads pages for up to half of <paramref name="time"/>, so that a slow last page still ends in time.
     /// </summary>
     /// <returns>The reply with which the store has failed, or null.</returns>
-    public async Task<KvReply?> RunAsync(IKvStore store, IClusterOperator cluster, TimeSpan time, CancellationToken gone)
+    public async Task<KvReply?> RunAsync(
+        IKvStore store, IClusterOperator cluster, TimeSpan time, CancellationToken gone)
     {
         var began = Stopwatch.GetTimestamp();
         bool? isBusy = null;
