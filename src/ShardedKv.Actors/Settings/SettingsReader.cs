@@ -44,11 +44,11 @@ internal sealed class SettingsReader(Config config, string section, bool isSecti
     }
 
     /// <summary>on or off.</summary>
-    public bool Switch(string key) => Text(key) switch
+    public bool Switch(string key) => Text(key).ToLowerInvariant() switch
     {
-        "on" or "true" => true,
-        "off" or "false" => false,
-        var other => throw new SettingsException(Path(key), $"must be on or off, but is '{other}'"),
+        "on" or "true" or "yes" => true,
+        "off" or "false" or "no" => false,
+        _ => throw new SettingsException(Path(key), $"must be on or off, but is '{Text(key)}'"),
     };
 
     public IReadOnlyList<string> List(string key) => Read(key, c => c.GetStringList(Place(key))).ToArray();

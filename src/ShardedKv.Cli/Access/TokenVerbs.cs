@@ -19,7 +19,7 @@ internal static class TokenVerbs
             HelpName = "name",
             Required = true,
         };
-        var lifetime = new Option<string?>("--expires-after")
+        var lifetime = new Option<string?>("--expires-after", "--ttl")
         {
             Description = "The token's lifetime, such as 12h or 30d. The default is 90 days.",
             HelpName = "duration",

@@ -6,9 +6,9 @@ namespace ShardedKv.Cli.Verbs;
 /// <summary>How long a key is to stay, for the verbs that write its value.</summary>
 internal sealed class ExpiryOption
 {
-    private readonly Option<string?> _after = new("--expires-after")
+    private readonly Option<string?> _after = new("--expires-after", "--ttl")
     {
-        Description = "Delete the key after this time, such as 30s, 10m, 12h or 7d. "
+        Description = "Delete the key after this time, such as 30s, 10m, 1h30m or 7d. "
             + "Without this option the key never expires, even if it had a TTL before.",
         HelpName = "time",
     };

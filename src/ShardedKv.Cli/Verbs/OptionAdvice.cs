@@ -11,7 +11,6 @@ internal static class OptionAdvice
     /// <summary>What other programs call our options.</summary>
     private static readonly Dictionary<string, string> Synonyms = new(StringComparer.OrdinalIgnoreCase)
     {
-        ["--ttl"] = "--expires-after",
         ["--expire"] = "--expires-after",
         ["--expires"] = "--expires-after",
         ["--expiry"] = "--expires-after",
@@ -29,7 +28,7 @@ internal static class OptionAdvice
     /// <returns>The lines of the message.</returns>
     public static IEnumerable<string> For(string option, Command verb, Command root)
     {
-        if (verb.Options.Any(own => own.Name == option))
+        if (Has(verb, option))
         {
             yield return $"Put '{option}' after the verb '{verb.Name}'.";
             yield break;
@@ -43,6 +42,9 @@ internal static class OptionAdvice
                 + "Everything after -- is treated as an argument.";
         }
     }
+
+    private static bool Has(Command verb, string option) =>
+        verb.Options.Any(own => own.Name == option || own.Aliases.Contains(option));
 
     private static string Instead(string option, Command verb, Command root)
     {
@@ -66,7 +68,7 @@ internal static class OptionAdvice
             return $"Did you mean {meant}?";
         }
 
-        var others = root.Subcommands.Where(other => other.Options.Any(one => one.Name == option)).ToArray();
+        var others = root.Subcommands.Where(other => Has(other, option)).ToArray();
         return others.Length is > 0 and <= OtherVerbsMax
             ? $"It is an option of {string.Join(" and ", others.Select(other => $"'skv {other.Name}'"))}."
             : "";

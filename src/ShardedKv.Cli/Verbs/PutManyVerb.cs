@@ -15,7 +15,7 @@ internal sealed class PutManyVerb
 
     private readonly Option<string?> _file = new("--file", "-f")
     {
-        Description = "Read the rows from this file instead of standard input.",
+        Description = "Read the rows from this file. The default, or -, is standard input.",
         HelpName = "path",
     };
 
@@ -52,7 +52,7 @@ internal sealed class PutManyVerb
         var (set, sent, reached) = (0L, given.AtStart(), given.AtStart());
         try
         {
-            var input = new RowsInput(arguments.GetValue(_file));
+            var input = new RowsInput(InputPath.FileOf(arguments.GetValue(_file)));
 
             // With the user's own key, a chunk that was sent ahead would be refused once its rows were edited.
             var underWayMax = given.IsGenerated ? PutChunks.UnderWayMax : 1;

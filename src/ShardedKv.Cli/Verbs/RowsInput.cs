@@ -35,6 +35,14 @@ internal sealed class RowsInput(string? file)
                 continue;
             }
 
+            if (text is "{")
+            {
+                var (row, lines) = await IndentedAsync(reader, number, cancellation).ConfigureAwait(false);
+                yield return RowOf(row, number);
+                number += lines;
+                continue;
+            }
+
             if (text[0] != '[')
             {
                 yield return RowOf(line.Span, number);
@@ -83,6 +91,30 @@ internal sealed class RowsInput(string? file)
         {
             throw Unreadable(failure);
         }
+    }
+
+    /// <summary>Reads the rest of an object that has its braces on lines of their own, as jq prints it.</summary>
+    /// <returns>The whole object, and the number of lines after its first.</returns>
+    private async Task<(string Row, int Lines)> IndentedAsync(
+        StreamReader reader, int first, CancellationToken cancellation)
+    {
+        var (row, lines) = (new StringBuilder("{"), 0);
+        while (await LineAsync(reader, first + ++lines, cancellation).ConfigureAwait(false) is { } line)
+        {
+            if (row.Append('\n').Append(line).Length > LineLettersMax)
+            {
+                throw new UsageException(
+                    $"The row at line {first} is too long: the limit is {LineLettersMax} characters.",
+                    ExitCode.Refused);
+            }
+
+            if (line.Span.Trim() is "}")
+            {
+                break;
+            }
+        }
+
+        return (row.ToString(), lines);
     }
 
     /// <param name="first">Its first line.</param>

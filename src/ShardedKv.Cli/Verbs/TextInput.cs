@@ -10,7 +10,7 @@ internal sealed class TextInput(string what, string parts)
 {
     private readonly Option<string?> _file = new("--file", "-f")
     {
-        Description = $"Read the {parts} from this file instead of standard input.",
+        Description = $"Read the {parts} from this file. The default, or -, is standard input.",
         HelpName = "path",
     };
 
@@ -21,7 +21,7 @@ internal sealed class TextInput(string what, string parts)
     /// <exception cref="UsageException">The file cannot be read, or has something else.</exception>
     public async Task<T> ReadAsync<T>(ParseResult arguments, int lettersMax, Func<ReadOnlyMemory<byte>, T> parse, CancellationToken cancellation)
     {
-        var file = arguments.GetValue(_file);
+        var file = InputPath.FileOf(arguments.GetValue(_file));
         try
         {
             if (file is null && !Console.IsInputRedirected)

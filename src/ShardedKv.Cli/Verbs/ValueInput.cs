@@ -14,7 +14,11 @@ internal sealed class ValueInput
         Arity = ArgumentArity.ZeroOrOne,
     };
 
-    private readonly Option<string?> _file = new("--file", "-f") { Description = "Read the value's bytes from this file.", HelpName = "path" };
+    private readonly Option<string?> _file = new("--file", "-f")
+    {
+        Description = "Read the value's bytes from this file, or with - from standard input.",
+        HelpName = "path",
+    };
 
     public void AddTo(Command command)
     {
@@ -44,6 +48,7 @@ internal sealed class ValueInput
             return file is null ? new BegunValue(Encoding.UTF8.GetBytes(text), null, null) : throw new UsageException("Give the value on the command line or with --file, not both.");
         }
 
+        file = InputPath.FileOf(file);
         try
         {
             if (file is null && !Console.IsInputRedirected)

@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text;
 
 namespace ShardedKv.Core.Requests;
@@ -54,6 +55,10 @@ internal static class Rejections
     /// <param name="isCut">It goes on.</param>
     public static Rejected Of(RejectReason reason, ReadOnlySpan<byte> value, bool isCut) => reason switch
     {
+        RejectReason.NotANumber when !isCut && NumberOnLine(value) is { } number => new(
+            reason,
+            $"the key's value is {number} followed by a line break, so it is not an integer; nothing was changed. "
+            + "Store the number without the line break, which echo adds and printf does not"),
         RejectReason.NotANumber => new(
             reason,
             $"the key's value is {Excerpt(value, isCut)}, which is not a signed 64-bit decimal integer; "
@@ -119,4 +124,9 @@ internal static class Rejections
             : value.ContainsAnyExceptInRange((byte)' ', (byte)'~') ? $"0x{Convert.ToHexString(value)}{end}"
             : $"'{Encoding.ASCII.GetString(value)}{end}'";
     }
+
+    private static long? NumberOnLine(ReadOnlySpan<byte> value) => value.EndsWith((byte)'\n') && long.TryParse(
+        value.TrimEnd("\r\n"u8), NumberStyles.AllowLeadingSign, CultureInfo.InvariantCulture, out var number)
+        ? number
+        : null;
 }

@@ -67,7 +67,8 @@ public sealed class SettingsTests
     public void Replicas_are_replaced_after_ten_minutes_and_leaders_spread_unless_that_is_off()
     {
         var good = ConfigurationFactory.ParseString(Good);
-        var off = ShardedKvSettings.From(ConfigurationFactory.ParseString("sharded-kv { replace-after = off, spread-leaders = off }").WithFallback(good));
+        var off = ShardedKvSettings.From(ConfigurationFactory
+            .ParseString("sharded-kv { replace-after = off, spread-leaders = FALSE }").WithFallback(good));
 
         Assert.Equal(TimeSpan.FromMinutes(10), ShardedKvSettings.From(good).ReplaceAfter);
         Assert.True(ShardedKvSettings.From(good).SpreadLeaders);

@@ -25,7 +25,7 @@ public sealed class OptionRulesTests : IAsyncLifetime
     }
 
     [Theory]
-    [InlineData("put login 4711 --ttl 10s", "'skv put' has no option '--ttl'. Did you mean --expires-after?")]
+    [InlineData("put login 4711 --expiry 10s", "'skv put' has no option '--expiry'. Did you mean --expires-after?")]
     [InlineData("put login 4711 --expire-after=1m",
         "'skv put' has no option '--expire-after'. Did you mean --expires-after?")]
     [InlineData("put login eve --if-revision 1",

@@ -68,8 +68,8 @@ public abstract class BatchEndpointTests(Serving serving)
     [InlineData("""[{"op":"get","key":"\ud800"}]""", "A string in the JSON is not valid Unicode")]
     [InlineData("""[{"op":"put","key":"k"}]""", "Operation 1 has no value.")]
     [InlineData(
-        """[{"op":"put","key":"k","value":1}]""",
-        "Operation 1 has an invalid value: it must be a string in quotes, not 1.")]
+        """[{"op":"put","key":"k","value":[1]}]""",
+        "Operation 1 has an invalid value: it must be a string in quotes, not [1].")]
     [InlineData(
         """[{"op":"get","key":"k","value":"v"}]""", "Operation 1 has the unknown field 'value'; get takes key, key64.")]
     [InlineData(

@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 using System.Text;
@@ -45,7 +44,7 @@ internal readonly struct JsonFields(JsonElement element, string what, int? place
     {
         try
         {
-            using var document = JsonDocument.Parse(text, Strict);
+            using var document = JsonDocument.Parse(WithoutByteOrderMark(text), Strict);
             return read(document.RootElement);
         }
         catch (JsonException failure)
@@ -72,7 +71,7 @@ internal readonly struct JsonFields(JsonElement element, string what, int? place
         }
         catch (JsonException failure)
         {
-            throw new FormatException($"{what} {place} is not JSON: {Excerpt(failure.Message, QuotationCharactersMax)}", failure);
+            throw NotJson($"{what} {place}", failure);
         }
         catch (InvalidOperationException failure)
         {
@@ -82,6 +81,12 @@ internal readonly struct JsonFields(JsonElement element, string what, int? place
                 failure);
         }
     }
+
+    public static FormatException NotJson(string place, JsonException failure) =>
+        new($"{place} is not JSON: {Excerpt(failure.Message, QuotationCharactersMax)}", failure);
+
+    public static ReadOnlyMemory<byte> WithoutByteOrderMark(ReadOnlyMemory<byte> text) =>
+        text.Span.StartsWith(Encoding.UTF8.Preamble) ? text[Encoding.UTF8.Preamble.Length..] : text;
 
     public void MustBeObject()
     {
@@ -119,6 +124,13 @@ internal readonly struct JsonFields(JsonElement element, string what, int? place
             throw Wrong($"has both {name} and {name}64");
         }
 
+        if (name is "value" or "ifValue"
+            && text.ValueKind is JsonValueKind.Number or JsonValueKind.True or JsonValueKind.False)
+        {
+            // As it is written, so that a number loses no digit.
+            return new Utf8Text(JsonMarshal.GetRawUtf8Value(text).ToArray());
+        }
+
         return new Utf8Text(IsUnescaped(text, out var raw) && System.Text.Unicode.Utf8.IsValid(raw)
             ? raw.ToArray()
             : Encoding.UTF8.GetBytes(Text(name, text)));
@@ -133,8 +145,8 @@ internal readonly struct JsonFields(JsonElement element, string what, int? place
         }
 
         var text = IsUnescaped(member, out var raw) && Ascii.IsValid(raw) ? raw : Encoding.UTF8.GetBytes(Text(name, member));
-        return Base64Url.IsValid(text)
-            ? new Base64Bytes(Base64Url.DecodeFromUtf8(text))
+        return AnyBase64.Decode(text) is { } bytes
+            ? new Base64Bytes(bytes)
             : throw Wrong($"has a {name} that is not base64url (RFC 4648 §5: A-Z a-z 0-9 - _)");
     }
 

@@ -26,9 +26,11 @@ internal static class ManyJson
     public static GetMany ReadKeys(ReadOnlyMemory<byte> text) =>
         new(JsonFields.ReadList(text, KeysForm, "Element", ReadKey));
 
+    /// <summary>Reads a list of puts, or <see cref="JsonLines"/>.</summary>
     /// <inheritdoc cref="ReadKeys"/>
-    public static PutMany ReadPuts(ReadOnlyMemory<byte> text) =>
-        new(JsonFields.ReadList(text, PutsForm, "Put", ReadPut));
+    public static PutMany ReadPuts(ReadOnlyMemory<byte> text) => new(JsonLines.BeginsWithObject(text)
+        ? JsonLines.Read(text, ReadPut)
+        : JsonFields.ReadList(text, PutsForm, "Put", ReadPut));
 
     /// <param name="text">One line of a file that has a put on each line.</param>
     /// <param name="line">The number of that line.</param>

@@ -26,8 +26,8 @@ internal static class ValueForms
     public static readonly ValueForm Duration = new("string")
     {
         Name = "Duration",
-        Pattern = "^[0-9]+(ms|s|m|h|d)$",
-        Description = "An integer followed by a unit.",
+        Pattern = "^([0-9]+(ms|s|m|h|d))+$",
+        Description = "An integer followed by a unit, or several from the largest unit to the smallest, as in `1h30m`.",
         Example = "250ms",
     };
 
