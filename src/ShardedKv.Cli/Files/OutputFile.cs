@@ -14,22 +14,61 @@ internal static partial class OutputFile
     /// <exception cref="UnauthorizedAccessException">The path may not be written.</exception>
     public static async Task WriteAsync(string path, Func<Stream, Task> fill, CancellationToken cancellation)
     {
+        if (RegularTarget(path) is { } regular)
+        {
+            await ReplaceAsync(regular, fill).ConfigureAwait(false);
+            return;
+        }
+
+        // Opening a named pipe blocks until it has a reader, and cannot be cancelled.
+        await using var stream = await Task.Run(() => OpenInPlace(FollowLinks(path)), cancellation)
+            .WaitAsync(cancellation).ConfigureAwait(false);
+        await fill(stream).ConfigureAwait(false);
+    }
+
+    /// <returns>The regular file that the path leads to, which need not exist; null for a pipe or a device.</returns>
+    /// <exception cref="IOException">The path names a directory, or leads nowhere.</exception>
+    public static string? RegularTarget(string path)
+    {
         if (Path.GetFileName(path) is "" || Directory.Exists(path))
         {
             throw new IOException("The path must name a file, not a directory.");
         }
 
         var target = FollowLinks(path);
-        if (IsReplaceable(target))
+        return IsReplaceable(target) ? target : null;
+    }
+
+    /// <summary>Creates the file that is to replace <paramref name="target"/>, for this process alone.</summary>
+    public static FileStream Begin(string unfinished, string target)
+    {
+        var options = new FileStreamOptions
         {
-            await ReplaceAsync(target, fill).ConfigureAwait(false);
-            return;
+            Mode = FileMode.CreateNew,
+            Access = FileAccess.Write,
+            Share = FileShare.None,
+            BufferSize = 0,
+        };
+        if (!OperatingSystem.IsWindows() && File.Exists(target))
+        {
+            // The old file may be secret, so nobody else can open the new one before it has the same mode.
+            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
         }
 
-        // Opening a named pipe blocks until it has a reader, and cannot be cancelled.
-        await using var stream = await Task.Run(() => OpenInPlace(target), cancellation)
-            .WaitAsync(cancellation).ConfigureAwait(false);
-        await fill(stream).ConfigureAwait(false);
+        return new FileStream(unfinished, options);
+    }
+
+    /// <summary>Closes the file, and puts it in the place of <paramref name="target"/>.</summary>
+    public static void Complete(FileStream file, string target)
+    {
+        if (!OperatingSystem.IsWindows() && UnixFiles.StatusOf(target) is { } old)
+        {
+            UnixFiles.CopyAccess(old, file.SafeFileHandle);
+        }
+
+        file.Flush(flushToDisk: true);
+        file.Dispose();
+        File.Move(file.Name, target, overwrite: true);
     }
 
     /// <returns>The absolute path at the end of the links, which need not exist.</returns>
@@ -76,27 +115,11 @@ internal static partial class OutputFile
     private static async Task ReplaceAsync(string target, Func<Stream, Task> fill)
     {
         var unfinished = Path.Combine(Path.GetDirectoryName(target)!, $".skv-{Guid.NewGuid():n}.unfinished");
-        var options = new FileStreamOptions { Mode = FileMode.CreateNew, Access = FileAccess.Write, BufferSize = 0 };
-        if (!OperatingSystem.IsWindows() && File.Exists(target))
-        {
-            // The old file may be secret, so nobody else can open the new one before it has the same mode.
-            options.UnixCreateMode = UnixFileMode.UserRead | UnixFileMode.UserWrite;
-        }
-
         try
         {
-            await using (var file = new FileStream(unfinished, options))
-            {
-                await fill(file).ConfigureAwait(false);
-                if (!OperatingSystem.IsWindows() && UnixFiles.StatusOf(target) is { } old)
-                {
-                    UnixFiles.CopyAccess(old, file.SafeFileHandle);
-                }
-
-                file.Flush(flushToDisk: true);
-            }
-
-            File.Move(unfinished, target, overwrite: true);
+            await using var file = Begin(unfinished, target);
+            await fill(file).ConfigureAwait(false);
+            Complete(file, target);
         }
         finally
         {

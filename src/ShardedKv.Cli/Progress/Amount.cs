@@ -7,6 +7,9 @@ internal static class Amount
 {
     private static readonly string[] Units = ["bytes", "KiB", "MiB", "GiB", "TiB"];
 
+    public static string OfKeys(long keys, long bytes) =>
+        $"{keys} {(keys == 1 ? "key" : "keys")} ({Of(bytes, Units[0])})";
+
     /// <param name="unit">In the plural.</param>
     public static string Of(double count, string unit)
     {

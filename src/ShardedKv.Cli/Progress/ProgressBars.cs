@@ -14,7 +14,9 @@ internal sealed class ProgressBars : ProgressView
             .StartAsync(async context =>
             {
                 var bar = context.AddTask(Markup.Escape(what), maxValue: Math.Max(1, total));
+                bar.IsIndeterminate = total == 0;
                 await work(new Meter(bar, what, unit)).ConfigureAwait(false);
+                bar.IsIndeterminate = false;
                 bar.Value = bar.MaxValue;
             });
     }
@@ -22,13 +24,17 @@ internal sealed class ProgressBars : ProgressView
     private sealed class Meter(ProgressTask bar, string what, string unit) : IMeter
     {
         private readonly Lock _gate = new();
+        private long _done;
 
         public void Add(long done)
         {
             lock (_gate)
             {
-                bar.Increment(done);
-                bar.Description = Markup.Escape($"{what}, {Amount.Of(bar.Speed.GetValueOrDefault(), unit)}/s");
+                _done += done;
+                bar.Increment(bar.IsIndeterminate ? 0 : done);
+                bar.Description = Markup.Escape(bar.IsIndeterminate
+                    ? $"{what}, {Amount.Of(_done, unit)}"
+                    : $"{what}, {Amount.Of(bar.Speed.GetValueOrDefault(), unit)}/s");
             }
         }
 
@@ -36,7 +42,7 @@ internal sealed class ProgressBars : ProgressView
         {
             lock (_gate)
             {
-                bar.MaxValue = Math.Max(1, total);
+                (bar.MaxValue, bar.Value, bar.IsIndeterminate) = (Math.Max(1, total), _done, false);
             }
         }
     }

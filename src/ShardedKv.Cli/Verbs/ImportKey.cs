@@ -28,17 +28,15 @@ internal sealed partial record ImportKey(string Name, bool IsGenerated, int Chun
     /// <summary>The same key before its first chunk.</summary>
     public ImportKey AtStart() => new(Name, IsGenerated);
 
-    public ImportKey After(Put[] chunk)
-    {
-        var checksum = Checksum;
-        foreach (var put in chunk)
-        {
-            ReadOnlySpan<long> numbers = [put.Key.Span.Length, put.Value.Length, put.ExpiresAfter?.Ticks ?? 0];
-            checksum = Crc32C.Continue(checksum, MemoryMarshal.AsBytes(numbers));
-            checksum = Crc32C.Continue(Crc32C.Continue(checksum, put.Key.Span), put.Value.Span);
-        }
+    public ImportKey After(Put[] chunk) =>
+        this with { Chunks = Chunks + 1, Checksum = chunk.Aggregate(Checksum, Continue) };
 
-        return this with { Chunks = Chunks + 1, Checksum = checksum };
+    /// <summary>Adds a put to the checksum of those before it.</summary>
+    public static uint Continue(uint checksum, Put put)
+    {
+        ReadOnlySpan<long> numbers = [put.Key.Span.Length, put.Value.Length, put.ExpiresAfter?.Ticks ?? 0];
+        checksum = Crc32C.Continue(checksum, MemoryMarshal.AsBytes(numbers));
+        return Crc32C.Continue(Crc32C.Continue(checksum, put.Key.Span), put.Value.Span);
     }
 
     /// <summary>The idempotency key of the last chunk that it counts. That of a generated key depends on all rows so

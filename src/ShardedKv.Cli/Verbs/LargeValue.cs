@@ -74,8 +74,12 @@ internal static class LargeValue
                 cancellation));
     }
 
+    public static ExitCode CodeOf(ObjectException broken) =>
+        broken.Reply is OutcomeUnknown or { MaySendAgain: true } ? ExitCode.Unavailable : ExitCode.Refused;
+
     /// <summary>The same unchanged file for the same key is the same upload: run again, the command goes on where it broke off.</summary>
-    private static string UploadOf(FileInfo file) => string.Create(CultureInfo.InvariantCulture, $"{file.FullName}\n{file.Length}\n{file.LastWriteTimeUtc.Ticks}");
+    public static string UploadOf(FileInfo file) => string.Create(
+        CultureInfo.InvariantCulture, $"{file.FullName}\n{file.Length}\n{file.LastWriteTimeUtc.Ticks}");
 
     private static async Task CopyAsync(Stream content, Func<ReadOnlyMemory<byte>, Task> write, CancellationToken cancellation)
     {

@@ -42,7 +42,7 @@ internal static class ManyKeys
         ? new ScannedRow(key, found.Revision, found.Value) { ExpiresIn = found.ExpiresIn }
         : null;
 
-    private static string Words(KvReply reply) => reply switch
+    public static string Words(KvReply reply) => reply switch
     {
         NotFound => "Not found: The key is absent.",
         Unavailable unavailable => unavailable.Reason,

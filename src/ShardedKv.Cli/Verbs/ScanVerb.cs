@@ -121,13 +121,8 @@ internal sealed class ScanVerb
             scan with { After = after, Limit = (int)Math.Min(left, Scan.LimitMax) }, new AskOptions { SessionToken = token }, cancellation);
     }
 
-    private KeyRange RangeOf(ParseResult arguments)
-    {
-        var prefix = KeyOf(arguments.GetValue(_prefix) is { Length: > 0 } text ? text : null);
-        return (prefix is { } first ? KeyRange.Prefix(first) : KeyRange.All).Intersect(new KeyRange(KeyOf(arguments.GetValue(_from)), KeyOf(arguments.GetValue(_to))));
-
-        Key? KeyOf(string? text) => text is null ? null : SharedOptions.KeyOf(text, arguments.GetValue(_key64));
-    }
+    private KeyRange RangeOf(ParseResult arguments) => SharedOptions.RangeOf(
+        arguments.GetValue(_prefix), arguments.GetValue(_from), arguments.GetValue(_to), arguments.GetValue(_key64));
 
     private Func<Scanned, ScanContent, ReadOnlyMemory<byte>> PrinterOf(ParseResult arguments) => (arguments.GetValue(_json), arguments.GetValue(_raw)) switch
     {

@@ -39,6 +39,16 @@ internal static class SharedOptions
             ? text
             : throw new UsageException($"{option} takes 1 to 255 visible ASCII characters.");
 
+    /// <summary>The keys within all of the given bounds. An empty prefix is no bound.</summary>
+    /// <exception cref="UsageException">A bound is not a valid key.</exception>
+    public static KeyRange RangeOf(string? prefix, string? from, string? to, bool base64)
+    {
+        var prefixed = prefix is { Length: > 0 } ? KeyRange.Prefix(KeyOf(prefix, base64)) : KeyRange.All;
+        return prefixed.Intersect(new KeyRange(Bound(from), Bound(to)));
+
+        Key? Bound(string? text) => text is null ? null : KeyOf(text, base64);
+    }
+
     /// <exception cref="UsageException">The key is empty, too long, or not base64url.</exception>
     public static Key KeyOf(string text, bool base64)
     {

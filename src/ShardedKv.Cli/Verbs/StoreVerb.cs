@@ -110,7 +110,7 @@ internal sealed class StoreVerb(WriteOptions? write, bool hasKey = true)
         catch (ObjectException broken)
         {
             await ErrorOutput.LineAsync(broken.Message).ConfigureAwait(false);
-            return (int)(broken.Reply is OutcomeUnknown or { MaySendAgain: true } ? ExitCode.Unavailable : ExitCode.Refused);
+            return (int)LargeValue.CodeOf(broken);
         }
         catch (OutputException lost) when (key is not null)
         {

@@ -69,10 +69,12 @@ internal static class ScanJson
         return text.WrittenMemory;
     }
 
-    private static void Write(Utf8JsonWriter json, ScannedRow row, ScanContent content)
+    public static void WriteKey(Utf8JsonWriter json, ReadOnlySpan<byte> key) => Write(json, Key, Key64, key);
+
+    public static void Write(Utf8JsonWriter json, ScannedRow row, ScanContent content)
     {
         json.WriteStartObject();
-        Write(json, Key, Key64, row.Key.Span);
+        WriteKey(json, row.Key.Span);
         json.WriteNumber(Revision, row.Revision.Value);
         if (content == ScanContent.Values)
         {
