@@ -5,7 +5,9 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Cli.Access;
 using ShardedKv.Cli.Certificates;
 using ShardedKv.Cli.Completion;
+using ShardedKv.Cli.Exports;
 using ShardedKv.Cli.Hosting;
+using ShardedKv.Cli.Imports;
 using ShardedKv.Cli.Inspection;
 using ShardedKv.Cli.Persistence;
 using ShardedKv.Cli.Up;
@@ -34,6 +36,8 @@ internal static class CommandLine
             WatchVerb.Create(),
             PutVerb.Create(),
             PutManyVerb.Create(),
+            ImportVerb.Create(),
+            ExportVerb.Create(),
             CompareAndSetVerb.Create(),
             IncrementVerb.Create(),
             BatchVerb.Create(),
@@ -110,6 +114,11 @@ internal static class CommandLine
             await ErrorOutput.WarnAsync(
                 $"'{word}' is not an option of '{VerbPath.Of(parsed.CommandResult.Command)}', "
                 + "so it is treated as an argument. Put -- before it if that is what you mean.").ConfigureAwait(false);
+        }
+
+        if (isHelp)
+        {
+            VerbSummary.UseBelow(parsed.CommandResult.Command);
         }
 
         var hasOwnSignals = OwnSignals.Contains(VerbPath.Of(parsed.CommandResult.Command));

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.CommandLine;
 using System.CommandLine.Completions;
+using ShardedKv.Cli.Verbs;
 
 namespace ShardedKv.Cli.Completion;
 
@@ -25,7 +26,7 @@ internal sealed record CompletionTree(ImmutableArray<CompletionVerbRow> Verbs)
 
     private static CompletionVerbRow Row(Command verb, string prefix, Option[] shared) => new(
         prefix + verb.Name,
-        FirstSentence(verb.Description),
+        FirstSentence(VerbSummary.Of(verb)),
         [.. verb.Options.Concat(shared).Where(option => !option.Hidden).Distinct().Select(Row)],
         [
             .. verb.Subcommands.Select(inner => inner.Name),

@@ -22,9 +22,9 @@ internal static class HelpVerb
             var words = arguments.GetValue(verb) ?? [];
             var named = words.Aggregate(
                 (Command?)root, (outer, word) => outer?.Subcommands.FirstOrDefault(inner => inner.Name == word));
-            return named is null
-                ? throw new UsageException($"There is no verb '{string.Join(' ', words)}'. See 'skv --help'.")
-                : root.Parse([.. words, "--help"]).InvokeAsync(cancellationToken: cancellation);
+            VerbSummary.UseBelow(
+                named ?? throw new UsageException($"There is no verb '{string.Join(' ', words)}'. See 'skv --help'."));
+            return root.Parse([.. words, "--help"]).InvokeAsync(cancellationToken: cancellation);
         });
         return command;
     }

@@ -31,6 +31,8 @@ internal static class UsageErrors
         ["member"] = "nodes",
         ["start"] = "up",
         ["server"] = "node",
+        ["dump"] = "export",
+        ["load"] = "import",
         ["snapshot"] = "backup",
         ["decommission"] = "drain",
     };
@@ -40,6 +42,7 @@ internal static class UsageErrors
         var command = parsed.CommandResult.Command;
         if (command is RootCommand && parsed.Tokens.Count == 0)
         {
+            VerbSummary.UseBelow(command);
             await parsed.RootCommandResult.Command.Parse("--help").InvokeAsync().ConfigureAwait(false);
             return;
         }
