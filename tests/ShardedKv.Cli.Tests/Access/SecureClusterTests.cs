@@ -59,6 +59,8 @@ public sealed class SecureClusterTests : IClassFixture<SecureCluster>, IDisposab
             head -c 2500000 /dev/urandom > large
             skv put shop/large -f large > /dev/null
             skv get shop/large -a {_cluster.Running.Addresses[1]} | cmp - large
+            skv export --prefix shop/ -o shop.csv > /dev/null 2>&1
+            skv import shop.csv > /dev/null 2>&1
             skv lock shop/lock -- {SkvProcess.Program} keys shop/
             skv whoami
             """);
