@@ -40,7 +40,7 @@ internal static class KvExchange
                 $"The HTTP client cannot send a {request.GetType().Name}.", nameof(request)),
         };
         var isKeyed = request.Type.IsOperation || request is Batch || request.Type.Subject == Subject.Lock;
-        return http with { TakesTimeout = true, Keyed = isKeyed ? request : null };
+        return http with { TakesTimeout = true, Keyed = isKeyed ? request : null, SpansShards = !isKeyed };
     }
 
     /// <returns>Null unless the request itself has a session token.</returns>

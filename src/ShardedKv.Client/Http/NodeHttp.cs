@@ -105,10 +105,7 @@ internal sealed class NodeHttp : IDisposable
         using var content = new WatchedContent(request.Body);
         using var message = new HttpRequestMessage(request.Method, NodeAddress.Resolve(node, request.TargetWithin(left))) { Content = request.Method == HttpMethod.Get ? null : content };
         Authorize(message, token);
-        foreach (var (name, value) in request.Headers)
-        {
-            message.Headers.TryAddWithoutValidation(name, value);
-        }
+        LongTokens.AddHeaders(message, request);
 
         var began = Stopwatch.GetTimestamp();
         try
@@ -117,10 +114,21 @@ internal sealed class NodeHttp : IDisposable
                 ? StreamAsync(message, read, time.Token)
                 : _http.SendAsync(message, time.Token);
             using var response = await (request.IsRead || request.IsRepeatable ? WhileAliveAsync(node, request, sending, time) : sending).ConfigureAwait(false);
-            return request.ReadStream is not null && IsStream(response)
-                ? new NodeAnswer.Answered((int)response.StatusCode, default)
-                : ForeignAnswers.Judge(
-                    node, request.Target, WithAdvice(await ReadAsync(response, time.Token).ConfigureAwait(false)));
+            if (request.ReadStream is not null && IsStream(response))
+            {
+                return new NodeAnswer.Answered((int)response.StatusCode, default);
+            }
+
+            var answer = await ReadAsync(response, time.Token).ConfigureAwait(false);
+            answer = LongTokens.Restore(request, response, answer);
+            if (!LongTokens.MayNeedWholeTokens(request, answer))
+            {
+                return ForeignAnswers.Judge(node, request.Target, WithAdvice(answer));
+            }
+
+            var rest = left - Stopwatch.GetElapsedTime(began);
+            return await SendOnceAsync(node, request with { KeepsTokensWhole = true }, token, rest, cancellation)
+                .ConfigureAwait(false);
         }
         catch (HttpRequestException failure) when (failure.HttpRequestError == HttpRequestError.SecureConnectionError)
         {

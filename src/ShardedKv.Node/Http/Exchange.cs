@@ -27,6 +27,9 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
     private readonly IHttpRequestFeature _request = features.GetRequiredFeature<IHttpRequestFeature>();
     private readonly IHttpResponseFeature _response = features.GetRequiredFeature<IHttpResponseFeature>();
 
+    /// <summary>A session token that is too long for a header; null if there is none.</summary>
+    private string? _bodyToken;
+
     /// <summary>What the request holds of the node's memory.</summary>
     public RequestMemory Memory { get; } = new(limits, features);
 
@@ -103,17 +106,13 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
     public StringValues Accept => _request.Headers.Accept;
 
     /// <summary>Of a client that has lost its event stream and goes on with another one.</summary>
-    public StringValues LastEventId => _request.Headers[StoreHeaders.LastEventId];
+    public StringValues LastEventId => TokenHeaders.Read(_request.Headers, StoreHeaders.LastEventId);
 
     /// <summary>Cancelled when the client is gone.</summary>
     public CancellationToken Gone => features.GetRequiredFeature<IHttpRequestLifetimeFeature>().RequestAborted;
 
-    /// <summary>The request's; set for the response. Clients that read in sessions send back what the last answer had.</summary>
-    public StringValues SessionToken
-    {
-        get => _request.Headers[StoreHeaders.SessionToken];
-        set => _response.Headers[StoreHeaders.SessionToken] = value;
-    }
+    /// <summary>Clients that read in sessions send back what the last answer had.</summary>
+    public StringValues SessionToken => TokenHeaders.Read(_request.Headers, StoreHeaders.SessionToken);
 
     /// <summary>As it will be sent, or was.</summary>
     public int Status => _response.StatusCode;
@@ -133,8 +132,13 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
     public void Reset()
     {
         (Store, Caller, Problem) = (null!, Caller.Unrestricted, null);
-        (ClaimedUser, TokenFault, AuditedChange) = (null, null, null);
+        (ClaimedUser, TokenFault, AuditedChange, _bodyToken) = (null, null, null, null);
     }
+
+    /// <summary>Gives the response its session token.</summary>
+    /// <param name="all">The request's token, combined with what <paramref name="reply"/> saw.</param>
+    public void SetSession(SessionToken all, KvReply reply) =>
+        _bodyToken = all.IsEmpty ? null : TokenHeaders.Write(_request.Headers, _response.Headers, all, reply);
 
     public void SetCookie(string cookie) => _response.Headers.SetCookie = cookie;
 
@@ -345,6 +349,7 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
 
     private ValueTask<FlushResult> BodyAsync(ReadOnlyMemory<byte> body, string mediaType, StringValues caching)
     {
+        body = _bodyToken is null ? body : ShortTokens.Wrap(_bodyToken, body.Span);
         var headers = _response.Headers;
         if (!IsHead && !Memory.TryHoldResponse(body.Length, mayRefuse: Method == HttpMethods.Get && Status == 200))
         {

@@ -179,11 +179,7 @@ internal sealed class KvEndpoint(HttpSettings settings)
 
         var reply = await new MeteredStore(exchange.Store, exchange.Memory, settings.Deadline)
             .AskAsync(holding is null ? request : request with { Holding = holding }, target.Timeout).ConfigureAwait(false);
-        if (seen.After(reply) is { IsEmpty: false } sees)
-        {
-            exchange.SessionToken = sees.ToText();
-        }
-
+        exchange.SetSession(seen.After(reply), reply);
         return reply;
     }
 }

@@ -40,12 +40,7 @@ internal sealed class ScanEndpoint(HttpSettings settings)
 
         var reply = await new MeteredStore(exchange.Store, exchange.Memory, settings.Deadline)
             .AskAsync(query.Scan with { Tier = tier }, query.Timeout).ConfigureAwait(false);
-        seen = seen.After(reply);
-        if (!seen.IsEmpty)
-        {
-            exchange.SessionToken = seen.ToText();
-        }
-
+        exchange.SetSession(seen.After(reply), reply);
         if (reply is Scanned scanned)
         {
             var json = Interlocked.Exchange(ref _spare, null) ?? new ArrayBufferWriter<byte>();

@@ -121,11 +121,7 @@ internal sealed class WatchEndpoint(HttpSettings settings) : IDisposable
 
         // A session that has heard of a change reads nothing older.
         seen = news.Next.Marks.Aggregate(seen, (token, mark) => token.With(mark with { Cluster = news.Next.Cluster }));
-        if (!seen.IsEmpty)
-        {
-            exchange.SessionToken = seen.ToText();
-        }
-
+        exchange.SetSession(seen, news);
         await exchange.ContentAsync(WatchJson.Write(news, query.HasValues), "application/json").ConfigureAwait(false);
     }
 
