@@ -8,7 +8,6 @@ using ShardedKv.Cli.Completion;
 using ShardedKv.Cli.Export;
 using ShardedKv.Cli.Hosting;
 using ShardedKv.Cli.Import;
-using ShardedKv.Cli.Imports;
 using ShardedKv.Cli.Inspection;
 using ShardedKv.Cli.Persistence;
 using ShardedKv.Cli.Up;
