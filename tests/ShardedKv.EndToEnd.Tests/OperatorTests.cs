@@ -83,7 +83,9 @@ public sealed class OperatorTests
     private async Task NodesAndSettingsAreShownAsync()
     {
         Assert.Matches(
-            @"\nn3 +\d\S+ +\S+s +[\d.]+ .iB of [\d.]+ .iB +[\d.]+ MiB +\d+ +[\d.]+\n", await SkvAsync("nodes"));
+            @"\nn3 +\d\S+ +\S+s +[\d.]+ .iB of [\d.]+ .iB +[\d.]+ MiB +\d+ +[\d.]+\n", await SkvAsync("nodes", "-w"));
+
+        Assert.Contains("KEYS        REQUESTS/S  COPY", await SkvAsync("shards", "--wide"), StringComparison.Ordinal);
 
         var settings = await SkvAsync("settings", "n3", "--changed");
         Assert.Contains("sharded-kv.node.name = n3\n", settings, StringComparison.Ordinal);

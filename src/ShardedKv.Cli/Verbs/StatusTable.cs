@@ -94,20 +94,22 @@ internal static class StatusTable
         return text.ToString();
     }
 
-    public static string Shards(ClusterStatus status)
+    public static string Shards(ClusterStatus status) => Shards(status, isWide: false);
+
+    public static string Shards(ClusterStatus status, bool isWide)
     {
+        var rates = isWide ? $"{"REQUESTS/S",-12}" : "";
         var text = new StringBuilder()
-            .AppendLine($"{"SHARD",-8}{"RANGE",-24}{"GROUP",-8}{"STATE",-10}{"SIZE",-12}{"KEYS",-12}"
-                + $"{"REQUESTS/S",-12}COPY");
+            .AppendLine($"{"SHARD",-8}{"RANGE",-24}{"GROUP",-8}{"STATE",-10}{"SIZE",-12}{"KEYS",-12}{rates}COPY");
         foreach (var shard in status.Shards)
         {
             var range = $"[{shard.First}, {shard.End})";
             var frozen = status.Groups.Where(group => group.Frozen.Contains(shard.Shard)).Select(group => $"not collected at g{group.Group}");
             var copy = string.Join("; ", frozen.Prepend(Copy(shard)).Where(word => word.Length > 0));
             var keys = shard.Keys?.ToString(CultureInfo.InvariantCulture) ?? "?";
-            var rate = Cells.Number(shard.Load?.RequestsPerSecond ?? 0);
+            var rate = isWide ? $"{Cells.Number(shard.Load?.RequestsPerSecond ?? 0),-12}" : "";
             var place = $"{"s" + shard.Shard,-8}{range,-24}{"g" + shard.Group,-8}{shard.State + " ",-10}";
-            text.AppendLine($"{place}{Cells.Size(shard.Bytes),-12}{keys,-12}{rate,-12}{copy}".TrimEnd());
+            text.AppendLine($"{place}{Cells.Size(shard.Bytes),-12}{keys,-12}{rate}{copy}".TrimEnd());
         }
 
         return text.ToString();
