@@ -37,6 +37,7 @@ public sealed partial class ViewTests
             new Batch([new Get(A), new Get(B)]), new Transaction([new(A, new IfAbsent())], [new Get(B)], [new Get(B)]),
             new Scan(KeyRange.All), new Watch(KeyRange.All), DeleteRange.All, new GetLock(A),
             new AcquireLock(A, holder, time), new RenewLock(A, holder, time), new ReleaseLock(A, holder),
+            new BreakLock(A, 1),
         ];
         var spy = new SpyingStore(_store);
 

@@ -4,6 +4,8 @@ using System.Text;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
@@ -13,7 +15,7 @@ using ShardedKv.Node.Door;
 namespace ShardedKv.Node.Tests.Fakes;
 
 /// <summary>A store in memory behind the door; its PutHash appends. <see cref="Next"/> makes it answer with a refusal instead.</summary>
-internal sealed class MemoryDoor : IStoreDoor, IExportsCuts
+internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<Key, (byte[] Value, Revision Revision)> _values = [];
@@ -32,6 +34,13 @@ internal sealed class MemoryDoor : IStoreDoor, IExportsCuts
     public TimeSpan LastDeadline { get; private set; }
 
     public ImmutableArray<KvRequest> Requests { get; private set; } = [];
+
+    public Task<(IEnumerable<HotKey> Keys, NodeName[] Missing)> HotKeysAsync(
+        KeyRange range, CancellationToken cancellation) =>
+        Task.FromResult<(IEnumerable<HotKey>, NodeName[])>(([new HotKey("cart/17"u8.ToArray(), 8, 1)], [new("n3")]));
+
+    public Task<SettingsDocument?> SettingsAsync(NodeName? name, CancellationToken cancellation) =>
+        Task.FromResult<SettingsDocument?>(new() { Node = "n1", Settings = [new() { Name = "shards", Value = "8" }] });
 
     public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {

@@ -10,7 +10,7 @@ public sealed class InspectionTests(SecuredNodes nodes)
     [Fact]
     public async Task A_lock_names_its_user_and_is_listed_only_within_the_callers_prefix()
     {
-        var token = await nodes.GrantedAsync("locker", "jobs/", "lock");
+        var token = await nodes.GrantedAsync("lister", "jobs/", "lock");
         using var client = nodes.Client(token);
         await client.Store.AskAsync(
             new AcquireLock(Key.FromText("jobs/1"), LockHolder.New(), TimeSpan.FromMinutes(5)) { Label = "ü 100%" });
@@ -18,8 +18,8 @@ public sealed class InspectionTests(SecuredNodes nodes)
         var own = await nodes.SendAsync(token, "GET /v1/locks?prefix=jobs/");
         var all = await nodes.SendAsync(token, "GET /v1/locks");
 
-        Assert.Equal("locker: ü 100%", (string?)own.Json["locks"]![0]!["holder"]);
-        Assert.Equal((403, "The user 'locker' may not use all locks."), (all.Status, (string?)all.Json["detail"]));
+        Assert.Equal("lister: ü 100%", (string?)own.Json["locks"]![0]!["holder"]);
+        Assert.Equal((403, "The user 'lister' may not use all locks."), (all.Status, (string?)all.Json["detail"]));
     }
 
     [Fact]
@@ -27,8 +27,8 @@ public sealed class InspectionTests(SecuredNodes nodes)
     {
         var addGrants = new[] { new { prefix = "seen/", rights = (string[])["read"] } };
         await nodes.AdministerAsync(
-            "roles/add", new { name = "watcher", addGrants, addPermissions = (string[])["monitor"] });
-        var token = await nodes.UserAsync("watcher", "watcher");
+            "roles/add", new { name = "onlooker", addGrants, addPermissions = (string[])["monitor"] });
+        var token = await nodes.UserAsync("onlooker", "onlooker");
         var hot = "";
 
         await SecuredNodes.UntilAsync(async () =>

@@ -97,6 +97,8 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
             new RestoreId(Guid.NewGuid()), new ShardId(3), new RoutingRange(0, RoutingRange.EndMax), new Revision(9), 0, false, [new BackupRow(Key.FromText("k"), new Revision(7), "v"u8.ToArray())]))));
         await AskAsync(302, "GET", "/", headers: [("Accept", "text/html")]);
         await AskAsync(302, "GET", "/console");
+        await AskAsync(200, "GET", "/v1/key-info?key=cart/17");
+        await AskAsync(400, "GET", "/v1/key-info");
         var call = new BatchedCall(new Get(Key.FromText("cart/17")), null, null, null);
         await AskAsync(200, "POST", "/v1/calls", Encoding.Latin1.GetString(call.Encode()));
         await AskAsync(400, "POST", "/v1/calls", "no calls");
