@@ -96,6 +96,7 @@ public sealed class ShardedKvExtension : IExtension
                 : Start(settings);
             Access = new ReplicatedAccess(this, _node, condition.Access, calls);
             Inspector = new NodeInspector(this, DecidedSettings.Of(system), calls, clients);
+            Backups = new BackupReport(this, calls);
             Ended = EndAsync(_node, end, door);
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
             ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
@@ -177,6 +178,8 @@ public sealed class ShardedKvExtension : IExtension
     internal ReplicatedAccess Access { get; }
 
     internal NodeInspector Inspector { get; }
+
+    internal BackupReport Backups { get; }
 
     internal PortWarnings Ports => _condition.Ports;
 

@@ -34,7 +34,8 @@ internal static class ReplicaDisk
         var answers = Channel.CreateUnbounded<object>();
         var writer = answers.Writer;
         var reader = system.ActorOf(Props.Create(() => new Reader(writer)));
-        var journal = Persistence.Instance.Apply(system).JournalFor(cluster[node].Settings.JournalPluginId);
+        var journal = Akka.Persistence.Persistence.Instance.Apply(system)
+            .JournalFor(cluster[node].Settings.JournalPluginId);
         journal.Tell(new ReplayMessages(0, long.MaxValue, 1, persistenceId, reader));
         using var patience = new CancellationTokenSource(TestCluster.Patience);
         var first = 0L;

@@ -25,8 +25,12 @@ public sealed class LayeringTests
         ["ShardedKv.TestKit"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka"],
 
         // The engine is only for obsolete members that take or return its MetaState. DoorTests keeps HTTP free of it.
+        // The persistence plugin is only for the stored format of journals, whose events the HTTP API lists.
         ["ShardedKv.Node"] =
-            ["ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Hocon", .. ActorRuntime],
+        [
+            "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Hocon",
+            "ShardedKv.Persistence", .. ActorRuntime,
+        ],
         ["ShardedKv.Cli"] =
             ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Client", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Node", "ShardedKv.Hocon", "ShardedKv.Persistence", "ShardedKv.S3", .. ActorRuntime],
     };

@@ -70,6 +70,7 @@ internal sealed class ScheduledBackups(
             if (!node.Ended.IsCompleted)
             {
                 _instruments.Failed();
+                node.Backups.NoteFailure(_time.GetUtcNow(), failure.Message);
                 log.Warning(
                     "The scheduled backup failed, and is tried again in {0} s: {1}",
                     _schedule.Failed(_time.GetUtcNow()).TotalSeconds, failure.Message);

@@ -16,6 +16,7 @@ internal enum NodeCallKind : byte
     AwaitAccess = 5,
     HotKeys = 6,
     Settings = 7,
+    LastBackupFailure = 8,
 }
 
 /// <summary>A call was not answered, or has failed at the other node.</summary>

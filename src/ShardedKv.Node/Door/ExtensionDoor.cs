@@ -111,5 +111,9 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     public Task<SettingsDocument?> SettingsAsync(NodeName? name, CancellationToken cancellation) =>
         extension.Inspector.SettingsAsync(name, cancellation);
 
+    /// <inheritdoc />
+    public Task<BackupsDocument?> BackupsAsync(CancellationToken cancellation) =>
+        extension.Backups.ReadAsync(cancellation);
+
     public void Dispose() => _metrics.Dispose();
 }

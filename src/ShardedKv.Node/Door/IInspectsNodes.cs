@@ -1,3 +1,4 @@
+using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Http;
@@ -13,4 +14,7 @@ internal interface IInspectsNodes
 
     /// <inheritdoc cref="NodeInspector.SettingsAsync"/>
     Task<SettingsDocument?> SettingsAsync(NodeName? name, CancellationToken cancellation);
+
+    /// <inheritdoc cref="BackupReport.ReadAsync"/>
+    Task<BackupsDocument?> BackupsAsync(CancellationToken cancellation);
 }

@@ -23,6 +23,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
     private readonly CallsEndpoint _calls = new(settings);
     private readonly ScanEndpoint _scan = new(settings);
     private readonly InspectionEndpoint _inspection = new(door, settings);
+    private readonly JournalEndpoint _journal = new(settings);
     private readonly WatchEndpoint _watch = new(settings);
     private readonly StatusEndpoint _status = new(door);
     private readonly ConfigurationEndpoint _configuration = new(door);
@@ -153,6 +154,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             Resource.Calls => _calls.HandleAsync(context),
             Resource.Scan => _scan.HandleAsync(context, target.Query!),
             Resource.Inspection => _inspection.HandleAsync(context, target),
+            Resource.Journal => _journal.HandleAsync(context, target),
             Resource.Watch => _watch.HandleAsync(context, target.Query!),
             Resource.Configuration => _configuration.HandleAsync(context),
             Resource.Cut => new CutEndpoint(door, settings).HandleAsync(context),

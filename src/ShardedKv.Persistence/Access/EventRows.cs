@@ -106,7 +106,7 @@ internal static class EventRows
     private static Task<Scanned> PageAsync(StoreCalls store, Scan scan) =>
         LargeReads.Shared.RunAsync(() => store.ExpectAsync<Scanned>(scan));
 
-    private static NumberedEvent[] Numbered(EventList list, Key key)
+    public static NumberedEvent[] Numbered(EventList list, Key key)
     {
         var first = NumberedKeys.NumberOf(key) - list.Events.Count + 1;
         var events = new NumberedEvent[list.Events.Count];

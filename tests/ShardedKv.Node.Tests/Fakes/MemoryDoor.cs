@@ -98,6 +98,9 @@ internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes
 
     public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline) => Task.FromResult(Export(shard));
 
+    public Task<BackupsDocument?> BackupsAsync(CancellationToken cancellation) =>
+        Task.FromResult<BackupsDocument?>(new() { Scheduled = false });
+
     public byte[] Metrics() => "# nothing\n"u8.ToArray();
 
     public Task<NodeHealth> HealthAsync() => Task.FromResult(Health);

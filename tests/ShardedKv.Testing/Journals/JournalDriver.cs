@@ -9,7 +9,7 @@ public sealed class JournalDriver(ActorSystem system, string persistenceId)
 {
     private readonly string _writer = Guid.NewGuid().ToString();
 
-    public IActorRef Journal { get; } = Persistence.Instance.Apply(system).JournalFor(null);
+    public IActorRef Journal { get; } = Akka.Persistence.Persistence.Instance.Apply(system).JournalFor(null);
 
     /// <summary>An event of this id; its payload says its number unless another is given.</summary>
     public Persistent Event(long sequenceNr, object? payload = null)

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 
 namespace ShardedKv.Core.Http;
 
-/// <summary>The routes with which an operator looks at locks, at the load and size of keys, and at settings.</summary>
+/// <summary>The routes with which an operator looks at locks, busy and large keys, settings and backups.</summary>
 internal static class InspectionRoutes
 {
     /// <summary>A ranking of keys has so many rows unless the request says otherwise.</summary>
@@ -113,11 +113,29 @@ internal static class InspectionRoutes
             """{"node":"n1","settings":[{"name":"sharded-kv.shards","value":"64","isDefault":true}]}"""),
     };
 
-    public static readonly ImmutableArray<HttpRoute> All = [Locks, KeySizes, LargestKeys, HotKeys, KeyInfo, Settings];
+    public static readonly HttpRoute Backups = new("GET", "/v1/backups", Resource.Inspection, "getBackups")
+    {
+        Tag = RouteTags.Cluster,
+        Rule = RouteRule.Monitor,
+        Summary = "Show the scheduled backups",
+        Description = "Returns the schedule, the newest restore points and the last failure. It needs no majority. "
+            + "A node reads the target at most once in 10 s.",
+        Responses = () => Answer(
+            "The state of the backups.",
+            typeof(BackupsDocument),
+            """
+            {"scheduled":true,"target":"s3://my-bucket/shop","encrypted":false,"intervalMs":3600000,
+            "keepForMs":604800000,"points":[{"id":"20270131T020000123Z-7f3a","time":"2027-01-31T02:00:00.123+00:00",
+            "ageMs":61000,"keys":1200,"newBytes":48000}],"pointCount":1,"missingNodes":[]}
+            """),
+    };
+
+    public static readonly ImmutableArray<HttpRoute> All =
+        [Locks, KeySizes, LargestKeys, HotKeys, KeyInfo, Settings, Backups];
 
     private static string SizesExample => """{"keys":[{"key":"cart/17","shard":5,"bytes":4,"revision":9}]}""";
 
-    private static ImmutableArray<Response> Answer(string description, Type document, string example) =>
+    public static ImmutableArray<Response> Answer(string description, Type document, string example) =>
     [
         new(200, description) { Contents = [new(document) { Example = example }] },
         Responses.Malformed, Responses.TooLarge, Responses.NotKnownYet, Responses.NothingDone,

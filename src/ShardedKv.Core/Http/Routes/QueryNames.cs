@@ -11,7 +11,9 @@ internal static class QueryNames
     public const string ExpiresAfter = "expires-after";
     public const string From = "from";
     public const string From64 = "from64";
+    public const string Id = "id";
     public const string IfValue = "if-value";
+    public const string Journal = "journal";
     public const string Key = "key";
     public const string Key64 = "key64";
     public const string Limit = "limit";

@@ -15,6 +15,7 @@ internal enum Resource
     Lock,
     BreakLock,
     Inspection,
+    Journal,
     Status,
     Live,
     Ready,

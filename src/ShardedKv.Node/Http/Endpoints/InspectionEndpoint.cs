@@ -22,6 +22,7 @@ internal sealed class InspectionEndpoint(IStoreDoor door, HttpSettings settings)
             : ReferenceEquals(route, InspectionRoutes.LargestKeys) ? LargestAsync(exchange, store, query)
             : ReferenceEquals(route, InspectionRoutes.KeyInfo) ? KeyInfoAsync(exchange, store, query)
             : ReferenceEquals(route, InspectionRoutes.HotKeys) ? HotKeysAsync(exchange, query)
+            : ReferenceEquals(route, InspectionRoutes.Backups) ? BackupsAsync(exchange)
             : SettingsAsync(exchange, query)).ConfigureAwait(false);
         if (problem is not null)
         {
@@ -138,6 +139,11 @@ internal sealed class InspectionEndpoint(IStoreDoor door, HttpSettings settings)
             return ReplyProblems.NotServing($"The settings are unavailable: {failure.Message}.");
         }
     }
+
+    private async Task<Problem?> BackupsAsync(Exchange exchange) =>
+        door is IInspectsNodes nodes && await nodes.BackupsAsync(exchange.Gone).ConfigureAwait(false) is { } document
+            ? await SendAsync(exchange, document, Types.BackupsDocument).ConfigureAwait(false)
+            : NoConfiguration;
 
     private static Problem NoConfiguration =>
         ReplyProblems.NotServing("This node has not received the cluster's configuration yet.");

@@ -77,7 +77,7 @@ internal readonly record struct RequestTarget(
         }
 
         target = found;
-        if (route.Resource is Resource.Scan or Resource.Watch or Resource.Inspection)
+        if (route.Resource is Resource.Scan or Resource.Watch or Resource.Inspection or Resource.Journal)
         {
             target = found with { Query = query.ToString() };
             return null;

@@ -1,0 +1,89 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using ShardedKv.Engine.Backups;
+using ShardedKv.Storage.Backups;
+
+namespace ShardedKv.Actors.Backups;
+
+/// <summary>The newest restore points in a target. However many ask, one thread at most reads it. Any thread.</summary>
+internal sealed class RestorePointList(BackupSettings settings)
+{
+    private const int PointsMax = 20;
+
+    /// <summary>Each request to S3 costs money, and every open console asks again and again.</summary>
+    private static readonly TimeSpan KeptFor = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan ReadTimeMax = TimeSpan.FromMinutes(2);
+
+    private readonly Lock _gate = new();
+    private Task<Listing>? _reading;
+    private long _readAt;
+
+    /// <summary>A manifest never changes, so only those of new points are read.</summary>
+    private ImmutableArray<Point> _known = [];
+
+    public Task<Listing> ReadAsync(Guid cluster)
+    {
+        lock (_gate)
+        {
+            if (_reading is null || (_reading.IsCompleted && Stopwatch.GetElapsedTime(_readAt) > KeptFor))
+            {
+                _reading = Blocking.RunAsync(() => Read(cluster));
+            }
+
+            return _reading;
+        }
+    }
+
+    private Listing Read(Guid cluster)
+    {
+        using var limit = new CancellationTokenSource(ReadTimeMax);
+        try
+        {
+            using var repository = new BackupRepository(BackupTargets.Open(settings.Target), settings.Key);
+            var names = repository.Points(cluster, limit.Token);
+            _known = [.. names.TakeLast(PointsMax).Reverse().Select(name => PointOf(repository, name, limit.Token))];
+            return new Listing(_known, names.Count, null);
+        }
+        catch (BackupException failure)
+        {
+            return Listing.Failed(failure.Message);
+        }
+        catch (OperationCanceledException)
+        {
+            return Listing.Failed($"the target did not answer within {ReadTimeMax.TotalSeconds} s");
+        }
+        finally
+        {
+            _readAt = Stopwatch.GetTimestamp();
+        }
+    }
+
+    private Point PointOf(BackupRepository repository, PointName name, CancellationToken cancellation)
+    {
+        if (_known.FirstOrDefault(point => point.Id == name.Id && point.Fault is null) is { } known)
+        {
+            return known;
+        }
+
+        try
+        {
+            var manifest = repository.ManifestOf(name, cancellation);
+            return new Point(name.Id, manifest.Rows, manifest.BytesAddedBy(name.Id), null);
+        }
+        catch (BackupException unreadable) when (unreadable is BackupKeyException or BackupDamageException)
+        {
+            return new Point(name.Id, null, null, unreadable is BackupKeyException key ? key.Fault : "is damaged");
+        }
+    }
+
+    /// <param name="Newest">The newest first.</param>
+    /// <param name="Fault">Why the target could not be read; null if it could.</param>
+    public sealed record Listing(ImmutableArray<Point> Newest, int Count, string? Fault)
+    {
+        public static Listing Failed(string fault) => new([], 0, fault);
+    }
+
+    /// <param name="Fault">Why the manifest could not be read, which leaves the figures null; null if it could.</param>
+    public sealed record Point(PointId Id, long? Keys, long? NewBytes, string? Fault);
+}
