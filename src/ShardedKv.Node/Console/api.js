@@ -1,5 +1,7 @@
 /** Requests to the node that serves this page. Addresses are relative, since an application may have the store under a path of its own. */
 
+import { queryOf } from './route.js';
+
 /** What the node, or the way to it, said instead of doing what was asked. */
 export class Problem extends Error {
   /** @param {{title: string, detail: string, status?: number, type?: string}} document As RFC 9457 has it; without a status when no answer came. */
@@ -59,6 +61,9 @@ export async function ask(path, { timeoutMs = 15_000, ...options } = {}) {
 
   throw problem;
 }
+
+/** @param {string} path @param {Record<string, unknown>} [query] @returns {Promise<any>} The JSON of a GET. */
+export const read = async (path, query = {}) => (await ask(`${path}?${queryOf(query)}`.replace(/\?$/, ''))).json();
 
 /** A new name for a write, under which it is done once, however often it is sent. crypto.randomUUID is missing on pages that come by plain HTTP. */
 export const newIdempotencyKey = () => 'console-' + Array.from(crypto.getRandomValues(new Uint8Array(16)), byte => byte.toString(16).padStart(2, '0')).join('');

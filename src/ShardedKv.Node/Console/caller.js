@@ -7,7 +7,7 @@ import { bytesOf, fieldOf, textOf } from './bytes.js';
 export let caller = {
   loginRequired: false,
   permissions: ['monitor', 'operate'],
-  grants: [{ prefix: '', rights: ['read', 'write'] }],
+  grants: [{ prefix: '', rights: ['read', 'write', 'lock'] }],
 };
 
 export let mustSignIn = false;
@@ -24,7 +24,7 @@ export async function loadCaller() {
 /** @param {'monitor' | 'operate'} permission */
 export const may = permission => caller.permissions.includes(permission);
 
-/** @param {'read' | 'write'} right @returns {Uint8Array[]} */
+/** @param {'read' | 'write' | 'lock'} right @returns {Uint8Array[]} */
 export const prefixesWith = right =>
   caller.grants.filter(grant => grant.rights.includes(right)).map(grant => fieldOf(grant, 'prefix'));
 

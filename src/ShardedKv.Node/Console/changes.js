@@ -53,12 +53,19 @@ const warning = (...words) => h('p', { class: 'caution' }, h('strong', null, '! 
 /** @param {number} [shard] To begin with. */
 export function askToMove(shard) {
   const { shards } = cluster.status;
-  const from = shards.find(each => each.shard === shard)?.group;
+  const targets = h('select', { name: 'group', required: true });
+  const offerTargetsOf = number => {
+    const from = shards.find(each => each.shard === number)?.group;
+    const others = groups().filter(group => group.group !== from).map(group => h('option', { value: group.group },
+      `g${group.group}, ${counted(shardsOf(group).length, 'shard')}, led by ${group.leaderNode ?? 'nobody'}`));
+    targets.replaceChildren(...others.length > 0 ? others : [h('option', { value: '' }, 'There is no other group')]);
+  };
+  const onchange = event => offerTargetsOf(Number(event.target.value));
+  offerTargetsOf(shard ?? shards[0]?.shard);
   open('move', 'Move a shard', 'Move', [
-    h('label', null, 'Shard', h('select', { name: 'shard' }, shards.map(each =>
+    h('label', null, 'Shard', h('select', { name: 'shard', onchange }, shards.map(each =>
       h('option', { value: each.shard, selected: each.shard === shard }, `s${each.shard}, now in g${each.group}${each.bytes === null ? '' : `, ${size(each.bytes)}`}`)))),
-    h('label', null, 'To group', h('select', { name: 'group' }, groups().filter(group => group.group !== from).map(group =>
-      h('option', { value: group.group }, `g${group.group}, ${counted(shardsOf(group).length, 'shard')}, led by ${group.leaderNode ?? 'nobody'}`)))),
+    h('label', null, 'To group', targets),
     h('p', null, 'The shard stays available. It remains in that group until groups are added or removed.'),
     warning('Copying its data uses disk and network bandwidth. Writes to it pause briefly at the hand-off.'),
   ], form => ({ shard: Number(form.elements.shard.value), group: Number(form.elements.group.value) }));

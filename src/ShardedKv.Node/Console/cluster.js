@@ -2,11 +2,13 @@
 
 import { ask } from './api.js';
 import { may, mustSignIn } from './caller.js';
+import { isServed } from './judge.js';
 
 /** Together less than 2 s: as long as a node that does not answer may go unnoticed. */
 const pollMs = 700;
 const patienceMs = 900;
-const historyMax = 170;
+/** About ten minutes. */
+const historyMax = 860;
 
 /** @typedef {{requestsPerSecond: number, writesPerSecond: number, failuresPerSecond?: number, meanMs?: number, p50Ms?: number, p99Ms?: number}} Load */
 
@@ -20,11 +22,36 @@ export const cluster = {
   seenAt: null,
   /** @type {import('./api.js').Problem | null} Null while the node answers. */
   problem: null,
-  /** @type {(Load | null)[]} Of the last two minutes, the newest last. */
+  /**
+   * The newest last. A load that is unknown is missing.
+   * @type {{at: number, load?: Load, nodes?: Map<string, Load>, shards?: Map<number, Load>}[]}
+   */
   history: [],
 };
 
 const listeners = new Set();
+
+/** Only this shard's load is kept, because the history of thousands would take too much memory. */
+let followedShard = null;
+
+/** @param {number} shard */
+export function followShard(shard) {
+  followedShard = shard;
+  const newest = cluster.history.at(-1);
+  if (newest?.load) {
+    newest.shards = shardLoadIn(cluster.status);
+  }
+}
+
+const shardLoadIn = status => new Map(status.shards
+  .filter(shard => shard.shard === followedShard && (shard.load || isServed(status, shard)))
+  .map(shard => [shard.shard, shard.load ?? idle]));
+
+const loadsIn = status => ({
+  load: status.load,
+  nodes: new Map(status.nodes.filter(node => node.reachable).map(node => [node.name, node.load ?? idle])),
+  shards: shardLoadIn(status),
+});
 
 /** Calls back after each answer, and after each that did not come. @param {() => void} listener */
 export const watch = listener => void listeners.add(listener);
@@ -41,7 +68,8 @@ async function look() {
     cluster.problem = problem;
   }
 
-  cluster.history = [...cluster.history, cluster.problem ? null : cluster.status.load].slice(-historyMax);
+  const sample = { at: Date.now(), ...!cluster.problem && loadsIn(cluster.status) };
+  cluster.history = [...cluster.history, sample].slice(-historyMax);
   listeners.forEach(listener => listener());
   return began;
 }

@@ -74,7 +74,8 @@ function adopt(old, fresh) {
   }
 
   for (const { name } of [...old.attributes]) {
-    if (!fresh.hasAttribute(name)) {
+    // The user decides whether a details element is open.
+    if (!fresh.hasAttribute(name) && name !== 'open') {
       old.removeAttribute(name);
     }
   }

@@ -41,6 +41,17 @@ export const warningsOf = status => ['securityWarning', 'certificateWarning'].fl
   [...new Set(status.nodes.map(node => node[field]).filter(Boolean))].map(warning =>
     `${some(status.nodes.filter(node => node[field] === warning).map(node => node.name))}: ${warning}`));
 
+/** @returns {string | null} Null if all nodes that have reported run the same version. */
+export function versionWarning(status) {
+  const hasReported = node => node.version || (node.reachable && node.replicas > 0 && !isSilent(status, node));
+  const nodes = status.nodes.filter(hasReported);
+  const versionOf = node => node.version ?? 'an older version';
+  const versions = [...new Set(nodes.map(versionOf))].map(version =>
+    `${version} on ${some(nodes.filter(node => versionOf(node) === version).map(node => node.name))}`);
+  return versions.length < 2 ? null
+    : `The nodes run different versions: ${versions.join('; ')}. Finish the upgrade on all nodes.`;
+}
+
 /** @returns {string | null} Why groups, shards and nodes cannot be changed now; null if they can. */
 export const whyNoChange = status => status.groups.some(group => group.group === 0 && group.leaderNode) ? null
   : 'The meta group g0 has no leader, so groups, shards and nodes cannot be changed.';

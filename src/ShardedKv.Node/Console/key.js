@@ -1,12 +1,14 @@
 /** One key: its value, which follows changes from elsewhere, and what can be done with it. */
 
-import { ask, write } from './api.js';
+import { ask, read, write } from './api.js';
 import { bytesOf, from64, lineOf, to64 } from './bytes.js';
 import { hasRight, mustSignIn } from './caller.js';
 import { openDialog, problemOf } from './dialog.js';
 import { h, show } from './dom.js';
 import { expiryField, expiryIn } from './expiry.js';
+import { shardLink } from './links.js';
 import { editable, formsOf, shownMax } from './value.js';
+import { hasHidden, isLong, visibleBlock, visibleLine, visibleName, wordsOf } from './visible.js';
 import { size, span } from './words.js';
 
 const refreshMs = 2000;
@@ -26,12 +28,13 @@ let open = null;
 /**
  * @param {Element} target
  * @param {string} key64
- * @param {{close: string, changed: (key64: string, text: string | null) => void}} around Where "Close" leads, and who hears of a new text, or that the key is deleted.
+ * @param {{close: string, changed: (key64: string, value: Value | null) => void}} around Where "Close" leads, and who
+ * hears that the key was changed or deleted here.
  */
 export function showKey(target, key64, around) {
   if (open?.key64 !== key64 || open.target !== target) {
     clearTimeout(open?.timer);
-    open = { key64, target, around, value: null, problem: null, form: null, edit: null, timer: 0 };
+    open = { key64, target, around, value: null, shard: null, problem: null, form: null, edit: null, timer: 0 };
     refresh(open);
   }
 
@@ -43,12 +46,21 @@ async function refresh(key) {
   const isRefused = mustSignIn || (key.problem?.isDenied && !hasRight('read', from64(key.key64)));
   if (!document.hidden && !key.isWriting && !isRefused) {
     await load(key);
+    await locate(key);
   }
 
   if (key === open && key.target.isConnected) {
     key.timer = setTimeout(() => refresh(key), refreshMs);
   } else if (key === open) {
     open = null;
+  }
+}
+
+/** A key never changes its shard, so one answer is enough. The value is shown without it too. */
+async function locate(key) {
+  if (key.shard === null && key.value && !key.problem) {
+    key.shard = await read('key-info', { key64: key.key64, timeout: '2s' }).then(info => info.shard, () => null);
+    draw(key);
   }
 }
 
@@ -89,17 +101,22 @@ function draw(key) {
   }
 
   const { value, problem, edit } = key;
+  const name = from64(key.key64);
   show(key.target,
     h('div', { key: 'head', class: 'title' },
-      h('h2', { tabindex: '-1' }, lineOf(from64(key.key64))),
+      h('h2', { tabindex: '-1' }, visibleName(name)),
       h('a', { href: key.around.close }, 'Close')),
+    isLong(name) && h('details', { key: 'whole' },
+      h('summary', null, 'The whole key'), h('pre', { tabindex: '0' }, visibleLine(wordsOf(name)))),
     problem?.isAbsent ? h('p', { key: 'gone' }, 'This key does not exist.') : problem && problemOf(problem),
     value && problem && h('p', { key: 'old', class: 'hint' }, 'This value may have changed since it was last read.'),
     !value && !problem && h('p', { key: 'loading' }, 'Loading …'),
     value && h('p', { key: 'facts', class: 'facts' },
       h('span', null, `Revision ${value.revision}`), ' ',
       h('span', null, size(value.length)), ' ',
-      h('span', null, value.expiresAt === null ? 'stays until deleted' : `expires in ${span(value.expiresAt - Date.now())}`)),
+      h('span', null, value.expiresAt === null ? 'stays until deleted'
+        : `expires in ${span(value.expiresAt - Date.now())}`),
+      key.shard !== null && [' ', h('span', null, 'in shard ', shardLink(key.shard))]),
     edit ? editorOf(key) : value && viewOf(key));
 }
 
@@ -115,7 +132,9 @@ function viewOf(key) {
       h('legend', { class: 'unseen' }, 'Show as'),
       [['text', 'Text'], ['json', 'JSON'], ['bytes', 'Bytes']].filter(([name]) => forms[name] !== undefined).map(([name, title]) =>
         h('label', null, h('input', { type: 'radio', name: 'form', value: name, checked: name === form, onchange: () => { key.form = name; draw(key); } }), title))),
-    value.length === 0 ? h('p', { key: 'empty' }, '(empty)') : h('pre', { key: 'value', tabindex: '0', 'aria-label': 'Value', class: form }, forms[form]),
+    value.length === 0 ? h('p', { key: 'empty' }, '(empty)')
+      : h('pre', { key: 'value', tabindex: '0', 'aria-label': 'Value', class: form },
+        form === 'bytes' ? forms.bytes : visibleBlock(forms[form])),
     !isWhole && h('p', { key: 'part' },
       `The first ${size(value.bytes.length)} of ${size(value.length)}. This value is too large to edit here.`),
     mayWrite && isWhole && !canEdit && h('p', { key: 'fixed', class: 'hint' },
@@ -145,6 +164,8 @@ function editorOf(key) {
   return h('form', { key: 'edit', onsubmit: event => { event.preventDefault(); save(key, isSame ? value : edit.base); } },
     isChanged && !isSame && conflictOf(key),
     h('p', { key: 'name' }, isChanged && !isSame ? 'Yours' : 'Value'),
+    hasHidden(edit.base.seen.forms.text) && h('p', { key: 'hidden', class: 'caution' },
+      'This value has invisible characters or direction overrides. The field keeps them, but cannot mark them.'),
     h('textarea', { name: 'value', 'aria-label': isChanged && !isSame ? 'Yours' : 'Value', rows: 14, spellcheck: 'false', autocapitalize: 'none', oninput: event => { edit.text = event.target.value; } }, edit.text),
     edit.problem && problemOf(edit.problem),
     edit.isSaving && h('p', { key: 'saving', role: 'status' }, 'Saving …'),
@@ -160,7 +181,8 @@ function conflictOf(key) {
   return h('div', { key: 'conflict', class: 'problem', role: 'alert' },
     h('strong', null, value ? '! Another client has changed this key' : '! Another client has deleted this key'),
     value && h('p', null, `Theirs, revision ${value.revision}:`),
-    value && h('pre', { tabindex: '0', 'aria-label': 'Theirs' }, value.seen.forms.text ?? value.seen.forms.bytes));
+    value && h('pre', { tabindex: '0', 'aria-label': 'Theirs' },
+      value.seen.forms.text === undefined ? value.seen.forms.bytes : visibleBlock(value.seen.forms.text)));
 }
 
 /** @param {Value | null} over What it replaces, and nothing newer. Null: the key is absent. */
@@ -179,21 +201,25 @@ async function save(key, over) {
     const headers = over ? { 'If-Match': `"${over.revision}"` } : { 'If-None-Match': '*' };
     await write(`kv?key64=${key.key64}${expiry}`, { method: 'PUT', headers, body: bytesOf(edit.back(edit.text)) });
     key.edit = null;
-    key.around.changed(key.key64, edit.text);
   } catch (problem) {
     // What is there now is loaded below, and shown beside the edited text.
     edit.problem = problem.status === 412 ? null : problem;
   }
 
   edit.isSaving = key.isWriting = false;
+  await loadChange(key);
+}
+
+async function loadChange(key) {
   await load(key);
+  key.around.changed(key.key64, key.value);
 }
 
 function askToDelete(key) {
   const { revision } = key.value;
   openDialog({
     title: 'Delete this key?',
-    content: [h('p', { class: 'name' }, lineOf(from64(key.key64))), h('p', null, 'This cannot be undone.')],
+    content: [h('p', { class: 'name' }, visibleName(from64(key.key64))), h('p', null, 'This cannot be undone.')],
     action: 'Delete',
     isGrave: true,
     act: async () => {
@@ -212,12 +238,12 @@ function askToDelete(key) {
 function askExpiry(key) {
   openDialog({
     title: 'When does this key expire?',
-    content: [h('p', { class: 'name' }, lineOf(from64(key.key64))), expiryField(),
+    content: [h('p', { class: 'name' }, visibleName(from64(key.key64))), expiryField(),
       h('p', { class: 'hint' }, 'The key is deleted after this time, which counts only while the cluster runs.')],
     action: 'Set',
     act: async form => {
       await write(`kv?key64=${key.key64}&op=expire&expires-after=${expiryIn(form) ?? 'never'}`, { method: 'POST' });
-      await load(key);
+      await loadChange(key);
     },
   });
 }

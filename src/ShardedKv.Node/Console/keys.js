@@ -1,14 +1,16 @@
 /** Keys by prefix, a part at a time, beside the one that is open. */
 
-import { ask } from './api.js';
+import { read } from './api.js';
 import { bytesOf, fieldOf, from64, lineOf, to64 } from './bytes.js';
 import { mayList, ownPrefixes, prefixesWith } from './caller.js';
-import { openDialog, problemOf } from './dialog.js';
+import { problemOf } from './dialog.js';
 import { h, show } from './dom.js';
 import { createKey, showKey } from './key.js';
-import { prefixesBelow } from './prefixes.js';
-import { goTo, here } from './route.js';
-import { counted, size } from './words.js';
+import { keyQuery } from './links.js';
+import { goTo, hashOf, redraw } from './route.js';
+import { crumbsOf, plantTree, treeOf } from './tree.js';
+import { visibleLine, visibleName, wordsOf } from './visible.js';
+import { counted, size, span } from './words.js';
 
 const pageRows = 100;
 /** An answer ends early behind long values, so a page may take several. */
@@ -22,7 +24,7 @@ const previewLetters = 120;
 let list = listOf(null, '');
 
 function listOf(prefix, contains) {
-  return { prefix, contains, rows: [], next: null, looked: 0, isBusy: false, problem: null, prefixes: [], lacksPrefixes: false };
+  return { prefix, contains, rows: [], next: null, looked: 0, isBusy: false, problem: null, tree: null };
 }
 
 /** @param {Element} target @param {URLSearchParams} query */
@@ -37,15 +39,21 @@ export function showKeys(target, query) {
     const fields = target.querySelector('form').elements;
     [fields.prefix.value, fields.part.value] = [prefix, contains];
     more(list);
-    lookAhead(list);
   }
 
   follow(target, keyIn(query));
 }
 
-/** The row of a key that was changed here. @param {string} key64 @param {string | null} text Null: it was deleted. */
-function changed(key64, text) {
-  list.rows = list.rows.flatMap(row => row.key64 !== key64 ? row : text === null ? [] : { ...row, preview: list.contains ? '' : previewOf(text) });
+/** Renews the row of a key that was changed here. @param {import('./key.js').Value | null} value Null if deleted. */
+function changed(key64, value) {
+  const renewed = row => ({
+    ...row,
+    bytes: value.length,
+    expiresAt: value.expiresAt,
+    preview: value.seen.forms.text === undefined ? row.preview : previewOf(value.seen.forms.text),
+  });
+  list.rows = list.rows.flatMap(row => row.key64 !== key64 ? row : value ? renewed(row) : []);
+  list.tree = null;
   redraw();
 }
 
@@ -53,13 +61,6 @@ function changed(key64, text) {
 const reload = () => {
   list = { ...list, prefix: null };
   redraw();
-};
-
-const redraw = () => {
-  const { view, query } = here();
-  if (view === 'keys') {
-    showKeys(document.getElementById('content'), query);
-  }
 };
 
 let followed = null;
@@ -77,17 +78,21 @@ const create = () => createKey(list.prefix, key => { reload(); goTo(linkTo(key))
 
 function draw(target, query) {
   const open = keyIn(query);
+  const hasTree = open === null && !list.contains && mayList(list.prefix);
+  list.tree ??= hasTree ? plantTree(list.prefix) : null;
   show(target,
-    h('h1', { key: 'title' }, 'Keys'),
+    h('div', { key: 'title', class: 'title' }, h('h1', null, 'Keys'),
+      h('a', { href: hashOf('top', { prefix: list.prefix }) }, 'Busiest and largest keys')),
     h('form', { key: 'search', class: 'search', role: 'search', onsubmit: search },
       h('label', null, 'Begins with', h('input', { name: 'prefix', value: list.prefix, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false' })),
       h('label', null, 'Contains', h('input', { name: 'part', value: list.contains, autocomplete: 'off', autocapitalize: 'none', spellcheck: 'false' })),
       h('button', { type: 'submit', class: 'main' }, 'Find'),
       prefixesWith('write').length > 0 && h('button', { type: 'button', onclick: create }, 'New key…')),
     ownPrefixes().length > 0 && h('ul', { key: 'own', class: 'prefixes' },
-      h('li', { class: 'hint' }, 'You may read:'), ownPrefixes().map(prefix => link(prefix, prefix))),
-    prefixesOf(),
-    h('div', { key: 'panes', class: open ? 'panes open' : 'panes' },
+      h('li', { class: 'hint' }, 'You may read:'), ownPrefixes().map(link)),
+    crumbsOf(list.prefix),
+    h('div', { key: 'panes', class: open ? 'panes open' : hasTree ? 'panes with-tree' : 'panes' },
+      hasTree && treeOf(list.tree),
       h('section', { key: 'list', class: 'list', 'aria-label': 'Keys found' }, rowsOf(open), endOf()),
       open !== null && h('section', { key: `key ${open}`, id: 'key', class: 'key', 'data-own': true, 'aria-label': 'Open key' })));
   if (open !== null) {
@@ -95,31 +100,23 @@ function draw(target, query) {
   }
 }
 
-const link = (prefix, words) => h('li', null, h('a', { href: `#keys?${new URLSearchParams({ prefix })}` }, words));
-
-function prefixesOf() {
-  const above = list.prefix.replace(/[/:]$/, '').match(/^.*[/:]/s)?.[0] ?? '';
-  const hasItems = list.prefix || list.prefixes.length > 0 || list.lacksPrefixes;
-  return hasItems && !list.contains && h('ul', { key: 'prefixes', class: 'prefixes', 'aria-label': 'Prefixes' },
-    list.prefix && mayList(above) && link(above, above ? `Up to ${above}` : 'All keys'),
-    list.prefixes.map(prefix => link(prefix, prefix)),
-    list.lacksPrefixes && h('li', { class: 'hint' }, 'The prefixes could not be read.'));
-}
-
-/** Prefixes are a help: without them the keys are shown all the same. */
-async function lookAhead(to) {
-  const prefixes = to.contains || !mayList(to.prefix) ? [] : await prefixesBelow(to.prefix).catch(() => null);
-  [to.prefixes, to.lacksPrefixes] = [prefixes ?? [], prefixes === null];
-  redraw();
-}
+const link = prefix => h('li', null, h('a', { href: hashOf('keys', { prefix }) }, visibleName(prefix)));
 
 function rowsOf(open) {
   return list.rows.length > 0 && h('table', { class: list.contains ? 'rows found' : 'rows' },
-    h('thead', null, h('tr', null, h('th', null, 'Key'), h('th', { class: 'preview' }, 'Value'))),
+    h('thead', null, h('tr', null,
+      h('th', null, 'Key'), h('th', { class: 'preview wide' }, 'Value'),
+      h('th', { class: 'number' }, 'Size'), h('th', { class: 'number' }, 'Expires'))),
     h('tbody', null, list.rows.map(row => h('tr', { key: row.key64 },
-      h('th', { scope: 'row' }, h('a', { href: linkTo(row.key64), 'aria-current': row.key64 === open ? 'true' : null }, row.name)),
-      h('td', { class: 'preview' }, row.preview)))));
+      h('th', { scope: 'row' },
+        h('a', { href: linkTo(row.key64), 'aria-current': row.key64 === open ? 'true' : null }, visibleName(row.key))),
+      h('td', { class: 'preview wide' }, row.preview && visibleLine(row.preview)),
+      h('td', { class: 'number' }, size(row.bytes)),
+      h('td', { class: 'number' }, expiryOf(row))))));
 }
+
+const expiryOf = ({ expiresAt }) => expiresAt === null ? h('span', { class: 'hint' }, 'never')
+  : expiresAt > Date.now() ? `in ${span(expiresAt - Date.now())}` : 'due';
 
 function endOf() {
   const found = counted(list.rows.length, 'key');
@@ -131,15 +128,10 @@ function endOf() {
   return [
     list.problem && problemOf(list.problem),
     h('p', { key: 'end', role: 'status' }, words, ' '),
-    !list.isBusy && (list.next || list.problem) && h('p', { key: 'more' }, h('button', { type: 'button', onclick: goOn }, list.problem ? 'Try again' : list.contains ? 'Look further' : 'Show more')),
+    !list.isBusy && (list.next || list.problem) && h('p', { key: 'more' },
+      h('button', { type: 'button', onclick: () => more(list) },
+        list.problem ? 'Try again' : list.contains ? 'Look further' : 'Show more')),
   ];
-}
-
-function goOn() {
-  more(list);
-  if (list.lacksPrefixes) {
-    lookAhead(list);
-  }
 }
 
 /** @param {typeof list} to A listing that is replaced meanwhile gets its rows in vain. */
@@ -150,19 +142,10 @@ async function more(to) {
   const begun = to.looked;
   try {
     for (let answers = 1; ; answers++) {
-      const query = new URLSearchParams({ limit: to.contains ? searchedRows : pageRows, content: to.contains ? 'keys' : 'values' });
-      if (to.prefix) {
-        query.set('prefix64', to64(bytesOf(to.prefix)));
-      }
-
-      if (to.next) {
-        query.set('after64', to.next);
-      }
-
-      const answer = await (await ask(`kv?${query}`)).json();
-      to.looked += answer.count;
+      const answer = await pageOf(to);
+      to.looked += answer.rows.length;
       to.next = answer.next64 ?? null;
-      to.rows.push(...answer.rows.map(rowOf).filter(row => row.name.includes(to.contains)));
+      to.rows.push(...answer.rows.map(rowOf).filter(row => wordsOf(row.key).includes(to.contains)));
       const isEnough = to.contains ? to.looked - begun >= searchedMax : to.looked - begun >= pageRows || answers === pageAnswersMax;
       if (!to.next || isEnough || to !== list) {
         break;
@@ -178,20 +161,42 @@ async function more(to) {
   redraw();
 }
 
+async function pageOf({ prefix, contains, next }) {
+  const range = { prefix64: to64(bytesOf(prefix)), after64: next };
+  if (!contains) {
+    return read('kv', { limit: pageRows, content: 'values', ...range });
+  }
+
+  try {
+    const { keys, next64 } = await read('key-sizes', { limit: searchedRows, ...range });
+    return { rows: keys, next64 };
+  } catch (problem) {
+    // During an upgrade, the cluster may not be able to list sizes yet.
+    if (problem.status !== 501) {
+      throw problem;
+    }
+
+    return read('kv', { limit: searchedRows, content: 'keys', ...range });
+  }
+}
+
 function rowOf(row) {
   const key = fieldOf(row, 'key');
-  const isKeyOnly = row.value === undefined && row.value64 === undefined;
+  const value = row.value === undefined && row.value64 === undefined ? null : fieldOf(row, 'value');
   return {
+    key,
     key64: to64(key),
-    name: lineOf(key),
-    preview: isKeyOnly ? ''
+    bytes: row.bytes ?? row.largeBytes ?? value?.length,
+    expiresAt: row.expiresAfterMs ? Date.now() + row.expiresAfterMs : null,
+    preview: value === null ? ''
       : row.largeBytes ? `(${size(row.largeBytes)}, in parts)`
-      : row.value === undefined ? `(bytes) ${lineOf(from64(row.value64).subarray(0, previewLetters / 4))}`
+      : row.value === undefined ? `(bytes) ${lineOf(value.subarray(0, previewLetters / 4))}`
       : previewOf(row.value),
   };
 }
 
-const previewOf = text => text.slice(0, previewLetters).replaceAll(/\s+/g, ' ');
+const previewOf = text => text.length <= previewLetters ? text
+  : `${Array.from(text.slice(0, previewLetters)).slice(0, -1).join('')}…`;
 
 function search(event) {
   event.preventDefault();
@@ -210,12 +215,5 @@ const keyIn = query => query.get('key64') ?? (query.has('key') ? to64(bytesOf(qu
 
 /** @param {string | null} key64 Null: the listing alone. */
 function linkTo(key64) {
-  const query = new URLSearchParams(Object.entries({ prefix: list.prefix, contains: list.contains }).filter(([, value]) => value));
-  if (key64 !== null) {
-    const name = lineOf(from64(key64));
-    const isPlain = to64(bytesOf(name)) === key64;
-    query.set(isPlain ? 'key' : 'key64', isPlain ? name : key64);
-  }
-
-  return `#keys?${query}`;
+  return hashOf('keys', { prefix: list.prefix, contains: list.contains, ...key64 !== null && keyQuery(from64(key64)) });
 }

@@ -1,37 +1,55 @@
 /** Shows the view that the hash names, and says how the node is. */
 
-import { caller, loadCaller, may, mustSignIn, prefixesWith } from './caller.js';
+import { showBackups } from './backups.js';
+import { caller, loadCaller, may, mayList, mustSignIn, prefixesWith } from './caller.js';
 import { cluster, poll, watch } from './cluster.js';
 import { h, show } from './dom.js';
+import { showEvents } from './events.js';
 import { healthOf, outageOf } from './judge.js';
 import { showKeys } from './keys.js';
+import { consoleOf, linked } from './links.js';
+import { showLocks } from './locks.js';
+import { showNode } from './node.js';
 import { showOperations } from './operations.js';
-import { consoleOf, showOverview } from './overview.js';
+import { showOverview } from './overview.js';
+import { forgetRemotes } from './remote.js';
 import { here } from './route.js';
+import { showShard } from './shard.js';
 import { showShards } from './shards.js';
 import { drawSignIn, drawUser } from './signin.js';
 import { signOf } from './signs.js';
+import { showTop } from './top.js';
 
 const content = document.getElementById('content');
 
-/** Keys are no part of the status: their view looks for what is new itself. */
+const ofStatus = { isOfStatus: true, isAllowed: () => may('monitor') };
+const ofKeys = { isAllowed: () => prefixesWith('read').length > 0 };
+
+/** A view that is not of the status looks for what is new itself. `under` names the link that stands for it. */
 const views = {
-  overview: { title: 'Overview', draw: showOverview, isOfStatus: true },
-  shards: { title: 'Shards', draw: showShards, isOfStatus: true },
-  keys: { title: 'Keys', draw: showKeys, isOfStatus: false },
-  operations: { title: 'Operations', draw: showOperations, isOfStatus: true },
+  overview: { ...ofStatus, draw: showOverview },
+  node: { ...ofStatus, draw: showNode, under: 'overview' },
+  shards: { ...ofStatus, draw: showShards },
+  shard: { ...ofStatus, draw: showShard, under: 'shards' },
+  keys: { ...ofKeys, draw: showKeys },
+  top: { ...ofKeys, draw: showTop, under: 'keys' },
+  locks: { draw: showLocks, isAllowed: () => prefixesWith('lock').length > 0 },
+  events: { draw: showEvents, isAllowed: () => mayList('') },
+  backups: { draw: showBackups, isAllowed: () => may('monitor') },
+  operations: { ...ofStatus, draw: showOperations },
 };
 
 /** An idle page notices within this time that its session has ended, or that the user's rights have changed. */
 const callerMs = 15_000;
+
+/** The list of keys counts their times to live down in these steps. */
+const expiryMs = 5000;
 
 const noView = {
   draw: target => show(target,
     h('h1', null, 'Nothing to show'),
     h('p', null, 'Your roles let you neither monitor the cluster nor read keys. Ask an administrator for a role.')),
 };
-
-const isAllowed = view => view.isOfStatus ? may('monitor') : prefixesWith('read').length > 0;
 
 let shown = null;
 
@@ -41,20 +59,22 @@ function drawView() {
   }
 
   const { view: name, query } = here();
-  const view = [views[name], views.overview, views.keys].find(one => one && isAllowed(one)) ?? noView;
-  if (view === views.keys && name !== 'keys') {
-    history.replaceState(null, '', '#keys');
+  const allowed = [name, 'overview', 'keys', 'locks'].find(one => views[one]?.isAllowed?.());
+  const view = views[allowed] ?? noView;
+  if (allowed !== name && allowed && allowed !== 'overview') {
+    history.replaceState(null, '', `#${allowed}`);
   }
 
   if (view !== shown) {
     shown = view;
+    forgetRemotes();
     content.replaceChildren();
     scrollTo(0, 0);
   }
 
   for (const link of document.querySelectorAll('nav a')) {
-    link.hidden = !isAllowed(views[link.hash.slice(1)]);
-    if (views[link.hash.slice(1)] === view) {
+    link.hidden = !views[link.hash.slice(1)].isAllowed();
+    if (link.hash === `#${view.under ?? allowed}`) {
       link.setAttribute('aria-current', 'page');
     } else {
       link.removeAttribute('aria-current');
@@ -88,7 +108,7 @@ function drawOutage(health) {
   const outage = health && outageOf(cluster.status);
   const hasFailed = health?.level === 'failure';
   const banner = (outage || hasFailed) && h('div', { class: hasFailed ? 'problem' : 'caution' },
-    h('strong', null, outage ?? `${health.word}.`),
+    h('strong', null, outage ? linked(outage) : `${health.word}.`),
     hasFailed && ` ${health.sentence}.`);
   show(document.getElementById('outage'), banner);
 }
@@ -137,7 +157,19 @@ watch(() => {
   }
 });
 addEventListener('denied', refreshCaller);
+addEventListener('redraw', drawView);
 await refreshCaller();
-addEventListener('hashchange', drawView);
-document.addEventListener('visibilitychange', poll);
+addEventListener('hashchange', () => {
+  drawView();
+
+  // The link that had the focus may be gone, and the keyboard would begin again at the top of the page.
+  if (document.activeElement === document.body) {
+    content.focus({ preventScroll: true });
+  }
+});
+document.addEventListener('visibilitychange', () => {
+  poll();
+  drawView();
+});
+setInterval(() => document.hidden || shown !== views.keys || drawView(), expiryMs);
 setInterval(() => document.hidden || refreshCaller(), callerMs);

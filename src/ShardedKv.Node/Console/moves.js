@@ -2,11 +2,12 @@
 
 import { h } from './dom.js';
 import { movingIn } from './judge.js';
+import { shardLink } from './links.js';
 import { size } from './words.js';
 
-/** @returns {Node | null} Null: nothing moves. */
-export function movesOf(status) {
-  const moving = movingIn(status);
+/** @param {number} [only] The one shard that matters. @returns {Node | null} Null: nothing moves. */
+export function movesOf(status, only) {
+  const moving = new Set([...movingIn(status)].filter(shard => only === undefined || shard === only));
   return moving.size === 0 ? null : h('section', { key: 'moves', 'aria-labelledby': 'moves' },
     h('h2', { id: 'moves' }, 'Moving shards'),
     h('div', { class: 'scroll' }, h('table', null,
@@ -15,7 +16,7 @@ export function movesOf(status) {
       h('tbody', null, status.shards.filter(shard => moving.has(shard.shard)).slice(0, 50).map(shard => {
         const from = shard.copy?.from ?? status.groups.find(group => group.frozen.includes(shard.shard))?.group;
         return h('tr', { key: shard.shard },
-          h('th', { scope: 'row' }, `s${shard.shard}`),
+          h('th', { scope: 'row' }, shardLink(shard.shard)),
           h('td', null, from === undefined ? '' : `g${from}`),
           h('td', null, `g${shard.copy?.to ?? shard.group}`),
           h('td', null, progressOf(shard)));

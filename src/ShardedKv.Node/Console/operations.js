@@ -7,9 +7,11 @@ import { cluster } from './cluster.js';
 import { problemOf } from './dialog.js';
 import { h, show } from './dom.js';
 import { missingFor, whyNoChange } from './judge.js';
+import { linked } from './links.js';
 import { movesOf } from './moves.js';
+import { hint, section, table } from './parts.js';
 import { signOf } from './signs.js';
-import { counted, some } from './words.js';
+import { counted, dateTime, some } from './words.js';
 
 const kinds = [
   ['Move a shard…', 'to another group, to spread load', () => askToMove()],
@@ -40,18 +42,36 @@ export function showOperations(target) {
       h('li', null,
         h('button', { type: 'button', onclick: act, disabled: obstacle !== null }, title),
         h('span', null, purpose)))),
-    h('div', { key: 'last', role: 'status' }, last && h('p', { class: 'news' }, wordsOf(last), ': ', stateOf(status, last))),
+    h('div', { key: 'last', role: 'status' }, last && h('p', { class: 'news' },
+      linked(wordsOf(last)), ': ', stateOf(status, last))),
     movesOf(status),
+    section('balancing', 'Balancing', balanceOf(status)),
     h('section', { key: 'operations', 'aria-labelledby': 'operations' },
-      h('h2', { id: 'operations' }, 'Recent'),
+      h('h2', { id: 'operations' }, 'Recent operations'),
       problem && problemOf(problem),
       !problem && !operations && h('p', null, 'Loading …'),
       !problem && operations?.length === 0 && h('p', null, 'Nothing yet.'),
       operations?.length > 0 && h('div', { class: 'scroll' }, h('table', null,
         h('thead', null, h('tr', null, h('th', null, 'What'), h('th', null, 'State'))),
         h('tbody', null, operations.map(operation => h('tr', { key: operation.operation },
-          h('th', { scope: 'row' }, wordsOf(operation)),
+          h('th', { scope: 'row' }, linked(wordsOf(operation)), operation.reason && operation.state !== 'refused'
+            && h('div', { class: 'hint reason' }, 'By the balancer: ', linked(operation.reason))),
           h('td', null, stateOf(status, operation)))))))));
+}
+
+function balanceOf({ balance }) {
+  if (!balance) {
+    return hint('The state of the balancer is unknown until the leader of the meta group g0 reports it.');
+  }
+
+  return [
+    h('p', { key: 'state' }, linked(balance.state)),
+    balance.moves.length === 0 ? hint('The leader of the meta group g0 has made no move since it started.')
+      : table(balance.moves, move => move.at + move.reason, [
+        ['When', move => dateTime(move.at), 'reason'],
+        ['Move and reason', move => linked(move.reason)],
+      ]),
+  ];
 }
 
 async function refresh() {

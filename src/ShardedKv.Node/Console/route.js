@@ -8,3 +8,13 @@ export function here() {
 
 /** @param {string} hash */
 export const goTo = hash => void (location.hash = hash);
+
+/** @param {Record<string, unknown>} values Those that are null or empty are left out. */
+export const queryOf = values =>
+  String(new URLSearchParams(Object.entries(values).filter(([, value]) => value != null && value !== '')));
+
+/** @param {string} view @param {Record<string, unknown>} [values] */
+export const hashOf = (view, values = {}) => `#${view}?${queryOf(values)}`.replace(/\?$/, '');
+
+/** Draws the view again, because something that it shows has changed. */
+export const redraw = () => void dispatchEvent(new Event('redraw'));

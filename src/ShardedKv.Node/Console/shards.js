@@ -5,6 +5,7 @@ import { cluster } from './cluster.js';
 import { askToMove } from './changes.js';
 import { h, show } from './dom.js';
 import { isServed } from './judge.js';
+import { shardLink } from './links.js';
 import { movesOf } from './moves.js';
 import { goTo } from './route.js';
 import { signOf } from './signs.js';
@@ -57,7 +58,7 @@ export function showShards(target, query) {
         h('th', null, 'State'),
         h('th', { class: 'wide' }, h('span', { class: 'unseen' }, 'Operation')))),
       h('tbody', null, shown.map(shard => h('tr', { key: shard.shard },
-        h('th', { scope: 'row' }, `s${shard.shard}`),
+        h('th', { scope: 'row' }, shardLink(shard.shard)),
         h('td', null, `g${shard.group}`),
         h('td', { class: 'number wide' }, size(shard.bytes)),
         h('td', { class: 'number wide' }, shard.keys?.toLocaleString('en') ?? unknown),
@@ -91,11 +92,16 @@ function ordered(target, sort, shards, text) {
   return sorted;
 }
 
-function stateOf(status, shard) {
-  const [level, words] = !isServed(status, shard) ? ['failure', 'not served']
+/** @returns {['ok' | 'busy' | 'failure', string]} */
+export function shardState(status, shard) {
+  return !isServed(status, shard) ? ['failure', 'not served']
     : status.groups.some(group => group.group === shard.group && group.refusesWrites) ? ['failure', 'writes refused']
     : shard.copy ? ['busy', `moving to g${shard.copy.to}`]
     : shard.state !== 'Serving' ? ['busy', 'handing off']
     : ['ok', 'served'];
+}
+
+function stateOf(status, shard) {
+  const [level, words] = shardState(status, shard);
   return [signOf(level), h('span', { class: level === 'ok' ? 'obvious' : null }, ` ${words}`)];
 }

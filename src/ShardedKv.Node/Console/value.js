@@ -7,22 +7,47 @@ export const shownMax = 64 * 1024;
 
 /** @typedef {'text' | 'json' | 'bytes'} Form */
 
-/** @param {string | null} text @returns {string | null} Null: it is no JSON object or list, and better seen as it is. */
+/** JSON that is nested deeper is shown as text, because its indentation would be larger than the value. */
+const depthMax = 32;
+
+const tokens = /"(?:[^"\\]|\\.)*"|\[\s*\]|\{\s*\}|[[\]{},:]|[^\s[\]{},:"]+/g;
+
+/**
+ * Only white space changes. Parsing and printing would drop repeated members, reorder others and round numbers.
+ * @param {string | null} text
+ * @returns {string | null} Null: it is no JSON object or list, and better seen as it is.
+ */
 export function formattedJson(text) {
-  if (!/^\s*[[{]/.test(text ?? '')) {
+  if (!/^\s*[[{]/.test(text ?? '') || !isJson(text)) {
     return null;
   }
 
-  try {
-    // A number that JavaScript cannot hold would be shown as another one.
-    const formatted = JSON.stringify(JSON.parse(text), null, 2);
-    return numbersOf(formatted) === numbersOf(text) ? formatted : null;
-  } catch {
-    return null;
+  let [formatted, depth] = ['', 0];
+  const newLine = () => '\n' + '  '.repeat(depth);
+  for (const [token] of text.matchAll(tokens)) {
+    const [opens, closes] = [token === '{' || token === '[', token === '}' || token === ']'];
+    depth += opens ? 1 : closes ? -1 : 0;
+    if (depth > depthMax) {
+      return null;
+    }
+
+    formatted += opens || token === ',' ? token + newLine()
+      : closes ? newLine() + token
+      : token === ':' ? ': '
+      : token.startsWith('"') ? token : token.replace(/\s+/, '');
   }
+
+  return formatted;
 }
 
-const numbersOf = json => json.replaceAll(/"(?:[^"\\]|\\.)*"/g, '').match(/-?\d[\d.eE+-]*/g)?.join() ?? '';
+function isJson(text) {
+  try {
+    JSON.parse(text);
+    return true;
+  } catch {
+    return false;
+  }
+}
 
 /**
  * @param {Uint8Array} bytes Of the value, or of its beginning.

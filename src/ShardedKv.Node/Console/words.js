@@ -23,15 +23,23 @@ export function size(bytes) {
     return unknown;
   }
 
-  const step = Math.min(3, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
-  return step === 0 ? counted(bytes, 'byte') : `${figure(bytes / 1024 ** step)} ${['KiB', 'MiB', 'GiB'][step - 1]}`;
+  const step = Math.min(4, Math.floor(Math.log2(Math.max(1, bytes)) / 10));
+  return step === 0 ? counted(bytes, 'byte')
+    : `${figure(bytes / 1024 ** step)} ${['KiB', 'MiB', 'GiB', 'TiB'][step - 1]}`;
 }
 
 /** A time of days to seconds, in its largest unit. @param {number} ms */
 export function span(ms) {
-  const [length, unit] = [[86400e3, 'day'], [3600e3, 'hour'], [60e3, 'minute']].find(([length]) => ms >= 2 * length) ?? [1e3, 'second'];
+  const [length, unit] = [[86400e3, 'day'], [3600e3, 'hour'], [60e3, 'minute']]
+    .find(([length]) => ms >= 2 * length || ms === length) ?? [1e3, 'second'];
   return counted(Math.max(0, Math.round(ms / length)), unit);
 }
+
+/** The time of day where the user is. @param {Date | number | string} time */
+export const clock = time => new Date(time).toLocaleTimeString('en-GB');
+
+/** @param {Date | number | string} time */
+export const dateTime = time => new Date(time).toLocaleString('en-GB', { dateStyle: 'medium', timeStyle: 'medium' });
 
 /** @param {string[]} names @param {number} [max] */
 export const some = (names, max = 6) => names.slice(0, max).join(', ') + (names.length > max ? ` and ${names.length - max} more` : '');
