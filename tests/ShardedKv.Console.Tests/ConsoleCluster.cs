@@ -14,6 +14,8 @@ public class ConsoleCluster : IAsyncLifetime
 
     public RunningCluster Cluster => _cluster!;
 
+    protected TestFolder Folder => _folder;
+
     public HttpClient Http { get; } = NodeHttp.Client(TimeSpan.FromSeconds(15));
 
     public async Task InitializeAsync()

@@ -33,6 +33,8 @@ public sealed class ConsolePage : IAsyncDisposable
 
     public ILocator Field(string label) => Page.GetByLabel(label, new() { Exact = true });
 
+    public ILocator Region(string name) => Page.GetByRole(AriaRole.Region, new() { Name = name, Exact = true });
+
     /// <summary>The row of a table that begins with this.</summary>
     public ILocator Row(string head) => Page.GetByRole(AriaRole.Row).Filter(new() { Has = Page.GetByRole(AriaRole.Rowheader, new() { Name = head, Exact = true }) });
 

@@ -6,7 +6,8 @@ using static Microsoft.Playwright.Assertions;
 namespace ShardedKv.Console.Tests;
 
 /// <summary>What operators and developers do with the console, in a real browser.</summary>
-public sealed class ConsoleTests(ConsoleCluster console) : IClassFixture<ConsoleCluster>
+[Collection(nameof(BackedUpCluster))]
+public sealed class ConsoleTests(BackedUpCluster console)
 {
     [SkippableFact]
     public async Task A_key_is_found_and_changed_and_the_console_of_another_node_shows_the_change()
@@ -230,11 +231,18 @@ public sealed class ConsoleTests(ConsoleCluster console) : IClassFixture<Console
     public async Task Each_view_fits_a_phone()
     {
         await using var page = await console.OpenAsync("n1", width: 360);
-        foreach (var (view, title) in new[] { ("Shards", "Shards"), ("Keys", "Keys"), ("Operations", "Operations"), ("Overview", "✓ Healthy") })
+        var views = new[]
         {
-            await page.Link(view).ClickAsync();
+            ("Shards", "Shards"), ("s0", "Shard s0"), ("n2", "Node n2"), ("Keys", "Keys"),
+            ("Busiest and largest keys", "Busiest and largest keys"), ("Locks", "Locks"), ("Events", "Events"),
+            ("Backups", "Backups"), ("Operations", "Operations"), ("Overview", "✓ Healthy"),
+        };
+        foreach (var (view, title) in views)
+        {
+            await page.Link(view).First.ClickAsync();
 
             await Expect(page.Main.Locator("h1")).ToHaveTextAsync(title);
+            await Expect(page.Main).Not.ToContainTextAsync("Loading …");
 
             Assert.Equal((view, 360), (view, await page.Page.EvaluateAsync<int>("document.documentElement.scrollWidth")));
         }

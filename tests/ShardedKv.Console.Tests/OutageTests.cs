@@ -22,7 +22,9 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
             await Expect(overview.Main).ToContainTextAsync("0 of 8 shards served");
             await using var keys = await console.OpenAsync("n1", "#keys?prefix=cart/");
             await using var operations = await console.OpenAsync("n1", "#operations");
-            foreach (var page in new[] { overview, keys, operations })
+            await using var locks = await console.OpenAsync("n1", "#locks");
+            await using var events = await console.OpenAsync("n1", "#events");
+            foreach (var page in new[] { overview, keys, operations, locks, events })
             {
                 await Expect(page.Page.GetByRole(AriaRole.Alert))
                     .ToContainTextAsync("2 of 3 nodes are down. Start n2 or n3.");
@@ -33,6 +35,10 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
             await Expect(overview.Main).ToContainTextAsync(Failures());
             await Expect(keys.Main).ToContainTextAsync("The keys could not be read.");
             await Expect(keys.Main).Not.ToContainTextAsync("No such key");
+            await Expect(locks.Main).ToContainTextAsync("The locks could not be read.");
+            await Expect(events.Main).ToContainTextAsync("The persistence IDs could not be read.");
+            await overview.Link("n2").First.ClickAsync();
+            await Expect(overview.Main).ToContainTextAsync("The settings are unknown");
         }
         finally
         {
@@ -66,14 +72,15 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
     {
         await using var page = await console.OpenAsync("n1");
         await page.Page.RouteAsync(
-            "**/v1/kv?*", route => route.FulfillAsync(new() { Status = 404, Body = "Not here" }));
+            "**/v1/{kv,key-sizes}?*", route => route.FulfillAsync(new() { Status = 404, Body = "Not here" }));
 
         await page.Page.GotoAsync($"{page.Node}console/#keys?key=cart/1");
 
         await Expect(page.Field("Open key")).ToContainTextAsync("The request failed with status 404");
         await Expect(page.Main).ToContainTextAsync("The keys could not be read.");
-        await Expect(page.Main).ToContainTextAsync("The prefixes could not be read.");
         await Expect(page.Main).Not.ToContainTextAsync(EmptyResult());
+        await page.Link("Close").ClickAsync();
+        await Expect(page.Main).ToContainTextAsync("The prefixes could not be read.");
     }
 
     [SkippableFact]

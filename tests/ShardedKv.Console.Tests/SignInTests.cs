@@ -40,6 +40,7 @@ public sealed class SignInTests(SignInTests.Secured console) : IClassFixture<Sig
         await page.Link("price/<b>ook").ClickAsync();
         await Expect(page.Field("Value")).ToHaveTextAsync("9");
         await Expect(page.Button("Edit").Or(page.Button("Delete…")).Or(page.Link("Overview"))).ToHaveCountAsync(0);
+        await Expect(page.Link("Locks").Or(page.Link("Events")).Or(page.Link("Backups"))).ToHaveCountAsync(0);
         Assert.Equal("", await page.Page.EvaluateAsync<string>("document.cookie"));
 
         await page.Button("Sign out").ClickAsync();
@@ -63,6 +64,11 @@ public sealed class SignInTests(SignInTests.Secured console) : IClassFixture<Sig
         await page.Field("Token").FillAsync($"{created["token"]}");
         await page.Button("Sign in").ClickAsync();
         await page.SaysAsync("n1: The links between the nodes have no TLS.");
+        await page.Link("Shards").ClickAsync();
+        await page.Link("s0").ClickAsync();
+        await page.SaysAsync("you need the rights to monitor the cluster and to read keys");
+        await page.Link("Backups").ClickAsync();
+        await page.SaysAsync("Scheduled backups are not set up");
         await page.Link("Operations").ClickAsync();
         await page.SaysAsync("Your roles do not let you change the cluster.");
 
