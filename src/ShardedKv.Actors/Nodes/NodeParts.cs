@@ -8,6 +8,7 @@ using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;

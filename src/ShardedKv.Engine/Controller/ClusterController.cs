@@ -3,7 +3,6 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
 using ShardedKv.Engine.Balancing;
 using ShardedKv.Raft;
 
