@@ -90,7 +90,7 @@ public sealed class OperatorTests
         var settings = await SkvAsync("settings", "n3", "--changed");
         Assert.Contains("sharded-kv.node.name = n3\n", settings, StringComparison.Ordinal);
         Assert.Contains("postgresql.connection-string = (hidden)\n", settings, StringComparison.Ordinal);
-        Assert.DoesNotContain("sharded-kv.raft.tick ", settings, StringComparison.Ordinal);
+        Assert.DoesNotMatch(@"raft\.tick |http\.connections-max", settings);
     }
 
     private async Task<string> SkvAsync(params string[] arguments)

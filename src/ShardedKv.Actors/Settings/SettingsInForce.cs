@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
 using ShardedKv.Core.Http;
@@ -6,7 +7,7 @@ using ShardedKv.Core.Meta;
 namespace ShardedKv.Actors.Settings;
 
 /// <summary>Lists the settings that a node runs with, for operators.</summary>
-internal static class SettingsInForce
+internal static partial class SettingsInForce
 {
     public const string Hidden = "(hidden)";
 
@@ -17,9 +18,12 @@ internal static class SettingsInForce
     private static readonly string[] SecretWords = ["password", "connection-string", "secret", "token", "credential"];
 
     /// <param name="cluster">Null while the node does not know its cluster.</param>
-    public static SettingsDocument Of(Config config, ShardedKvSettings settings, MetaState? cluster)
+    /// <param name="hostDefaults">Defaults that go before those of this library.</param>
+    public static SettingsDocument Of(
+        Config config, Config hostDefaults, ShardedKvSettings settings, MetaState? cluster)
     {
-        var defaults = ValuesOf(ShardedKvSettings.Defaults);
+        var defaults = ValuesOf(hostDefaults).UnionBy(ValuesOf(ShardedKvSettings.Defaults), setting => setting.Key)
+            .ToDictionary();
         var overruled = (cluster is { Configurations.IsEmpty: false } ? FixedSettings.Overruled(settings, cluster) : [])
             .ToDictionary(setting => $"{Root}.{setting.Name}", setting => setting.Fixed);
         return new SettingsDocument
@@ -36,18 +40,21 @@ internal static class SettingsInForce
             return new SettingDocument
             {
                 Name = name,
-                Value = value.Length > 0 && IsSecret(name) ? Hidden : value,
+                Value = value.Length > 0 && IsSecret(name) ? Hidden : UserInUrl().Replace(value, Hidden),
                 IsDefault = defaults.GetValueOrDefault(name) == value,
                 IgnoredValue = overruled.ContainsKey(name) ? own : null,
             };
         }
     }
 
+    [GeneratedRegex("(?<=://)[^/?#@]+(?=@)")]
+    private static partial Regex UserInUrl();
+
     private static bool IsSecret(string name) =>
         SecretWords.Any(word => name.Contains(word, StringComparison.OrdinalIgnoreCase));
 
     private static Dictionary<string, string> ValuesOf(Config config) =>
-        config.Root.GetChildObject(Root) is { } section ? Leaves(Root, section).ToDictionary() : [];
+        !config.IsEmpty && config.Root.GetChildObject(Root) is { } section ? Leaves(Root, section).ToDictionary() : [];
 
     private static IEnumerable<KeyValuePair<string, string>> Leaves(string path, HoconValue value) => value.IsObject()
         ? value.GetObject().Items.SelectMany(item => Leaves($"{path}.{item.Key}", item.Value))

@@ -34,9 +34,12 @@ internal sealed class NodeInspector
             return Task.FromResult(JsonSerializer.SerializeToUtf8Bytes(keys));
         });
         calls.Handle(NodeCallKind.Settings, async _ => ContractJson.Write(
-            SettingsInForce.Of(config, node.Settings, await node.MetaAsync().ConfigureAwait(false)),
+            SettingsInForce.Of(config, HostDefaults, node.Settings, await node.MetaAsync().ConfigureAwait(false)),
             ContractJson.Types.SettingsDocument));
     }
+
+    /// <summary>The defaults that a stand-alone node has beside those of this library.</summary>
+    public Config HostDefaults { get; set; } = Config.Empty;
 
     /// <returns>The busiest keys first, and the nodes that did not answer.</returns>
     public async Task<(IEnumerable<HotKey> Keys, NodeName[] Missing)> HotKeysAsync(

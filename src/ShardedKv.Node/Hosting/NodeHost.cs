@@ -90,6 +90,7 @@ public sealed class NodeHost
             }
 
             var loggers = new SystemLoggerFactory(system);
+            extension.Inspector.HostDefaults = NodeSettingsReader.Standalone();
             door = new ExtensionDoor(extension);
             var budget = new NodeBudget(extension.Settings.Memory, extension.Meter, extension.Requests);
             security = new NodeSecurity(settings, system, extension, door);

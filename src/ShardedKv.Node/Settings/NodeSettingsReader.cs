@@ -82,7 +82,7 @@ public static class NodeSettingsReader
         };
     }
 
-    private static Config Standalone()
+    internal static Config Standalone()
     {
         using var stream = typeof(NodeSettingsReader).Assembly.GetManifestResourceStream("ShardedKv.Node.stand-alone.conf")!;
         using var reader = new StreamReader(stream);
