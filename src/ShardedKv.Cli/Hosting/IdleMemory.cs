@@ -15,11 +15,15 @@ internal sealed class IdleMemory
     /// <summary>With more live data, the pause could be long enough to cause elections.</summary>
     public const long LiveBytesMax = 256L << 20;
 
+    /// <summary>The longest wait between two collections of a node that stays idle, in intervals.</summary>
+    public const int WaitMax = 128;
+
     private static readonly TimeSpan Interval = TimeSpan.FromSeconds(30);
 
     private long _allocated;
     private long _committedAfterLast;
-    private bool _wasBusy = true;
+    private int _idleIntervals;
+    private int _wait = 1;
 
     public static async Task RunAsync(CancellationToken stop)
     {
@@ -42,13 +46,14 @@ internal sealed class IdleMemory
     {
         var isIdle = allocated - _allocated < IdleAllocationMax;
         _allocated = allocated;
-        _wasBusy |= !isIdle;
-        return isIdle && _wasBusy && committed - _committedAfterLast >= GainMin;
+        (_idleIntervals, _wait) = isIdle ? (_idleIntervals + 1, _wait) : (0, 1);
+        return _idleIntervals >= _wait && committed - _committedAfterLast >= GainMin;
     }
 
-    /// <summary>The next collection waits for another busy time, so that a light load is not paused again and again.
+    /// <summary>Each collection doubles the wait for the next, so that a light load is not paused again and again.
     /// </summary>
-    public void Collected(long committed) => (_committedAfterLast, _wasBusy) = (committed, false);
+    public void Collected(long committed) =>
+        (_committedAfterLast, _idleIntervals, _wait) = (committed, 0, Math.Min(2 * _wait, WaitMax));
 
     private static void Collect(IdleMemory memory)
     {
@@ -58,8 +63,13 @@ internal sealed class IdleMemory
         if (lastFull.PromotedBytes <= LiveBytesMax)
         {
             GC.Collect(GC.MaxGeneration, GCCollectionMode.Aggressive, blocking: true, compacting: true);
+            memory.Collected(GC.GetGCMemoryInfo().TotalCommittedBytes);
         }
-
-        memory.Collected(GC.GetGCMemoryInfo().TotalCommittedBytes);
+        else
+        {
+            // That figure may be from the busy time. A background collection renews it without a long pause.
+            GC.Collect(GC.MaxGeneration, GCCollectionMode.Forced, blocking: false);
+            memory.Collected(committed: 0);
+        }
     }
 }

@@ -17,15 +17,29 @@ public sealed class IdleMemoryTests
     }
 
     [Fact]
-    public void The_next_collection_waits_until_the_node_was_busy_and_its_heap_has_grown()
+    public void The_next_collection_waits_until_the_heap_has_grown()
     {
         var memory = new IdleMemory();
 
         memory.Collected(Large);
 
-        Assert.False(memory.IsDue(allocated: 0, 2 * Large));
-        Assert.False(memory.IsDue(allocated: IdleMemory.IdleAllocationMax, 2 * Large));
+        Assert.False(memory.IsDue(allocated: IdleMemory.IdleAllocationMax, Large));
         Assert.False(memory.IsDue(allocated: IdleMemory.IdleAllocationMax, Large + IdleMemory.GainMin - 1));
         Assert.True(memory.IsDue(allocated: IdleMemory.IdleAllocationMax, Large + IdleMemory.GainMin));
+    }
+
+    [Fact]
+    public void A_node_that_stays_idle_is_paused_less_and_less_often()
+    {
+        var memory = new IdleMemory();
+        List<int> collections = [];
+
+        foreach (var interval in Enumerable.Range(1, 520).Where(_ => memory.IsDue(allocated: 0, Large)))
+        {
+            collections.Add(interval);
+            memory.Collected(committed: 0);
+        }
+
+        Assert.Equal([1, 3, 7, 15, 31, 63, 127, 255, 383, 511], collections);
     }
 }
