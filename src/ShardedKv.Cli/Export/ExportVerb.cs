@@ -105,10 +105,6 @@ internal sealed class ExportVerb
         {
             throw new OutputException($"The export cannot be written to '{path}': {failure.Message}");
         }
-        catch (NoReaderException)
-        {
-            return (int)ExitCode.Ok;
-        }
 
         await check.ConfigureAwait(false);
         var document = new Summary(format.Name, end.Keys, end.Bytes, start.Keys);
@@ -155,15 +151,27 @@ internal sealed class ExportVerb
     /// <param name="path">A pipe or a device; null for standard output.</param>
     private static Task ToStreamAsync(string? path, Func<ExportWriter, Task> export, CancellationToken cancellation) =>
         path is null
-            ? export((text, _) => Output.HasNoReader ? throw new NoReaderException() : Output.BytesAsync(text))
+            ? export((text, _) => ToReaderAsync(text))
             : OutputFile.WriteAsync(
                 path, stream => export((text, _) => stream.WriteAsync(text, cancellation).AsTask()), cancellation);
+
+    /// <summary>Unlike a listing, an export that nobody reads to its end has failed.</summary>
+    private static async Task ToReaderAsync(ReadOnlyMemory<byte> text)
+    {
+        await Output.BytesAsync(text).ConfigureAwait(false);
+        if (Output.HasNoReader)
+        {
+            throw new UsageException("The export is incomplete, because its reader closed the pipe.", ExitCode.Output);
+        }
+    }
 
     private static string TextOf(Key? bound) => bound is { } key ? Convert.ToBase64String(key.Span) : "-";
 
     private static IExportFormat FormatOf(string? name, string? path) =>
         (name?.ToLowerInvariant(), Path.GetExtension(path)?.ToLowerInvariant()) switch
         {
+            (_, ".gz" or ".zst" or ".xz" or ".bz2" or ".zip") => throw new UsageException(
+                "skv does not compress an export. Use a pipe instead, as in 'skv export | gzip > keys.jsonl.gz'."),
             ("csv", _) or (null, ".csv") => new CsvExport(),
             ("json", _) or (null, ".json") => new JsonExport(isList: true),
             ("jsonl" or "ndjson" or null, _) => new JsonExport(isList: false),
@@ -172,7 +180,4 @@ internal sealed class ExportVerb
 
     /// <param name="ResumedAfter">How many of the keys an earlier run had written.</param>
     private sealed record Summary(string Format, long Keys, long Bytes, long ResumedAfter);
-
-    /// <summary>Ends an export whose reader has all that it wants, as in <c>skv export | head</c>.</summary>
-    private sealed class NoReaderException : Exception;
 }

@@ -65,6 +65,22 @@ public sealed class ExportVerbTests(ExportVerbTests.Source source) : IClassFixtu
     }
 
     [Fact]
+    public async Task An_export_that_is_not_read_to_its_end_fails()
+    {
+        var (code, _, error) = await _skv.BashAsync("set -o pipefail; skv export | head -c 1");
+
+        Assert.Equal(11, code);
+        Assert.Contains("The export is incomplete", error, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task A_name_that_promises_compression_is_refused()
+    {
+        Assert.Equal(2, (await _skv.RunAsync("export", "-o", "all.csv.gz")).Code);
+        Assert.Empty(Directory.GetFiles(_skv.Folder));
+    }
+
+    [Fact]
     public async Task A_range_is_exported_as_scan_prints_it()
     {
         var exported = await _skv.RunAsync("export", "--prefix", "a", "--from", "a;");
