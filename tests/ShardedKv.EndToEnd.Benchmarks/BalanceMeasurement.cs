@@ -35,7 +35,7 @@ internal static class BalanceMeasurement
 
         foreach (var move in (await cluster.StatusAsync(node)).Balance!.Moves.Reverse())
         {
-            output.WriteLine(Invariant($"After {(move.At - began).TotalSeconds:0} s: {move.Reason}"));
+            output.WriteLine(Invariant($"After {(move.At!.Value - began).TotalSeconds:0} s: {move.Reason}"));
         }
 
         output.WriteLine($"{clients.Sum(client => client.Errors)} requests failed.");

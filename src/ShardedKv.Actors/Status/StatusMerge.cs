@@ -63,7 +63,7 @@ internal static class StatusMerge
             PendingOperations = meta.Operations.Count(operation => operation.IsPending),
             Load = LoadReport.RowOf([.. Loads(reports)]),
             Recovery = RecoveryOf(meta, reports),
-            Balance = BalanceOf(groups, reports),
+            Balance = BalanceOf(meta, groups, reports),
             DeadMembers = meta.Verdicts.Latest.IsEmpty ? null : [.. meta.Verdicts.Latest.Reverse().Take(DeadMembersMax)
                 .Select(verdict => new DeadMemberRow(verdict.Address, verdict.At, verdict.Reason))],
         };
@@ -79,10 +79,16 @@ internal static class StatusMerge
     }
 
     private static BalanceRow? BalanceOf(
-        ImmutableArray<GroupRow> groups, IReadOnlyDictionary<NodeName, NodeReport> reports)
+        MetaState meta, ImmutableArray<GroupRow> groups, IReadOnlyDictionary<NodeName, NodeReport> reports)
     {
         var controller = groups.FirstOrDefault(group => group.Group == MetaState.MetaGroup.Value)?.LeaderNode;
-        var moves = reports.Values.SelectMany(report => report.BalanceMoves ?? []).OrderByDescending(move => move.At);
+        var reported = reports.Values.SelectMany(report => report.BalanceMoves ?? []).ToList();
+
+        // The meta group remembers the moves of shards, but not their times, after the node that made them has stopped.
+        var stored = meta.Operations.Reverse().Select(operation => (operation.Body as Move)?.Reason).OfType<string>()
+            .Except(reported.Select(move => move.Reason))
+            .Select(reason => new BalanceMoveRow { Reason = reason });
+        var moves = reported.OrderByDescending(move => move.At).Concat(stored);
         return reports.Values.FirstOrDefault(report => report.Node == controller)?.BalanceState is { } state
             ? new BalanceRow { State = state, Moves = [.. moves.Take(ClusterWork.BalanceMovesMax)] }
             : null;

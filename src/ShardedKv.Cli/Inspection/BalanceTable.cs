@@ -30,7 +30,8 @@ internal static class BalanceTable
             .AppendLine().Append(nodes).AppendLine(status.Balance?.Moves.Count > 0 ? "" : "\nNo recent moves.");
         foreach (var move in status.Balance?.Moves ?? [])
         {
-            text.AppendLine(CultureInfo.InvariantCulture, $"{move.At.UtcDateTime:u}  {move.Reason}");
+            var time = move.At?.UtcDateTime.ToString("u", CultureInfo.InvariantCulture) ?? "(time unknown)";
+            text.AppendLine(CultureInfo.InvariantCulture, $"{time,-20}  {move.Reason}");
         }
 
         return text.ToString();

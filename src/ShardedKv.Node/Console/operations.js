@@ -66,9 +66,9 @@ function balanceOf({ balance }) {
 
   return [
     h('p', { key: 'state' }, linked(balance.state)),
-    balance.moves.length === 0 ? hint('The leader of the meta group g0 has made no move since it started.')
+    balance.moves.length === 0 ? hint('There are no recent moves.')
       : table(balance.moves, move => move.at + move.reason, [
-        ['When', move => dateTime(move.at), 'reason'],
+        ['When', move => move.at ? dateTime(move.at) : 'Unknown', 'reason'],
         ['Move and reason', move => linked(move.reason)],
       ]),
   ];

@@ -4,6 +4,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
@@ -130,6 +131,30 @@ public sealed class StatusMergeTests
 
         Assert.Equal(["Serving", "Unknown"], status.Shards.Select(shard => shard.State));
         Assert.Empty(status.Groups[0].Frozen);
+    }
+
+    [Fact]
+    public void A_move_of_shards_is_still_shown_when_the_node_that_made_it_has_stopped()
+    {
+        var meta = Meta();
+        meta = meta with
+        {
+            Placements = meta.Placements.Add(MetaState.MetaGroup, PlacementOf(0)),
+            Operations = [Moved("first"), Moved(reason: null), Moved("second")],
+        };
+        var second = new BalanceMoveRow { At = DateTimeOffset.UnixEpoch, Reason = "second" };
+        var leader = Report("n2", Row(0, "leader", configuration: 2)) with
+        {
+            BalanceState = "Balanced.",
+            BalanceMoves = [second],
+        };
+
+        var moves = Merge(meta, leader).Balance!.Moves;
+
+        Assert.Equal([(second.At, "second"), (null, "first")], moves.Select(move => (move.At, move.Reason)));
+
+        static Operation Moved(string? reason) =>
+            new(default, new Move(new ShardId(1), new GroupId(2)) { Reason = reason }, [], new OperationPending());
     }
 
     private static ClusterStatus Merge(params NodeReport[] reports) => Merge(Meta(), reports);

@@ -34,7 +34,8 @@ internal static class StatusNotes
         },
         new(typeof(BalanceMoveRow), "BalanceMove", "A move that the balancer has begun.")
         {
-            [nameof(BalanceMoveRow.At)] = new("When it began, by the clock of the meta group's leader."),
+            [nameof(BalanceMoveRow.At)] = new(
+                "When it began, by the clock of the meta group's leader. It is unknown if that node has stopped."),
             [nameof(BalanceMoveRow.Reason)] = new("A sentence that says what moves and why."),
         },
         new(typeof(DeadMemberRow), "DeadMember", "A member of Akka.Cluster that the store has declared dead.")
