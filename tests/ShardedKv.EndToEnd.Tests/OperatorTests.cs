@@ -61,7 +61,8 @@ public sealed class OperatorTests
             "The holder can no longer renew", await SkvAsync("break-lock", token), StringComparison.Ordinal);
         Assert.True((bool)JsonNode.Parse(await SkvAsync("locks", "night", "--json"))!["locks"]![0]!["broken"]!);
         Assert.Equal("The lock was taken from its holder.\n", await SkvAsync("break-lock", token, "--now"));
-        Assert.Equal(1, (await SkvProcess.RunAsync("break-lock", token, "-a", _address)).Code);
+        var again = await SkvProcess.RunAsync("break-lock", token, "--json", "-a", _address);
+        Assert.Equal((1, """{"held":false,"broken":false}"""), (again.Code, again.Output.Trim()));
     }
 
     private async Task LargeKeysAreFoundAsync(HttpClient http)

@@ -27,7 +27,7 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
             pipe.DisposeLocalCopyOfClientHandle();
             signals.PassOn(signal => Send(pipe, signal));
             held.Renewed += () => Send(pipe, CommandGuard.Renewed);
-            return await WaitAsync(guard, pipe, CommandGuard.GraceOf(lasts), held.Lost).ConfigureAwait(false);
+            return await WaitAsync(guard, pipe, CommandGuard.GraceOf(lasts), held).ConfigureAwait(false);
         }
         catch (Win32Exception failure)
         {
@@ -38,11 +38,11 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
     }
 
     /// <summary>Whatever has to end has ended when this returns, and only then is the lock released.</summary>
-    private async Task<int> WaitAsync(ProcessTree guard, Stream pipe, TimeSpan grace, CancellationToken lost)
+    private async Task<int> WaitAsync(ProcessTree guard, Stream pipe, TimeSpan grace, HeldLock held)
     {
         try
         {
-            await guard.Root.WaitForExitAsync(lost).ConfigureAwait(false);
+            await guard.Root.WaitForExitAsync(held.Lost).ConfigureAwait(false);
         }
         catch (OperationCanceledException)
         {
@@ -52,10 +52,10 @@ internal sealed class LockedCommand(string[] command, CommandSignals signals)
                 guard.Root.WaitForExitAsync(CancellationToken.None),
                 Task.Delay(grace + GuardDelayMax, CancellationToken.None)).ConfigureAwait(false);
             await guard.EndAsync(TimeSpan.Zero).ConfigureAwait(false);
-            await ErrorOutput.LineAsync(
-                "The lock could not be renewed in time and another client may acquire it, "
-                + "so the command is being stopped.")
-                .ConfigureAwait(false);
+            var cause = held.WasTakenAway
+                ? "The lock was taken away, for example with 'skv break-lock'"
+                : "The lock could not be renewed in time and another client may acquire it";
+            await ErrorOutput.LineAsync($"{cause}, so the command is being stopped.").ConfigureAwait(false);
             return (int)ExitCode.LockTaken;
         }
 

@@ -92,7 +92,7 @@ internal sealed class ImportVerb
             await ErrorOutput.LineAsync(fault.Message).ConfigureAwait(false);
             throw new UsageException(
                 run.Keys > 0 ? $"The first {run.Keys} keys were set, and some later ones may be. {bookmark.Advice}"
-                : run.HasSent ? "No key is confirmed, but some may be set. It is safe to run the import again."
+                : run.HasSent ? "No key is confirmed, but some may be set. Remove the cause, then import again."
                 : "This run has written nothing.",
                 fault.Code);
         }

@@ -16,8 +16,9 @@ internal sealed class BreakLockVerb
 
     private readonly Option<bool> _now = new("--now")
     {
-        Description = "Pass the lock on immediately. Use this only if the holder has stopped, or if its requests "
-            + "carry the fencing token: a running holder learns of it only at its next renewal.",
+        Description = "Pass the lock on immediately. Use this only if the holder has stopped. A running holder "
+            + "learns of it only at its next renewal, and its fencing token works in a shard until the next holder "
+            + "has used that shard.",
     };
 
     private readonly Option<bool> _json = new("--json") { Description = "Print the result as JSON." };
@@ -30,7 +31,8 @@ internal sealed class BreakLockVerb
         var command = new Command(
             "break-lock",
             "Take a lock away from its holder. The holder can no longer renew the lock, which passes to the next "
-            + "waiter when the holder releases it or it expires. Exit code 1 if the lock is not held with this token.")
+            + "waiter when the holder releases it or it expires. Exit code 1 if the lock is not held with this token. "
+            + "With logins, you need the permission 'operate' and the right 'lock' for the lock's name.")
         {
             verb._token, verb._now, verb._json, verb._timeout,
         };
@@ -57,7 +59,7 @@ internal sealed class BreakLockVerb
         using var client = new KvClient(_connection.Read(arguments) with { Timeout = patience });
         var request = new BreakLock(token.Lock, token.Number) { AtOnce = arguments.GetValue(_now) };
         var answer = await client.AskAsync(request, null, cancellation).ConfigureAwait(false);
-        if (LockJson.Write(answer.Reply) is not { } json)
+        if (LockJson.WriteBreakReply(answer.Reply) is not { } json)
         {
             throw new UsageException(StoreVerb.Words(answer, patience), StoreVerb.Code(answer.Reply));
         }

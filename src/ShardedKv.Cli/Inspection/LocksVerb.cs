@@ -32,15 +32,16 @@ internal static class LocksVerb
             }
             while (page.Next64 is not null);
 
-            await report.PrintAsync(arguments, new() { Locks = [.. locks] }, ContractJson.Types.LocksDocument, TableOf)
+            var (all, which) = (new LocksDocument { Locks = [.. locks] }, prefix.Words(arguments));
+            await report.PrintAsync(arguments, all, ContractJson.Types.LocksDocument, _ => TableOf(all, which))
                 .ConfigureAwait(false);
             return (int)ExitCode.Ok;
         });
         return command;
     }
 
-    private static string TableOf(LocksDocument listing) => listing.Locks.Length == 0
-        ? "No locks are held." + Environment.NewLine
+    private static string TableOf(LocksDocument listing, string which) => listing.Locks.Length == 0
+        ? $"No locks{which} are held." + Environment.NewLine
         : TextTable.Of(["TOKEN", "HOLDER", "HELD FOR", "EXPIRES IN", "WAITING"], listing.Locks.Select(RowOf));
 
     private static string[] RowOf(ListedLockDocument held) =>

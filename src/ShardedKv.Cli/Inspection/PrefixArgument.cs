@@ -21,6 +21,11 @@ internal sealed class PrefixArgument(string description)
             ? Base64Url.EncodeToString(SharedOptions.KeyOf(text, base64: false).Span)
             : null);
 
+    /// <summary>" with this prefix" if one is given, for a sentence that says that nothing was found.</summary>
+    public string Words(ParseResult arguments) => arguments.GetValue(Argument) is { Length: > 0 }
+        ? " with this prefix"
+        : "";
+
     /// <summary>The parameter that continues a listing; its value is null for the first page.</summary>
     public static (string Name, string? Value) After(Base64Bytes? next) =>
         (QueryNames.After64, next is null ? null : Base64Url.EncodeToString(next.Bytes.Span));

@@ -11,12 +11,12 @@ internal sealed class TopVerb
     private readonly ReportVerb _report = new();
     private readonly PrefixArgument _prefix = new("Only keys that begin with this.");
 
-    private readonly Option<string> _by = new Option<string>("--by")
+    private readonly Option<string> _by = new("--by")
     {
         Description = "requests: the rates of the last 5 s, estimated from a sample. size: the lengths of the values. "
             + "That reads all keys, with long pauses while the cluster is in use.",
         DefaultValueFactory = _ => "requests",
-    }.AcceptOnlyFromAmong("requests", "size");
+    };
 
     private readonly Option<int> _limit = new("--limit", "-n")
     {
@@ -31,13 +31,14 @@ internal sealed class TopVerb
         {
             verb._prefix.Argument, verb._by, verb._limit,
         };
+        verb._by.CompletionSources.Add("requests", "size");
         verb._report.AddTo(command);
         command.SetAction(verb.RunAsync);
         return command;
     }
 
-    private static string TableOf(HotKeysDocument hot) => hot.Keys.Length == 0
-        ? "No key was used in the last 5 seconds." + Environment.NewLine
+    private static string TableOf(HotKeysDocument hot, string which) => hot.Keys.Length == 0
+        ? $"No key{which} that you may read was used in the last 5 seconds." + Environment.NewLine
         : TextTable.Of(["REQUESTS/S", "WRITES/S", "SHARD", "KEY"], hot.Keys.Select(key => new[]
         {
             Cells.Number(key.RequestsPerSecond), Cells.Number(key.WritesPerSecond), $"s{key.Shard}",
@@ -59,8 +60,14 @@ internal sealed class TopVerb
             throw new UsageException($"--limit takes a number from 1 to {InspectionRoutes.RanksMax}.");
         }
 
+        var by = arguments.GetValue(_by);
+        if (by is not ("requests" or "size"))
+        {
+            throw new UsageException($"--by takes requests or size, not '{by}'.");
+        }
+
         using var cluster = _report.Connect(arguments);
-        await (arguments.GetValue(_by) == "size"
+        await (by == "size"
             ? ShowLargestAsync(arguments, cluster, limit, cancellation)
             : ShowBusiestAsync(arguments, cluster, limit, cancellation)).ConfigureAwait(false);
         return (int)ExitCode.Ok;
@@ -72,7 +79,8 @@ internal sealed class TopVerb
         var type = ContractJson.Types.HotKeysDocument;
         var target = InspectionRoutes.HotKeys.TargetWith(_prefix.Read(arguments), (QueryNames.Limit, $"{limit}"));
         var hot = await _report.GetAsync(arguments, cluster, target, type, cancellation).ConfigureAwait(false);
-        await _report.PrintAsync(arguments, hot, type, TableOf).ConfigureAwait(false);
+        await _report.PrintAsync(arguments, hot, type, _ => TableOf(hot, _prefix.Words(arguments)))
+            .ConfigureAwait(false);
         if (hot.MissingNodes.Length > 0)
         {
             await ErrorOutput.WarnAsync(

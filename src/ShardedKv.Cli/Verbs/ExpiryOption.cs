@@ -17,10 +17,12 @@ internal sealed class ExpiryOption
 
     /// <returns>Null: the key stays.</returns>
     /// <exception cref="UsageException">It is no such time.</exception>
-    public TimeSpan? Read(ParseResult arguments) => arguments.GetValue(_after) is { } text ? Read("--expires-after", text) : null;
+    public TimeSpan? Read(ParseResult arguments) => arguments.GetValue(_after) is { } text
+        ? Read(arguments.GetResult(_after)?.IdentifierToken?.Value ?? _after.Name, text)
+        : null;
 
     /// <exception cref="UsageException">It is no such time.</exception>
     public static TimeSpan Read(string name, string text) => DurationOption.Read(text, ExpiryBounds.Max)
         ?? throw new UsageException(
-            $"{name} takes a whole number with a unit, from 1ms to 36525d, such as 30s, 10m, 12h or 7d, not '{text}'.");
+            $"{name} takes a whole number with a unit, from 1ms to 36525d, such as 30s, 10m, 1h30m or 7d, not '{text}'.");
 }

@@ -17,7 +17,8 @@ internal sealed class LockVerb
     private readonly Argument<string[]> _command = new("command")
     {
         Description = "The command to run and its arguments, after --. It receives the fencing token in "
-            + "SKV_LOCK_TOKEN. Without a command, skv prints the holder's token; 'skv locks' shows more.",
+            + "SKV_LOCK_TOKEN. Without a command, skv prints the holder's token, the time left and the number of "
+            + "waiters, separated by tabs. 'skv locks' shows more.",
         Arity = ArgumentArity.ZeroOrMore,
     };
 

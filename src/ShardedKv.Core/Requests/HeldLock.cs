@@ -30,6 +30,9 @@ public sealed class HeldLock : IAsyncDisposable
     /// <summary>Raised after each successful renewal. Handlers must not block or throw.</summary>
     internal event Action? Renewed;
 
+    /// <summary>Set before <see cref="Lost"/> is cancelled, if the store has refused a renewal.</summary>
+    internal bool WasTakenAway { get; private set; }
+
     /// <summary>The fencing token, for <see cref="KvRequest.Holding"/>.</summary>
     public LockToken Token { get; }
 
@@ -91,7 +94,8 @@ public sealed class HeldLock : IAsyncDisposable
                     case { MaySendAgain: true }:
                         pause = _request.For / 30;
                         break;
-                    default:
+                    case var refusal:
+                        WasTakenAway = refusal is LockLost;
                         await _lost.CancelAsync().ConfigureAwait(false);
                         return;
                 }

@@ -89,6 +89,7 @@ public sealed class LockVerbTests : IAsyncLifetime
         Assert.Equal("ends\n", await runs.StandardOutput.ReadToEndAsync().WaitAsync(Soon));
         await runs.WaitForExitAsync().WaitAsync(Soon);
         Assert.Equal(14, runs.ExitCode);
+        Assert.Contains("was taken away", await runs.StandardError.ReadToEndAsync(), StringComparison.Ordinal);
     }
 
     [Fact]

@@ -129,7 +129,7 @@ public sealed class ShellTests : IAsyncLifetime
         Assert.Equal(
             (2, "",
                 "skv: --expires-after takes a whole number with a unit, from 1ms to 36525d, such as 30s, "
-                + "10m, 12h or 7d, not '10'.\n"),
+                + "10m, 1h30m or 7d, not '10'.\n"),
             await _skv.RunAsync("put", "k", "three", "--expires-after", "10"));
         Assert.Equal("two@v4", _store.Text("k"));
     }

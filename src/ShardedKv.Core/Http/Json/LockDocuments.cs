@@ -57,6 +57,9 @@ internal sealed class LockAnswerDocument
 
     [Field("True if the lock was released, or the client left the queue.")]
     public bool? Released { get; set; }
+
+    [Field("Only in the answer to a break: true if the lock was broken, false if it is not held with that token.")]
+    public bool? Broken { get; set; }
 }
 
 [Document("BreakLockRequest", "Names the lock to break.", IsClosed = true)]

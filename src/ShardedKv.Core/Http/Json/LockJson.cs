@@ -88,7 +88,12 @@ internal static class LockJson
     }
 
     /// <returns>Null if the reply is not one of a lock's own, but a failure.</returns>
-    public static ReadOnlyMemory<byte>? Write(KvReply reply)
+    public static ReadOnlyMemory<byte>? Write(KvReply reply) => Write(reply, isBroken: null);
+
+    /// <inheritdoc cref="Write(KvReply)"/>
+    public static ReadOnlyMemory<byte>? WriteBreakReply(KvReply reply) => Write(reply, reply is not LockLost);
+
+    private static ReadOnlyMemory<byte>? Write(KvReply reply, bool? isBroken)
     {
         LockAnswerDocument? document = reply switch
         {
@@ -108,6 +113,7 @@ internal static class LockJson
             LockLost or NotFound => new(),
             _ => null,
         };
+        document?.Broken = isBroken;
         return document is null
             ? default(ReadOnlyMemory<byte>?)
             : ContractJson.Line(document, ContractJson.Types.LockAnswerDocument);

@@ -43,7 +43,7 @@ internal static class JsonForms
         [Resource.BreakLock] = new(
             "lock request", ProblemTypes.MalformedLock, LockJson.TextBytesMax,
             (text, _) => LockJson.ReadBreak(text),
-            (reply, _) => LockJson.Write(reply))
+            (reply, _) => LockJson.WriteBreakReply(reply))
         {
             Complete = Audit,
         },
