@@ -81,7 +81,7 @@ internal sealed class DirectoryTarget(string root) : IBackupTarget
         }
         catch (DirectoryNotFoundException)
         {
-            return [];
+            return File.Exists(root) ? throw new IOException("It is a file, not a directory.") : [];
         }
     }
 
