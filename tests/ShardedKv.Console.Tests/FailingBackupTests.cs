@@ -13,7 +13,9 @@ public sealed class FailingBackupTests(FailingBackupTests.BlockedTarget console)
         await Expect(page.Region("Last failure")).ToContainTextAsync("on n1: ");
 
         await Expect(page.Region("Last failure")).ToContainTextAsync("not-a-folder");
-        await Expect(page.Main.Locator(".verdict")).ToContainTextAsync("✕");
+        await Expect(page.Main.Locator(".verdict")).ToContainTextAsync("✕ The target cannot be read");
+        await page.Link("Overview").ClickAsync();
+        await page.SaysAsync("Backups: The target cannot be read");
     }
 
     public sealed class BlockedTarget : ConsoleCluster

@@ -34,6 +34,27 @@ public sealed class KeyPageTests(BackedUpCluster console)
     }
 
     [SkippableFact]
+    public async Task An_edit_outlives_a_visit_to_another_view_and_the_expiry_dialog_shows_the_time_left()
+    {
+        await using var page = await console.OpenAsync("n1", "#keys?key=draft");
+        await console.PutAsync("draft", "old", "?expires-after=50h");
+        await page.Button("Edit").ClickAsync();
+        await page.Field("Value").FillAsync("new");
+
+        await page.Link("Locks").ClickAsync();
+        await Expect(page.Page).ToHaveTitleAsync("Locks · n1 · ShardedKv");
+        await page.Page.GoBackAsync();
+
+        await Expect(page.Field("Value")).ToHaveValueAsync("new");
+        await page.Button("Save").ClickAsync();
+        await Expect(page.Button("Edit")).ToBeFocusedAsync();
+        await page.Button("Expiry…").ClickAsync();
+        await Expect(page.Field("after")).ToBeCheckedAsync();
+        await Expect(page.Field("Time")).ToHaveValueAsync("50");
+        await Expect(page.Field("Unit")).ToHaveValueAsync("h");
+    }
+
+    [SkippableFact]
     public async Task The_largest_keys_are_searched_only_on_demand_and_with_the_pause_that_the_node_asks_for()
     {
         await using var page = await console.OpenAsync("n1");

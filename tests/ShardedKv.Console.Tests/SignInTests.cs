@@ -41,6 +41,8 @@ public sealed class SignInTests(SignInTests.Secured console) : IClassFixture<Sig
         await Expect(page.Field("Value")).ToHaveTextAsync("9");
         await Expect(page.Button("Edit").Or(page.Button("Delete…")).Or(page.Link("Overview"))).ToHaveCountAsync(0);
         await Expect(page.Link("Locks").Or(page.Link("Events")).Or(page.Link("Backups"))).ToHaveCountAsync(0);
+        await page.Page.GotoAsync($"{page.Node}console/#backups");
+        await page.SaysAsync("Your roles do not let you see the view \"backups\".");
         Assert.Equal("", await page.Page.EvaluateAsync<string>("document.cookie"));
 
         await page.Button("Sign out").ClickAsync();

@@ -83,6 +83,7 @@ export async function write(path, options, onRetry) {
       return await ask(path, { ...options, headers });
     } catch (problem) {
       if (mayBeApplied && (problem.isDenied || problem.status === 429)) {
+        problem.mayBeApplied = true;
         problem.title = 'The change may or may not have been applied';
         problem.detail = `The first attempt got no answer, and its retry was refused: ${problem.detail}`;
       }

@@ -30,6 +30,15 @@ export function showBackups(target) {
     drawRemote(answer, 'The state of the backups', backups => backups.scheduled ? scheduleOf(backups) : howTo()));
 }
 
+/** For the overview, which asks seldom because each request to S3 costs money. @returns {Node | null} */
+export function backupWarning() {
+  const { value } = remote('backups', '', () => read('backups'), 60_000);
+  const [level, verdict] = value?.scheduled ? verdictOn(value) : [];
+  return level === 'failure' || level === 'warning'
+    ? h('p', { key: 'backups', class: 'caution' }, h('a', { href: '#backups' }, 'Backups'), ': ', verdict)
+    : null;
+}
+
 const howTo = () => [
   h('p', { class: 'caution' }, h('strong', null, 'Scheduled backups are not set up on this node.'),
     ' Replication protects against a lost node, but not against deleted or overwritten keys.'),
@@ -66,6 +75,7 @@ function scheduleOf(backups) {
       ]),
       pointCount > points.length && hint(`These are the newest ${points.length} of ${counted(pointCount, 'point')}. `,
         h('code', null, 'skv backups --all --from TARGET'), ' lists all.'),
+      hint('The keys include the events of persistent actors, and each part of a large value.'),
       hint('The cluster does not read its backups again. Verify the newest one regularly with ',
         h('code', null, 'skv restore --check --from TARGET'), '.')),
   ];
@@ -85,7 +95,8 @@ function verdictOn(backups) {
   }
 
   if (!newest) {
-    return [backups.lastFailure ? 'failure' : 'busy', 'There is no restore point yet.'];
+    return backups.lastFailure ? ['failure', 'There is no restore point, and the last attempt has failed.']
+      : ['busy', 'There is no restore point yet.'];
   }
 
   const age = `The newest restore point is ${span(newest.ageMs)} old`;
@@ -99,7 +110,7 @@ function failureOf(backups) {
   const { time, node, reason } = backups.lastFailure;
   return [
     h('p', { class: isFailing(backups) ? 'problem text' : 'text' },
-      `${dateTime(time)} on `, nodeLink(node), ': ', visibleLine(reason)),
+      `${dateTime(time)} on `, nodeLink(node), ': ', visibleLine(reason.replace(`node ${node}: `, ''))),
     !isFailing(backups) && hint('A later attempt has succeeded.'),
   ];
 }

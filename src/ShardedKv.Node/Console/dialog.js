@@ -9,8 +9,9 @@ import { h, show } from './dom.js';
  * @param {string} question.action On the button that does it.
  * @param {boolean} [question.isGrave] Something is lost that cannot be had back.
  * @param {(form: HTMLFormElement, say: (text: string) => void) => Promise<void>} question.act Closes the dialog when it ends; what it throws is shown, and the dialog stays.
+ * @param {() => void} [question.closed] Called when the dialog has gone, whatever the answer was.
  */
-export function openDialog({ title, content, action, isGrave, act }) {
+export function openDialog({ title, content, action, isGrave, act, closed }) {
   const message = h('div', { role: 'alert' });
   const submit = h('button', { type: 'submit', class: isGrave ? 'grave' : 'main' }, action);
   const form = h('form', null,
@@ -32,7 +33,10 @@ export function openDialog({ title, content, action, isGrave, act }) {
       submit.disabled = false;
     }
   };
-  dialog.addEventListener('close', () => dialog.remove());
+  dialog.addEventListener('close', () => {
+    dialog.remove();
+    closed?.();
+  });
   document.body.append(dialog);
   dialog.showModal();
 }

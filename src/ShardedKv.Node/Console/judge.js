@@ -136,9 +136,12 @@ const whatIsWith = replica => replica.role === 'learner' ? `${replica.node} is s
 
 /** Shards that are copied, are not served yet, or lie where they were before as well. @returns {Set<number>} */
 export const movingIn = status => new Set([
-  ...status.shards.filter(shard => shard.copy || !['Serving', 'Leaderless', 'Unknown'].includes(shard.state)).map(shard => shard.shard),
+  ...status.shards.filter(isMoving).map(shard => shard.shard),
   ...status.groups.flatMap(group => group.frozen),
 ]);
+
+/** A shard without a leader is out of service, which is no sign of a move. */
+const isMoving = shard => shard.copy || !['Serving', 'Leaderless', 'Unknown'].includes(shard.state);
 
 /**
  * What a change still waits for.
@@ -148,12 +151,12 @@ export const movingIn = status => new Set([
  */
 export function missingFor(status, number, leaving) {
   const groups = status.groups.filter(group => group.group !== 0);
-  const unserved = status.shards.filter(shard => shard.state !== 'Serving').map(shard => `s${shard.shard}`);
+  const moving = status.shards.filter(isMoving).map(shard => `s${shard.shard}`);
   const behind = groups.filter(group => (group.configuration ?? 0) < number).map(group => `g${group.group}`);
   const frozen = groups.flatMap(group => group.frozen.map(shard => `s${shard} at g${group.group}`));
   const there = groups.filter(group => leaving.includes(group.group)).map(group => `g${group.group}`);
   return status.configurationNumber < number ? 'waiting for this node to receive the change'
-    : unserved.length > 0 ? `${counted(unserved.length, 'shard')} moving: ${some(unserved)}`
+    : moving.length > 0 ? `${counted(moving.length, 'shard')} moving: ${some(moving)}`
     : behind.length > 0 ? `waiting for ${some(behind)} to receive the change`
     : frozen.length > 0 ? `removing the old copies: ${some(frozen)}`
     : there.length > 0 ? `removing ${some(there)}`

@@ -5,6 +5,7 @@ import { bytesOf, from64, lineOf, to64 } from './bytes.js';
 import { hasRight, mustSignIn } from './caller.js';
 import { openDialog, problemOf } from './dialog.js';
 import { h, show } from './dom.js';
+import { draftOf, dropDraft, keepDraft } from './drafts.js';
 import { expiryField, expiryIn } from './expiry.js';
 import { shardLink } from './links.js';
 import { editable, formsOf, shownMax } from './value.js';
@@ -34,7 +35,8 @@ let open = null;
 export function showKey(target, key64, around) {
   if (open?.key64 !== key64 || open.target !== target) {
     clearTimeout(open?.timer);
-    open = { key64, target, around, value: null, shard: null, problem: null, form: null, edit: null, timer: 0 };
+    open = { key64, target, around, value: null, shard: null, problem: null, form: null, timer: 0 };
+    open.edit = draftOf(key64);
     refresh(open);
   }
 
@@ -117,7 +119,7 @@ function draw(key) {
       h('span', null, value.expiresAt === null ? 'stays until deleted'
         : `expires in ${span(value.expiresAt - Date.now())}`),
       key.shard !== null && [' ', h('span', null, 'in shard ', shardLink(key.shard))]),
-    edit ? editorOf(key) : value && viewOf(key));
+    edit && (value || problem) ? editorOf(key) : value && viewOf(key));
 }
 
 function viewOf(key) {
@@ -157,23 +159,40 @@ function beginEdit(key) {
   key.target.querySelector('textarea').focus();
 }
 
+function endEdit(key) {
+  key.edit = null;
+  dropDraft(key.key64);
+}
+
+/** The button that was pressed is gone, and the keyboard would begin again at the top of the page. */
+function drawWithFocus(key) {
+  draw(key);
+  if (key === open && document.activeElement === document.body) {
+    (key.target.querySelector('button.main') ?? key.target.querySelector('h2')).focus({ preventScroll: true });
+  }
+}
+
 function editorOf(key) {
   const { value, edit } = key;
   const isChanged = value?.revision !== edit.base.revision;
   const isSame = isChanged && value?.length === edit.base.length && to64(value.bytes) === to64(edit.base.bytes);
+  const type = event => {
+    edit.text = event.target.value;
+    keepDraft(key.key64, edit);
+  };
   return h('form', { key: 'edit', onsubmit: event => { event.preventDefault(); save(key, isSame ? value : edit.base); } },
     isChanged && !isSame && conflictOf(key),
     h('p', { key: 'name' }, isChanged && !isSame ? 'Yours' : 'Value'),
     hasHidden(edit.base.seen.forms.text) && h('p', { key: 'hidden', class: 'caution' },
       'This value has invisible characters or direction overrides. The field keeps them, but cannot mark them.'),
-    h('textarea', { name: 'value', 'aria-label': isChanged && !isSame ? 'Yours' : 'Value', rows: 14, spellcheck: 'false', autocapitalize: 'none', oninput: event => { edit.text = event.target.value; } }, edit.text),
+    h('textarea', { name: 'value', 'aria-label': isChanged && !isSame ? 'Yours' : 'Value', rows: 14, spellcheck: 'false', autocapitalize: 'none', oninput: type }, edit.text),
     edit.problem && problemOf(edit.problem),
     edit.isSaving && h('p', { key: 'saving', role: 'status' }, 'Saving …'),
     h('p', { key: 'buttons', class: 'buttons' },
       isChanged && !isSame
         ? h('button', { key: 'over', type: 'button', class: 'grave', onclick: () => save(key, value) }, value ? 'Save yours over it' : 'Save yours as a new key')
         : h('button', { key: 'save', type: 'submit', class: 'main' }, 'Save'), ' ',
-      h('button', { type: 'button', onclick: () => { key.edit = null; draw(key); } }, isChanged && !isSame ? 'Keep theirs' : 'Cancel')));
+      h('button', { type: 'button', onclick: () => { endEdit(key); drawWithFocus(key); } }, isChanged && !isSame ? 'Keep theirs' : 'Cancel')));
 }
 
 function conflictOf(key) {
@@ -200,14 +219,19 @@ async function save(key, over) {
     const expiry = over?.expiresAt ? `&expires-after=${Math.max(1, Math.round(over.expiresAt - Date.now()))}ms` : '';
     const headers = over ? { 'If-Match': `"${over.revision}"` } : { 'If-None-Match': '*' };
     await write(`kv?key64=${key.key64}${expiry}`, { method: 'PUT', headers, body: bytesOf(edit.back(edit.text)) });
-    key.edit = null;
+    endEdit(key);
   } catch (problem) {
+    if (problem.status === 401 && !problem.mayBeApplied) {
+      Object.assign(problem, { title: 'Not saved yet', detail: 'Your session had ended. Sign in, then press Save.' });
+    }
+
     // What is there now is loaded below, and shown beside the edited text.
     edit.problem = problem.status === 412 ? null : problem;
   }
 
   edit.isSaving = key.isWriting = false;
   await loadChange(key);
+  drawWithFocus(key);
 }
 
 async function loadChange(key) {
@@ -232,13 +256,15 @@ function askToDelete(key) {
       key.around.changed(key.key64, null);
       await load(key);
     },
+    closed: () => drawWithFocus(key),
   });
 }
 
 function askExpiry(key) {
+  const leftMs = key.value.expiresAt && key.value.expiresAt - Date.now();
   openDialog({
     title: 'When does this key expire?',
-    content: [h('p', { class: 'name' }, visibleName(from64(key.key64))), expiryField(),
+    content: [h('p', { class: 'name' }, visibleName(from64(key.key64))), expiryField(leftMs),
       h('p', { class: 'hint' }, 'The key is deleted after this time, which counts only while the cluster runs.')],
     action: 'Set',
     act: async form => {

@@ -116,7 +116,7 @@ function rowsOf(open) {
 }
 
 const expiryOf = ({ expiresAt }) => expiresAt === null ? h('span', { class: 'hint' }, 'never')
-  : expiresAt > Date.now() ? `in ${span(expiresAt - Date.now())}` : 'due';
+  : expiresAt > Date.now() ? `in ${span(expiresAt - Date.now())}` : 'expired';
 
 function endOf() {
   const found = counted(list.rows.length, 'key');

@@ -61,7 +61,8 @@ function drawView() {
   const { view: name, query } = here();
   const allowed = [name, 'overview', 'keys', 'locks'].find(one => views[one]?.isAllowed?.());
   const view = views[allowed] ?? noView;
-  if (allowed !== name && allowed && allowed !== 'overview') {
+  drawRefusal(name, allowed);
+  if (allowed !== name && allowed) {
     history.replaceState(null, '', `#${allowed}`);
   }
 
@@ -81,6 +82,7 @@ function drawView() {
     }
   }
 
+  drawTitle();
   if (cluster.status || !view.isOfStatus) {
     view.draw(content, query);
   } else {
@@ -88,13 +90,32 @@ function drawView() {
   }
 }
 
+/** The name of the view that was shown in place of one that the user may not see; null if there is none. */
+let substitute = null;
+
+/** Everybody's first address leads to the overview, so that one is replaced without a word. */
+function drawRefusal(name, allowed) {
+  const isRefused = allowed && allowed !== name && name !== 'overview' && Object.hasOwn(views, name);
+  if (isRefused || substitute !== allowed) {
+    substitute = isRefused ? allowed : null;
+    show(document.getElementById('refusal'), isRefused
+      && h('div', { class: 'caution' }, `Your roles do not let you see the view "${name}". Ask an administrator.`));
+  }
+}
+
+function drawTitle() {
+  const self = cluster.status?.nodes.find(node => node.self);
+  const view = document.querySelector('nav a[aria-current]')?.textContent;
+  document.title = [view, self?.name, 'ShardedKv'].filter(Boolean).join(' · ');
+}
+
 function drawNode() {
   const self = cluster.status?.nodes.find(node => node.self);
   if (self) {
     show(document.getElementById('node'), 'ShardedKv ', h('strong', null, self.name));
-    document.title = `${self.name} · ShardedKv`;
   }
 
+  drawTitle();
   const health = cluster.status && healthOf(cluster.status);
   show(document.getElementById('health'), cluster.problem
     ? [signOf('failure'), ' No answer']

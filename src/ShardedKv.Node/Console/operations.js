@@ -54,8 +54,9 @@ export function showOperations(target) {
       operations?.length > 0 && h('div', { class: 'scroll' }, h('table', null,
         h('thead', null, h('tr', null, h('th', null, 'What'), h('th', null, 'State'))),
         h('tbody', null, operations.map(operation => h('tr', { key: operation.operation },
-          h('th', { scope: 'row' }, linked(wordsOf(operation)), operation.reason && operation.state !== 'refused'
-            && h('div', { class: 'hint reason' }, 'By the balancer: ', linked(operation.reason))),
+          h('th', { scope: 'row' }, operation.reason && operation.state !== 'refused'
+            ? ['By the balancer', h('div', { class: 'hint reason' }, linked(operation.reason))]
+            : linked(wordsOf(operation))),
           h('td', null, stateOf(status, operation)))))))));
 }
 

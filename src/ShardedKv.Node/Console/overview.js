@@ -1,5 +1,6 @@
 /** The first view: is all well, how busy is it, who does what. */
 
+import { backupWarning } from './backups.js';
 import { prefixesWith } from './caller.js';
 import { cluster } from './cluster.js';
 import { h, show } from './dom.js';
@@ -22,7 +23,8 @@ export function showOverview(target) {
       h('h1', null, signOf(health.level), ' ', health.word),
       h('p', null, health.sentence, '.'),
       health.reasons.length > 0 && h('ul', null, health.reasons.map(reason => h('li', null, linked(reason)))),
-      warningsOf(status).map(warning => h('p', { class: 'caution' }, linked(warning)))),
+      warningsOf(status).map(warning => h('p', { class: 'caution' }, linked(warning))),
+      backupWarning()),
     clusterLoad(),
     movesOf(status),
     nodesOf(status),
