@@ -142,6 +142,24 @@ public sealed class BalancerTests
         }
     }
 
+    /// <summary>The bytes are fixed: meta groups have stored them.</summary>
+    [Fact]
+    public void Stored_pinned_shards_and_moves_of_the_balancer_are_read_and_written_unchanged()
+    {
+        var fleet = new Fleet(nodes: 3, groups: 3);
+        byte[] stored = [.. MetaStateCodec.Encode(fleet.State), .. Convert.FromHexString("c201" + "02" + "0002")];
+        var state = MetaStateCodec.Decode(stored);
+
+        Assert.Equal([new ShardId(0), new ShardId(2)], PinnedShards.Of(state));
+        Assert.Equal(stored, MetaStateCodec.Encode(state));
+
+        fleet.Submit(new Move(new ShardId(1), new GroupId(3)) { Reason = "why", Others = [new(2)] });
+        Assert.Contains(
+            "0801" + "1003" + "1a03776879" + "220102",
+            Convert.ToHexStringLower(MetaStateCodec.Encode(fleet.State)),
+            StringComparison.Ordinal);
+    }
+
     /// <summary>The first node leads the shards that get four fifths of the requests.</summary>
     private static WeighedCluster Skewed(WeighedCluster cluster, int nodes, int groups)
     {
