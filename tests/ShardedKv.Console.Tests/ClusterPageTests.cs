@@ -84,6 +84,28 @@ public sealed class ClusterPageTests(BackedUpCluster console)
     }
 
     [SkippableFact]
+    public async Task A_finished_move_stays_done_while_the_shards_have_no_leader()
+    {
+        await using var page = await console.OpenAsync("n1");
+        var status = await console.GetAsync("status");
+        foreach (var shard in status["shards"]!.AsArray())
+        {
+            shard!["state"] = "Leaderless";
+        }
+
+        var operations = $$"""
+            {"operations":[{"operation":"1","kind":"move","state":"done","asked":{"shard":1,"group":2},
+              "number":{{status["configurationNumber"]}} }]}
+            """;
+        await page.Page.RouteAsync("**/v1/status*", route => route.FulfillAsync(new() { Body = $"{status}" }));
+        await page.Page.RouteAsync("**/operations?*", route => route.FulfillAsync(new() { Body = operations }));
+
+        await page.Page.GotoAsync($"{page.Node}console/?again#operations");
+
+        await Expect(page.Row("Move s1 to g2")).ToContainTextAsync("done");
+    }
+
+    [SkippableFact]
     public async Task The_backups_page_shows_the_newest_restore_point()
     {
         await using var page = await console.OpenAsync("n2", "#backups");

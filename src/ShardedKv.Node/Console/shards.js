@@ -21,7 +21,7 @@ const columns = [
   { field: 'keys', title: 'Keys', of: shard => shard.keys ?? -1, class: 'number wide' },
   { field: 'requestsPerSecond', title: 'Requests/s', of: shard => shard.load?.requestsPerSecond ?? -1, class: 'number' },
   { field: 'writesPerSecond', title: 'Writes/s', of: shard => shard.load?.writesPerSecond ?? -1, class: 'number wide' },
-  { field: 'meanMs', title: 'Latency', of: shard => shard.load?.meanMs ?? -1, class: 'number' },
+  { field: 'meanMs', title: 'Latency', of: shard => shard.load?.meanMs ?? -1, class: 'number wide' },
 ];
 
 let order = { text: '', shards: [] };
@@ -64,7 +64,7 @@ export function showShards(target, query) {
         h('td', { class: 'number wide' }, shard.keys?.toLocaleString('en') ?? unknown),
         h('td', { class: 'number' }, figure(shard.load?.requestsPerSecond)),
         h('td', { class: 'number wide' }, figure(shard.load?.writesPerSecond)),
-        h('td', { class: 'number' }, shard.load ? duration(shard.load.meanMs) : unknown),
+        h('td', { class: 'number wide' }, shard.load ? duration(shard.load.meanMs) : unknown),
         h('td', null, stateOf(status, shard)),
         h('td', { class: 'wide' }, may('operate') && h('button',
           { type: 'button', 'aria-label': `Move s${shard.shard}`, onclick: () => askToMove(shard.shard) },
