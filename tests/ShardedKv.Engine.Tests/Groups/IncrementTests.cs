@@ -40,7 +40,7 @@ public sealed class IncrementTests
     [Theory]
     [InlineData("", "empty")]
     [InlineData("many", "'many'")]
-    [InlineData("4\n", "0x340A")]
+    [InlineData("4\t", "0x3409")]
     [InlineData(" 4", "' 4'")]
     [InlineData("4.0", "'4.0'")]
     [InlineData("9223372036854775808", "'9223372036854775808'")]
