@@ -1,7 +1,9 @@
+using System.IO.Pipelines;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using ShardedKv.Actors.Memory;
+using ShardedKv.Node.Http.Framing;
 
 namespace ShardedKv.Node.Admission;
 
@@ -33,6 +35,7 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
     private readonly MemoryLease _head;
     private readonly Lock _lock = new();
     private volatile ConnectionStreams? _streams;
+    private GoAwayWriter? _output;
     private ClientPace? _request;
     private long _overdueAt = long.MaxValue;
     private long _idleSince = Environment.TickCount64;
@@ -80,6 +83,9 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
 
     private Socket? Socket => _connection.Features.Get<IConnectionSocketFeature>()?.Socket;
 
+    private IConnectionLifetimeNotificationFeature? Lifetime =>
+        _connection.Features.Get<IConnectionLifetimeNotificationFeature>();
+
     public long WastedFor(long now)
     {
         var wasted = Request?.LagAt(now) ?? now - Volatile.Read(ref _idleSince);
@@ -92,6 +98,10 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
         _streams = isMultiplexed ? new ConnectionStreams() : null;
         Volatile.Write(ref _idleSince, Environment.TickCount64);
     }
+
+    /// <returns>What the server writes to instead of <paramref name="output"/>.</returns>
+    public PipeWriter WrapOutput(PipeWriter output) =>
+        IsMultiplexed ? _output = new GoAwayWriter(output, Lifetime?.ConnectionClosedRequested ?? default) : output;
 
     /// <inheritdoc cref="ConnectionTable.TryServe" path="/returns"/>
     /// <param name="isAlone">Whether the connection has no other request.</param>
@@ -219,7 +229,7 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
     {
         if (IsMultiplexed && Request is null)
         {
-            GoAway();
+            Lifetime?.RequestClose();
             await Task.Delay(OrderlyEndMax).ConfigureAwait(false);
         }
 
@@ -230,7 +240,7 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
     private void GoAway()
     {
         Interlocked.CompareExchange(ref _overdueAt, Environment.TickCount64 + GoingAwayMillisecondsMax, long.MaxValue);
-        _connection.Features.Get<IConnectionLifetimeNotificationFeature>()?.RequestClose();
+        _output?.GoAway();
     }
 
     /// <summary>Kestrel aborts with a reset. Between requests an orderly close goes first, because that is what makes

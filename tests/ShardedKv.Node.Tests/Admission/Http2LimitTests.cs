@@ -136,6 +136,25 @@ public sealed class Http2LimitTests : IAsyncLifetime
         Assert.Equal("live\n", await http.GetStringAsync(Live));
     }
 
+    [Fact]
+    public async Task A_leaving_node_loses_no_answer_while_it_sends_clients_to_new_connections()
+    {
+        await using var node = await new HttpsNode().StartAsync();
+        node.Listener.Leave();
+        HttpClient[] clients = [node.Client(), node.Client(), node.Client(), node.Client()];
+
+        // If the node closes these connections itself, about one answer in 150 is lost.
+        await Task.WhenAll(clients.Concat(clients).Select(http => Task.Run(async () =>
+        {
+            for (var request = 0; request < 100; request++)
+            {
+                Assert.Equal("live\n", await http.GetStringAsync(Live));
+            }
+        })));
+
+        Assert.InRange(node.Connections, 40, int.MaxValue);
+    }
+
     [Theory, InlineData(1), InlineData(7), InlineData(5_000)]
     public void The_largest_header_block_is_found_however_the_bytes_arrive(int step)
     {
