@@ -15,7 +15,6 @@ internal sealed class GroupCounters
     private double _scrubFraction;
     private long _scrubbedAt;
     private Func<StoreStatus>? _store;
-    private JournalPace? _journal;
 
     /// <summary>Null while the replica is down.</summary>
     public LeaderSeen? Leader => Volatile.Read(ref _leader) is not Down and var seen ? (LeaderSeen)seen : null;
@@ -56,12 +55,8 @@ internal sealed class GroupCounters
     /// <summary>The group is idle, and the replica gets few ticks.</summary>
     public bool IsSleeping { get; set; }
 
-    /// <summary>Null before the replica's first write.</summary>
-    public JournalPace? Journal
-    {
-        get => Volatile.Read(ref _journal);
-        set => Volatile.Write(ref _journal, value);
-    }
+    /// <summary>Shared by all groups of the node.</summary>
+    public JournalPace Journal { get; init; } = new();
 
     /// <summary>Null while the replica is down.</summary>
     public Func<StoreStatus>? Store

@@ -47,16 +47,13 @@ internal sealed class NodeMeter : IDisposable
 
     public RequestInstruments Requests { get; }
 
+    public JournalPace Journal { get; } = new();
+
     /// <summary>The same for all lives of a group's replica here. From any thread.</summary>
-    public GroupCounters Group(GroupId group) => _groups.GetOrAdd(group, _ => new GroupCounters());
+    public GroupCounters Group(GroupId group) => _groups.GetOrAdd(group, _ => new GroupCounters { Journal = Journal });
 
     /// <summary>The group is dissolved.</summary>
     public void Forget(GroupId group) => _groups.TryRemove(group, out _);
-
-    /// <summary>All groups write to one journal, so the newest word counts.</summary>
-    /// <returns>Null: none has written since.</returns>
-    public JournalPace? JournalSince(MonotonicTime time) =>
-        _groups.Select(group => group.Value.Journal).Where(pace => pace?.At >= time).MaxBy(pace => pace!.At);
 
     public void Refused(bool refused) => Volatile.Write(ref _refused, refused ? 1 : 0);
 

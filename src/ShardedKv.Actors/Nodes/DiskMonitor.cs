@@ -97,7 +97,8 @@ internal sealed class DiskMonitor(
     }
 
     private TimeSpan WriteTime() =>
-        meter.JournalSince(new MonotonicTime(clock.Now.Milliseconds - (long)WriteTimeKept.TotalMilliseconds))?.WriteTime ?? TimeSpan.Zero;
+        meter.Journal.WriteTimeSince(new MonotonicTime(clock.Now.Milliseconds - (long)WriteTimeKept.TotalMilliseconds))
+        ?? TimeSpan.Zero;
 
     private (long Free, long Total)? MeasureSpace()
     {

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Threads;
@@ -14,6 +15,10 @@ internal sealed class ReplicaTicks
     public const int SleepingTicksMax = 12;
 
     private static readonly TimeSpan SleepingInterval = TimeSpan.FromSeconds(10);
+
+    /// <summary>Slow ticks fall on multiples of this time. Waking a thread for each of them would cost more than the
+    /// tick itself.</summary>
+    private static readonly TimeSpan SleepingBeat = TimeSpan.FromSeconds(1);
 
     private readonly ITimerScheduler _timers;
     private readonly ReplicaSpec _spec;
@@ -42,8 +47,7 @@ internal sealed class ReplicaTicks
         else if (isResting && _backup is not null)
         {
             // Groups that fell asleep together should not all tick together.
-            var first = SleepingInterval * (0.5 + Random.Shared.NextDouble());
-            _timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, first, SleepingInterval);
+            SleepFor(SleepingInterval * (0.5 + Random.Shared.NextDouble()));
             Stop();
         }
     }
@@ -56,7 +60,11 @@ internal sealed class ReplicaTicks
         }
 
         // Only at a tick: a timer that was started anew with each input might never be due.
-        if (_backup is not null && _stretch != Stretch)
+        if (_backup is null)
+        {
+            SleepFor(SleepingInterval);
+        }
+        else if (_stretch != Stretch)
         {
             _backup.Stop();
             Start();
@@ -71,6 +79,14 @@ internal sealed class ReplicaTicks
             _backup.Stop();
             _backup = null;
         }
+    }
+
+    /// <summary>The next tick comes at the beat that is nearest to this time from now.</summary>
+    private void SleepFor(TimeSpan time)
+    {
+        var now = Stopwatch.GetElapsedTime(0);
+        var due = SleepingBeat * Math.Round((now + time) / SleepingBeat);
+        _timers.StartPeriodicTimer(nameof(Tick), Tick.Instance, due - now, SleepingInterval);
     }
 
     private void Start()

@@ -175,10 +175,8 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
         _members.Look(replica.Status);
         Cuts.Tick();
         _backlog.Tick();
-        if (replica.JournalPace is var (time, at) && at != spec.Counters.Journal?.At)
-        {
-            spec.Counters.Journal = new JournalPace(time, at);
-        }
+        var (writeTime, at) = replica.JournalPace;
+        spec.Counters.Journal.Note(writeTime, at);
     }
 
     private bool MayApplyLater(GroupReplica<Caller> replica) => spec.Group != MetaState.MetaGroup
