@@ -19,12 +19,19 @@ namespace ShardedKv.Actors.Regions;
 /// memory and no place in a queue. Every other case, refusals included, is left to the region.</remarks>
 internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
 {
-    /// <summary>A thread gets so many completed tasks in a row. Without a limit, a loop that polls a key would never
-    /// give its thread back to the pool.</summary>
-    private const int CompletedTasksMax = 128;
+    /// <summary>A thread reads the clock after every so many completed tasks.</summary>
+    private const int TasksPerLook = 128;
+
+    /// <summary>After this time, the thread gets a task that is not complete. Without a limit, a loop that polls a key
+    /// would never give its thread back to the pool. A shorter one would delay a noticeable share of fast reads.
+    /// </summary>
+    private static readonly TimeSpan Stretch = TimeSpan.FromMicroseconds(250);
 
     [ThreadStatic]
     private static int _completedTasks;
+
+    [ThreadStatic]
+    private static long _stretchBeganAt;
 
     private readonly ConcurrentDictionary<GroupId, ReadPort> _ports = [];
     private volatile RoutingView? _routes;
@@ -46,7 +53,7 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
     /// <returns>Null if the request has to go to the region.</returns>
     public Task<KvReply>? TryAsk(KvRequest request, RequestDoor door) =>
         TryRead(request, door, isOnCallersThread: true) is not { } reply ? null
-        : ++_completedTasks % CompletedTasksMax == 0 ? LaterAsync(reply)
+        : EndsStretch() ? LaterAsync(reply)
         : Task.FromResult(reply);
 
     /// <returns>Null if the request has to go to the router.</returns>
@@ -69,6 +76,17 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
         instruments.Answered(get, door, arrivedAt, reply, place.Shard);
         RequestSpan.OfDirectRead(get, door, isOnCallersThread ? Spans.Current : null, reply, place);
         return routes.WithCluster(reply);
+    }
+
+    private static bool EndsStretch()
+    {
+        if (++_completedTasks % TasksPerLook != 0 || Stopwatch.GetElapsedTime(_stretchBeganAt) < Stretch)
+        {
+            return false;
+        }
+
+        _stretchBeganAt = Stopwatch.GetTimestamp();
+        return true;
     }
 
     /// <summary>The reserve thread completes the task if the pool is starved, but must not go on with the caller.
