@@ -1,4 +1,3 @@
-using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Controller;
@@ -31,7 +30,7 @@ internal sealed class NodeParts : IDisposable
     private readonly Rehearsal _rehearsal;
     private readonly ClusterLog _clusterLog;
     private readonly IdlePace _pace = new();
-    private readonly long _startedAt = Stopwatch.GetTimestamp();
+    private readonly NodeReporter _reporter;
     private bool _hasComparedSettings;
 
     public NodeParts(IActorContext context, ITimerScheduler timers, NodeSpec spec)
@@ -56,6 +55,7 @@ internal sealed class NodeParts : IDisposable
         Status = new StatusCollector(settings.Node, Peers, timers, _log);
         Replicas = new ReplicaHost(context, settings, directory, clock, region, Peers, timers, _log, spec.Meter, spec.Condition);
         Availability = new Availability(region, spec.Fence, Entry.Entry, Peers, Replicas.Replicas, Status);
+        _reporter = new NodeReporter(spec);
         _rehearsal = new Rehearsal(settings, _log);
         _clusterLog = new ClusterLog(spec, Peers, _log);
         Stop = new NodeStop(Replicas, Connections, Availability, timers, spec.End);
@@ -300,23 +300,7 @@ internal sealed class NodeParts : IDisposable
         }
     }
 
-    public NodeReport OwnReport() => new(_spec.Settings.Node.Value, Self.HttpAddress, Self.Address, ReplicaRows.Of(Replicas.Replicas))
-    {
-        RefusesWrites = !Replicas.Disks.Own.HasRoom,
-        IsStopping = Replicas.Disks.Own.IsStopping,
-        JournalWriteMilliseconds = (long)Replicas.Disks.Own.WriteTime.TotalMilliseconds,
-        FeatureLevel = FeatureLevels.Known,
-        Heard = Peers.Heard,
-        Fault = _spec.Fence.Now.Fault,
-        Detour = Peers.Detour,
-        CertificateWarning = _spec.Condition.Certificates.Warning,
-        SecurityWarning = _spec.Condition.Ports.Text,
-        Load = _spec.Meter.Requests.Load(),
-        ClientLoad = _spec.Clients.Load,
-        Vitals = NodeVitals.Measure(_startedAt, Replicas.Disks.Space?.Free, Replicas.Disks.Space?.Total),
-        BalanceState = Cluster.BalanceState,
-        BalanceMoves = Cluster.BalanceMoves,
-    };
+    public NodeReport OwnReport() => _reporter.Report(this);
 
     public StatusCollector.Picture Picture() => new(Self.Cluster, Meta, Self.Address, Self.HttpAddress);
 
@@ -396,12 +380,4 @@ internal sealed class NodeParts : IDisposable
         Replicas.Stop();
         Availability.Look();
     }
-}
-
-/// <summary>The node actor to itself, by timers.</summary>
-internal enum NodeDue
-{
-    LookAround,
-    Direct,
-    Disk,
 }

@@ -1,0 +1,9 @@
+namespace ShardedKv.Actors.Nodes;
+
+/// <summary>The messages that the node actor's timers send to it.</summary>
+internal enum NodeDue
+{
+    LookAround,
+    Direct,
+    Disk,
+}

@@ -1,0 +1,34 @@
+using System.Diagnostics;
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Groups;
+using ShardedKv.Engine.Nodes;
+
+namespace ShardedKv.Actors.Nodes;
+
+/// <summary>Writes a node's own part of the cluster's status. The uptime counts from its creation.</summary>
+internal sealed class NodeReporter(NodeSpec spec)
+{
+    private readonly long _startedAt = Stopwatch.GetTimestamp();
+
+    public NodeReport Report(NodeParts node)
+    {
+        var (self, disks) = (node.Self, node.Replicas.Disks);
+        return new(spec.Settings.Node.Value, self.HttpAddress, self.Address, ReplicaRows.Of(node.Replicas.Replicas))
+        {
+            RefusesWrites = !disks.Own.HasRoom,
+            IsStopping = disks.Own.IsStopping,
+            JournalWriteMilliseconds = (long)disks.Own.WriteTime.TotalMilliseconds,
+            FeatureLevel = FeatureLevels.Known,
+            Heard = node.Peers.Heard,
+            Fault = spec.Fence.Now.Fault,
+            Detour = node.Peers.Detour,
+            CertificateWarning = spec.Condition.Certificates.Warning,
+            SecurityWarning = spec.Condition.Ports.Text,
+            Load = spec.Meter.Requests.Load(),
+            ClientLoad = spec.Clients.Load,
+            Vitals = NodeVitals.Measure(_startedAt, disks.Space?.Free, disks.Space?.Total),
+            BalanceState = node.Cluster.BalanceState,
+            BalanceMoves = node.Cluster.BalanceMoves,
+        };
+    }
+}
