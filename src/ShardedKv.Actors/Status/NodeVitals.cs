@@ -7,8 +7,13 @@ namespace ShardedKv.Actors.Status;
 internal sealed record NodeVitals(string Version, long UptimeMs, long? DiskFreeBytes, long? DiskBytes, long MemoryBytes)
 {
     private static readonly string OwnVersion = Shorten(
-        typeof(NodeVitals).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion
-        ?? "unknown");
+        Versioned.GetCustomAttribute<AssemblyInformationalVersionAttribute>()?.InformationalVersion ?? "unknown");
+
+    /// <summary>A library names its commit only when it is packed or published, but <c>skv</c> always does.</summary>
+    private static Assembly Versioned =>
+        Assembly.GetEntryAssembly() is { } program && program.GetName().Name == "skv"
+            ? program
+            : typeof(NodeVitals).Assembly;
 
     /// <param name="startedAt">As <see cref="Stopwatch"/> counts.</param>
     public static NodeVitals Measure(long startedAt, long? diskFreeBytes, long? diskBytes) => new(

@@ -85,8 +85,10 @@ internal static class StatusMerge
         var reported = reports.Values.SelectMany(report => report.BalanceMoves ?? []).ToList();
 
         // The meta group remembers the moves of shards, but not their times, after the node that made them has stopped.
+        // Several moves can have the same reason, so each reported move stands for only one stored one.
+        var unmatched = reported.Select(move => move.Reason).ToList();
         var stored = meta.Operations.Reverse().Select(operation => (operation.Body as Move)?.Reason).OfType<string>()
-            .Except(reported.Select(move => move.Reason))
+            .Where(reason => !unmatched.Remove(reason))
             .Select(reason => new BalanceMoveRow { Reason = reason });
         var moves = reported.OrderByDescending(move => move.At).Concat(stored);
         return reports.Values.FirstOrDefault(report => report.Node == controller)?.BalanceState is { } state

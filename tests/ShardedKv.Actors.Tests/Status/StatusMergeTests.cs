@@ -140,7 +140,7 @@ public sealed class StatusMergeTests
         meta = meta with
         {
             Placements = meta.Placements.Add(MetaState.MetaGroup, PlacementOf(0)),
-            Operations = [Moved("first"), Moved(reason: null), Moved("second")],
+            Operations = [Moved("first"), Moved(reason: null), Moved("second"), Moved("second")],
         };
         var second = new BalanceMoveRow { At = DateTimeOffset.UnixEpoch, Reason = "second" };
         var leader = Report("n2", Row(0, "leader", configuration: 2)) with
@@ -151,7 +151,8 @@ public sealed class StatusMergeTests
 
         var moves = Merge(meta, leader).Balance!.Moves;
 
-        Assert.Equal([(second.At, "second"), (null, "first")], moves.Select(move => (move.At, move.Reason)));
+        Assert.Equal(
+            [(second.At, "second"), (null, "second"), (null, "first")], moves.Select(move => (move.At, move.Reason)));
 
         static Operation Moved(string? reason) =>
             new(default, new Move(new ShardId(1), new GroupId(2)) { Reason = reason }, [], new OperationPending());
