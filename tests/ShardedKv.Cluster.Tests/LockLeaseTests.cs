@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Cluster.Hosting;
 using Akka.Coordination;
 using Akka.Hosting;
+using Akka.Remote;
 using ShardedKv.Actors;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -87,6 +88,36 @@ public sealed class LockLeaseTests
         var shard = ShardedKvExtension.Get(node.System).Placement.Find(Key.FromText("17"))!.Shard.Value;
         Assert.IsType<LockTaken>(await node.Store.AskAsync(new GetLock(Key.FromText($"akka/lease/shop-shard-carts-{shard}"))));
         Assert.IsType<LockTaken>(await node.Store.AskAsync(new GetLock(Key.FromText("akka/lease/shop-singleton-akka://shop/user/till"))));
+    }
+
+    /// <summary>The member without the store is made unreachable by shutting its transport down.</summary>
+    [Trait("Category", "Long")]
+    [Fact]
+    public async Task The_split_brain_resolver_takes_the_lease_before_it_downs_the_other_side()
+    {
+        const string Resolver = """
+            akka.cluster.downing-provider-class = "Akka.Cluster.SBR.SplitBrainResolverProvider, Akka.Cluster"
+            akka.cluster.split-brain-resolver {
+              active-strategy = lease-majority
+              stable-after = 2s
+              down-all-when-unstable = off
+              lease-majority { acquire-lease-delay-for-minority = 0s, release-after = 100s }
+            }
+            """;
+        await using var node = await TestMember.StartNodeAsync(WithResolver);
+        await using var client = await node.StartClientAsync(WithResolver);
+        await TestMember.UntilAsync(() => Task.FromResult(node.Cluster.State.Members.Count == 2));
+
+        await ShardedKvClientNode.Get(client.System).StopAsync();
+        await ((IRemoteActorRefProvider)((ExtendedActorSystem)client.System).Provider).Transport.Shutdown();
+        await TestMember.UntilAsync(() => Task.FromResult(node.Cluster.State.Members.Count == 1));
+
+        Assert.Equal(Akka.Cluster.MemberStatus.Up, node.Cluster.SelfMember.Status);
+        Assert.IsType<LockTaken>(await node.Store.AskAsync(new GetLock(Key.FromText("akka/lease/shop-akka-sbr"))));
+        await client.System.Terminate();
+
+        static void WithResolver(AkkaConfigurationBuilder akka) =>
+            akka.WithShardedKvLease().AddHocon(Resolver, HoconAddMode.Prepend);
     }
 
     private static Lease LeaseOf(TestMember member, string name) =>
