@@ -46,6 +46,10 @@ public sealed record WorkloadOptions(int Seed, string Prefix, Func<Key, ShardId>
     /// <summary>Whether a transaction may have several conditions on one key.</summary>
     public bool ComparesKeysTwice { get; init; } = true;
 
+    /// <summary>Whether clients also list locks and the sizes of keys. Only a node's own store takes such scans.
+    /// </summary>
+    public bool Inspects { get; init; }
+
     /// <summary>How long the start and the end of a round wait for the store before they call it stuck.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromMinutes(2);
 

@@ -214,6 +214,31 @@ public sealed class JudgeTests
     }
 
     [Fact]
+    public void A_listing_of_sizes_shows_the_true_size()
+    {
+        Tells(Listed(bytes: 1), Listed(bytes: 2), "A listing shows the wrong size");
+
+        static WrittenHistory Listed(long bytes)
+        {
+            var row = new ScannedRow(A, new Revision(2), new ListedSize(bytes, new ShardId(0)).Encode());
+            return TwoPuts().At(200, new Scan(KeyRange.All) { View = ScanView.Sizes }, new Scanned([row], 1, null));
+        }
+    }
+
+    [Fact]
+    public void A_listing_of_locks_shows_a_held_lock_and_whether_it_was_broken()
+    {
+        Tells(Listed(Row(isBroken: false)), Listed(Row(isBroken: true)), "A listing is wrong about whether");
+        Tells(Listed(Row(isBroken: false)), Listed(), "A holder lost its lock");
+
+        static ScannedRow Row(bool isBroken) =>
+            new(Lock, new Revision(5), new ListedLock(new LockClient(null, null), isBroken, 0, []).Encode());
+
+        static WrittenHistory Listed(params ScannedRow[] rows) => Locked().At(
+            20, new Scan(KeyRange.Only(Lock)) { View = ScanView.Locks }, new Scanned([.. rows], rows.Length, null));
+    }
+
+    [Fact]
     public void A_search_that_gives_up_says_so()
     {
         var history = new WrittenHistory { Options = new WrittenHistory().Options with { SearchStepsMax = 1 } };

@@ -44,6 +44,7 @@ internal sealed class RequestGenerator
             (4, NextLockRequest),
             (1, () => WithOptions(new DeleteRange(NextRange()))),
             (2, () => _identified.Count > 0 ? _random.Pick(_identified) : new Get(NextKey())),
+            (options.Inspects ? 1 : 0, NextInspection),
         ];
         var favour = new Random(plan.WeightSeed);
         _kinds = [.. kinds.Select(kind => (kind.Weight * favour.Pick([1, 3, 9]), kind.Draw))];
@@ -84,7 +85,8 @@ internal sealed class RequestGenerator
             case (Watch watch, Watched news):
                 _watch = watch with { From = news.Next };
                 break;
-            case (Scan { Tier.AnyReplica: false, After: null } scan, Scanned { Seen.IsEmpty: false } scanned):
+            case (Scan { Tier.AnyReplica: false, After: null } scan, Scanned { Seen.IsEmpty: false } scanned)
+                when scan.View == ScanView.Keys:
                 _watch = new Watch(scan.Range) { From = scanned.Seen };
                 break;
             default:
@@ -130,6 +132,15 @@ internal sealed class RequestGenerator
         Limit = _random.Pick([1, 2, 1000, 1000]),
         After = _random.Percent(20) ? NextKey() : null,
     };
+
+    private Scan NextInspection() => _random.Percent(50)
+        ? new Scan(KeyRange.Prefix(_options.Prefix) with { From = _plan.Lock }) { View = ScanView.Locks }
+        : new Scan(NextRange())
+        {
+            View = ScanView.Sizes,
+            Limit = _random.Pick([1, 2, 1000, 1000]),
+            After = _random.Percent(20) ? NextKey() : null,
+        };
 
     private KeyRange NextRange() => _random.Next(5) switch
     {

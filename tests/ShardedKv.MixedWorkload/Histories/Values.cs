@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Security.Cryptography;
 using System.Text;
 using ShardedKv.Core.Objects;
@@ -20,6 +21,10 @@ internal static class Values
     public static byte[] Bytes(string text) => Encoding.Latin1.GetBytes(text);
 
     public static bool IsLarge(string? text) => text?.StartsWith(LargePrefix, StringComparison.Ordinal) == true;
+
+    /// <summary>The length of the value that the text stands for.</summary>
+    public static long Length(string text) =>
+        IsLarge(text) ? long.Parse(text.Split(':')[1], CultureInfo.InvariantCulture) : text.Length;
 
     /// <summary>Keeps the content of large values out of the history.</summary>
     public static KvRequest Shorten(KvRequest request) => request switch

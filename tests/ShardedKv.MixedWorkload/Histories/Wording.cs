@@ -55,6 +55,8 @@ internal static class Wording
         PutMany many => $"put-many {List(many.Puts, Of)}",
         Transaction transaction => $"if {List(transaction.If, compare => $"{compare.Key} {Of(compare.Condition)}")} "
             + $"then {List(transaction.Then, Of)} else {List(transaction.Else, Of)}",
+        Scan { View: not ScanView.Keys } scan =>
+            $"list {scan.View} {scan.Range.From}..{scan.Range.To} after {scan.After} limit {scan.Limit}",
         Scan scan => $"scan {scan.Range.From}..{scan.Range.To} {scan.Content}{(scan.Descending ? " descending" : "")} "
             + $"after {scan.After} limit {scan.Limit}{Of(scan.Tier)}",
         Watch watch => $"watch {watch.Range.From}..{watch.Range.To} from {watch.From?.ToString() ?? "now"}",

@@ -15,10 +15,11 @@ public static class Judge
         try
         {
             var log = new ChangeLog(keys, history);
-            var steps = new Steps(options, log, history);
+            var plain = new InspectionRules(options, log, history).AsPlainReads();
+            var steps = new Steps(options, log, plain);
             var timelines = keys.ToDictionary(key => key, key => new KeyTimeline(options, log, key, steps.Ordered));
             new WatchRules(options, log, timelines).Check(history);
-            new LockRules(options, history, steps.Ordered).Check();
+            new LockRules(options, plain, steps.Ordered).Check();
             var (verdict, explanation) = new OrderSearch(options, log, steps.Ordered).Run();
             if (verdict == Verdict.Ok)
             {

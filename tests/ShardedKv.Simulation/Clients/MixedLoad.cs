@@ -93,6 +93,7 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
         ExpiryMax = (profile.Pace * 10) + profile.ThinkMax,
         LockTime = (profile.Pace * 20) + (profile.ThinkMax * 3),
         LargePercent = profile.LargePercent,
+        Inspects = true,
         ClockRateMax = 1000.0 / (1000 - world.Scenario.DriftPerMille),
         StalenessSlack = world.Scenario.Tick * 2,
     };
