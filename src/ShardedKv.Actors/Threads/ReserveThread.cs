@@ -13,13 +13,24 @@ internal static class ReserveThread
 {
     private const int LookMilliseconds = 20;
 
+    /// <summary>The time between looks once nothing has waited for <see cref="QuietMilliseconds"/>. On an idle node,
+    /// the looks would otherwise be a large part of the work.</summary>
+    private const int QuietLookMilliseconds = 50;
+
+    private const int QuietMilliseconds = 1_000;
+
     /// <summary>One of them may be kept by a long turn of the region.</summary>
     private const int Threads = 2;
 
     private static readonly Lock Gate = new();
+
+    /// <summary>Held by the thread that looks for work. The other one takes over when it has found some.</summary>
+    private static readonly Lock Lookout = new();
+
     private static readonly ConcurrentQueue<PooledTurn> Turns = new();
     private static ImmutableList<BackupTicks> _ticks = [];
     private static volatile int _running;
+    private static long _foundWorkAt;
 
     /// <summary>The turn has been queued for another thread.</summary>
     public static void Watch(PooledTurn turn)
@@ -54,35 +65,70 @@ internal static class ReserveThread
     private static void Run()
     {
         RequestThreads.RunOnlyActorsHere();
-        while (NextTicks() is { } ticks)
+        while (!TryEnd())
         {
             try
             {
-                Look(ticks);
+                if (SleepAndFindWork())
+                {
+                    Look(Volatile.Read(ref _ticks));
+                }
             }
             catch (OutOfMemoryException)
             {
                 // The pool and the timers still do the same work, and the next look may succeed.
             }
-
-            Thread.Sleep(LookMilliseconds);
         }
     }
 
-    /// <returns>Null: the thread ends.</returns>
-    private static ImmutableList<BackupTicks>? NextTicks()
+    private static bool TryEnd()
     {
         lock (Gate)
         {
             if (!_ticks.IsEmpty)
             {
-                return _ticks;
+                return false;
             }
 
             _running--;
             Turns.Clear();
-            return null;
+            return true;
         }
+    }
+
+    /// <returns>False if the process has no replica any more.</returns>
+    private static bool SleepAndFindWork()
+    {
+        lock (Lookout)
+        {
+            while (!Volatile.Read(ref _ticks).IsEmpty)
+            {
+                var isQuiet = Environment.TickCount64 - _foundWorkAt > QuietMilliseconds;
+                Thread.Sleep(isQuiet ? QuietLookMilliseconds : LookMilliseconds);
+                if (HasWaitingTurn() || ThreadPool.PendingWorkItemCount > 0)
+                {
+                    _foundWorkAt = Environment.TickCount64;
+                    return true;
+                }
+            }
+
+            return false;
+        }
+    }
+
+    /// <summary>Forgets the first turns, as far as other threads have taken them.</summary>
+    private static bool HasWaitingTurn()
+    {
+        while (Turns.TryPeek(out var first) && first.IsTaken && Turns.TryDequeue(out var turn))
+        {
+            if (!turn.IsTaken)
+            {
+                // The other reserve thread has removed the first one meanwhile.
+                Turns.Enqueue(turn);
+            }
+        }
+
+        return !Turns.IsEmpty;
     }
 
     private static void Look(ImmutableList<BackupTicks> ticks)
