@@ -92,16 +92,17 @@ internal readonly struct ShardReads(Ownership view, IStoreSnapshot snapshot, Log
             return new TooStale(null);
         }
 
+        // Transactions lock keys, but never named locks.
+        if (hasLocks && request.Scan.View != ScanView.Locks && MustWait(request.Scan, served))
+        {
+            return LockedKeys.Refusal(served, snapshot);
+        }
+
         if (request.Scan.View != ScanView.Keys)
         {
             var listed = ShardInspection.Read(
                 request, served, LoggedTime(served), now.After(served.TimeOffset), snapshot);
             return listed with { Mark = KvReply.MarkOf(served.Shard, revision) };
-        }
-
-        if (hasLocks && MustWait(request.Scan, served))
-        {
-            return LockedKeys.Refusal(served, snapshot);
         }
 
         var (shown, hides) =

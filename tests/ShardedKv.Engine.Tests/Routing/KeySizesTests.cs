@@ -1,6 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Tests.Routing;
 
@@ -31,5 +32,22 @@ public sealed class KeySizesTests
 
         Assert.Equal(sizes.Where(row => row.Value >= bytesMin).Select(row => (row.Key, (long)row.Value)), listed);
         Assert.True(pages > 1, "one page does a limited amount of work");
+    }
+
+    [Fact]
+    public void A_listing_waits_for_a_transaction_that_has_locked_one_of_its_keys()
+    {
+        var (bench, keys) = (new BankBench(regions: 2), BankBench.KeysInLockOrder(2));
+        bench.IsDelayed = request => request is TransactionStep { Kind: StepKind.Commit };
+        bench.Ask("write", new Transaction([], [new Put(keys[0], new byte[3]), new Put(keys[1], new byte[3])], []));
+        bench.Run(50);
+
+        bench.Ask("list", new Scan(KeyRange.All) { View = ScanView.Sizes });
+        bench.Run(200);
+        Assert.Null(bench.AnswerTo("list"));
+        bench.IsDelayed = _ => false;
+        bench.Run(500);
+
+        Assert.Contains(keys[0], Assert.IsType<Scanned>(bench.AnswerTo("list")).Rows.Select(row => row.Key));
     }
 }
