@@ -10,7 +10,7 @@ using ShardedKv.Persistence.Writes;
 namespace ShardedKv.Persistence;
 
 /// <summary>A journal whose store has been found and checked.</summary>
-internal sealed record OpenJournal(StoreCalls Store, EventWriter Writer);
+internal sealed record OpenJournal(StoreCalls Store, EventWriter Writer, IndexInterest Interest);
 
 /// <summary>What the plugins of one journal share in an actor system.</summary>
 /// <remarks>It writes nothing before its first use, so that a backup can be restored into a running cluster.</remarks>
@@ -91,6 +91,6 @@ internal sealed class JournalAccess
         await JournalLayout.PrepareAsync(store, Keys).ConfigureAwait(false);
         var log = Logging.GetLogger(_system, typeof(Indexer));
         _indexing = Indexer.RunAsync(store with { Cancellation = _stopsIndexing }, Keys, Settings, log);
-        return new OpenJournal(store, new EventWriter(store, Keys, Settings));
+        return new OpenJournal(store, new EventWriter(store, Keys, Settings), new IndexInterest(store, Keys.Index));
     }
 }

@@ -128,7 +128,8 @@ public sealed class KvReadJournal :
         var open = await OpenAsync(isLive, cancellation).ConfigureAwait(false);
         using var end = CancellationTokenSource.CreateLinkedTokenSource(cancellation, open.Store.Cancellation);
         var store = (isLive ? open.Store.WithoutTimeout : open.Store) with { Cancellation = end.Token };
-        await foreach (var page in query(new QueryReader(store, _journal.Keys, isLive)).ConfigureAwait(false))
+        var reader = new QueryReader(store, _journal.Keys, open.Interest, isLive);
+        await foreach (var page in query(reader).ConfigureAwait(false))
         {
             yield return page;
         }

@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
@@ -7,6 +8,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
+using ShardedKv.Persistence.Index;
 using ShardedKv.Testing.Journals;
 
 namespace ShardedKv.Persistence.Tests;
@@ -28,6 +30,40 @@ public sealed class IndexUpkeepTests : DoubleSpec
 
         await UntilAsync(async () => (await RowsAsync(Keys.Index.Tagged("gone").All)).Length == 0);
         Assert.Equal(Offset.Sequence(2), Assert.Single(await AllOf(Queries.CurrentEventsByTag("kept", Offset.NoOffset()))).Offset);
+    }
+
+    [Fact]
+    public async Task Without_queries_the_index_is_updated_four_times_a_second_at_most()
+    {
+        var (journal, since) = (new JournalDriver(System, "a"), Stopwatch.StartNew());
+
+        for (var number = 1; number <= 40; number++)
+        {
+            await journal.Write(journal.Event(number));
+            await Task.Delay(20);
+        }
+
+        await UntilAsync(async () => (await RowsAsync(Keys.Index.AllEvents.Between(40, 40))).Length == 1);
+        Assert.InRange((await RowsAsync(Keys.Index.AllEvents.All)).Length, 1, 2 + (4 * since.Elapsed.TotalSeconds));
+    }
+
+    [Fact]
+    public async Task A_live_query_in_another_process_ends_the_rest_of_the_index()
+    {
+        using var end = new CancellationTokenSource();
+        var calls = new StoreCalls(Store, Patience, end.Token);
+        var pace = new IndexPace(calls, Keys.Index, wanted: TimeSpan.Zero, unwanted: TimeSpan.FromHours(1));
+        var (listening, resting) = (pace.ListenAsync(), pace.RestAsync());
+        var journal = new JournalDriver(System, "a");
+        await journal.Write(journal.Event(1));
+        Assert.False(resting.IsCompleted);
+
+        _ = Queries.EventsByTag("rare", Offset.NoOffset()).RunWith(Sink.Ignore<EventEnvelope>(), System);
+
+        await resting.WaitAsync(Patience);
+        await pace.RestAsync().WaitAsync(Patience);
+        await end.CancelAsync();
+        await Assert.ThrowsAnyAsync<OperationCanceledException>(() => listening);
     }
 
     /// <summary>A backup copies each shard at another instant.</summary>

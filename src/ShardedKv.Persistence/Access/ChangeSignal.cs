@@ -4,7 +4,8 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Persistence.Access;
 
 /// <summary>Wakes a reader when keys may have changed.</summary>
-internal sealed class ChangeSignal(StoreCalls store, KeyRange range)
+/// <param name="onPoll">Is called before each request, which is at least every ten seconds of a wait.</param>
+internal sealed class ChangeSignal(StoreCalls store, KeyRange range, Action? onPoll = null)
 {
     private SessionToken? _position;
 
@@ -14,6 +15,7 @@ internal sealed class ChangeSignal(StoreCalls store, KeyRange range)
     {
         while (_position is not null)
         {
+            onPoll?.Invoke();
             var reply = await store.AskAsync(new Watch(range) { From = _position }).ConfigureAwait(false);
             _position = (reply as Watched)?.Next;
             if (reply is Watched { Changes.IsEmpty: false })
@@ -22,6 +24,7 @@ internal sealed class ChangeSignal(StoreCalls store, KeyRange range)
             }
         }
 
+        onPoll?.Invoke();
         _position = (await store.ExpectAsync<Watched>(new Watch(range)).ConfigureAwait(false)).Next;
     }
 }

@@ -20,6 +20,9 @@ internal sealed class IndexKeys(KeySpace space)
     /// <summary>Holds the <see cref="IndexState"/>.</summary>
     public Key State { get; } = space.Watchable('x');
 
+    /// <summary>Is written again and again while a query waits for the index. Its value is empty.</summary>
+    public Key Wanted { get; } = space.Watchable('q');
+
     /// <summary>The pages that point to all events.</summary>
     public NumberedKeys AllEvents { get; } = new(space.Watchable('e', [0, 0]));
 

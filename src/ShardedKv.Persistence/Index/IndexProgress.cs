@@ -20,11 +20,13 @@ internal static class IndexProgress
             : (new IndexState { Positions = { new long[keys.Partitions.Length] } }, null);
 
     /// <summary>Waits until the index has everything that was acknowledged before this call.</summary>
-    public static async Task<IndexState> CurrentAsync(StoreCalls store, JournalKeys keys)
+    /// <param name="interest">Null if the caller is in no hurry.</param>
+    public static async Task<IndexState> CurrentAsync(StoreCalls store, JournalKeys keys, IndexInterest? interest = null)
     {
         var tips = await TipsAsync(store, keys).ConfigureAwait(false);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(store.Cancellation);
-        var changed = new ChangeSignal(store with { Cancellation = patience.Token }, KeyRange.Only(keys.Index.State));
+        var changed = new ChangeSignal(
+            store with { Cancellation = patience.Token }, KeyRange.Only(keys.Index.State), () => interest?.Show());
         while (true)
         {
             var (state, _) = await StateAsync(store, keys).ConfigureAwait(false);

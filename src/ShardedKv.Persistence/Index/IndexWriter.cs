@@ -38,14 +38,14 @@ internal sealed class IndexWriter
 
     /// <summary>Runs until it is cancelled or fails.</summary>
     /// <exception cref="IndexTakenOverException">Another process has updated the index.</exception>
-    public static async Task RunAsync(StoreCalls store, JournalKeys keys, TimeSpan interval)
+    public static async Task RunAsync(StoreCalls store, JournalKeys keys, IndexPace pace)
     {
         var (state, revision) = await IndexProgress.StateAsync(store, keys).ConfigureAwait(false);
         var writer = new IndexWriter(store, keys, state, revision);
         while (true)
         {
             await writer.WaitForRowsAsync().ConfigureAwait(false);
-            var pause = Task.Delay(interval, store.Cancellation);
+            var pause = pace.RestAsync();
             await writer.RunRoundAsync().ConfigureAwait(false);
             await pause.ConfigureAwait(false);
         }

@@ -12,6 +12,7 @@ internal static class Indexer
     /// <summary>When the holder crashes, live queries by tag wait about this long.</summary>
     private static readonly TimeSpan LockLifetime = TimeSpan.FromSeconds(4);
 
+    private static readonly TimeSpan IntervalWithoutQueries = TimeSpan.FromMilliseconds(250);
     private static readonly TimeSpan RestartPause = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan FailurePause = TimeSpan.FromSeconds(5);
 
@@ -48,8 +49,10 @@ internal static class Indexer
     {
         using var end = CancellationTokenSource.CreateLinkedTokenSource(store.Cancellation, lost);
         store = store with { Cancellation = end.Token };
+        var pace = new IndexPace(store, keys.Index, settings.IndexInterval, IntervalWithoutQueries);
         var first = await Task.WhenAny(
-            IndexWriter.RunAsync(store, keys, settings.IndexInterval),
+            IndexWriter.RunAsync(store, keys, pace),
+            pace.ListenAsync(),
             IndexCleaner.RunAsync(store, keys, settings.IndexCleaningInterval)).ConfigureAwait(false);
         await end.CancelAsync().ConfigureAwait(false);
         await first.ConfigureAwait(false);

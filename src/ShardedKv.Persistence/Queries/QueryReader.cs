@@ -13,7 +13,7 @@ internal readonly record struct IndexedEvent(string PersistenceId, NumberedEvent
 
 /// <summary>Runs one query. It reads a page only when the one before has been consumed.</summary>
 /// <param name="isLive">Whether it waits for more at the end.</param>
-internal sealed class QueryReader(StoreCalls store, JournalKeys keys, bool isLive)
+internal sealed class QueryReader(StoreCalls store, JournalKeys keys, IndexInterest interest, bool isLive)
 {
     private const int PagesAtOnce = 32;
 
@@ -21,7 +21,7 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, bool isLiv
 
     public async IAsyncEnumerable<List<RowPointer>> IdsAsync()
     {
-        var last = isLive ? long.MaxValue : (await IndexProgress.CurrentAsync(store, keys).ConfigureAwait(false)).Ids;
+        var last = isLive ? long.MaxValue : (await CurrentAsync().ConfigureAwait(false)).Ids;
         await foreach (var pointers in PointersAsync(keys.Index.Ids, 0, last).ConfigureAwait(false))
         {
             yield return pointers;
@@ -53,7 +53,7 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, bool isLiv
     {
         var last = isLive
             ? long.MaxValue
-            : currentEnd ?? (await IndexProgress.CurrentAsync(store, keys).ConfigureAwait(false)).LastOffset;
+            : currentEnd ?? (await CurrentAsync().ConfigureAwait(false)).LastOffset;
         await foreach (var pointers in PointersAsync(list.Pages, Math.Max(0, after), last).ConfigureAwait(false))
         {
             await foreach (var events in _events.ReadAsync(pointers, list.Tag).ConfigureAwait(false))
@@ -66,13 +66,15 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, bool isLiv
 
     public async IAsyncEnumerable<List<IndexedEvent>> LastEventsAsync(IndexList list, int count)
     {
-        var end = (await IndexProgress.CurrentAsync(store, keys).ConfigureAwait(false)).LastOffset;
+        var end = (await CurrentAsync().ConfigureAwait(false)).LastOffset;
         var after = await OffsetBeforeLastAsync(list, count, end).ConfigureAwait(false);
         await foreach (var events in EventsAfterAsync(list, after, end).ConfigureAwait(false))
         {
             yield return events;
         }
     }
+
+    private Task<IndexState> CurrentAsync() => IndexProgress.CurrentAsync(store, keys, interest);
 
     private async Task<long> OffsetBeforeLastAsync(IndexList list, int count, long end)
     {
@@ -98,7 +100,7 @@ internal sealed class QueryReader(StoreCalls store, JournalKeys keys, bool isLiv
     /// <param name="last">The end of an update of the index, which no page reaches across.</param>
     private async IAsyncEnumerable<List<RowPointer>> PointersAsync(NumberedKeys list, long after, long last)
     {
-        var changed = new ChangeSignal(store, list.All);
+        var changed = new ChangeSignal(store, list.All, interest.Show);
         while (after < last)
         {
             var scan = new Scan(list.Between(after + 1, last)) { Limit = PagesAtOnce };
