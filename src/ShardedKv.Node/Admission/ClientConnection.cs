@@ -151,7 +151,7 @@ internal sealed class ClientConnection : ITrackedConnection, IDisposable
         }
 
         streams.Remove(request);
-        if (IsSpare || _limits.IsLeaving)
+        if (IsSpare || _limits.Leaving.IsCancellationRequested)
         {
             GoAway();
         }

@@ -20,13 +20,13 @@ internal sealed class ClientLimits : IDisposable
     private const int MemoryWaitersMin = 16;
 
     private readonly RequestInstruments? _requests;
+    private readonly CancellationTokenSource _leaving = new();
     private int _longRequests;
     private int _memoryWaiters;
     private int _holders;
     private long _streamBytes;
     private long _refused;
     private long _disconnected;
-    private volatile bool _isLeaving;
 
     /// <param name="connectionsMax">The setting of a stand-alone node; null in an application, which owns its
     /// connections.</param>
@@ -35,6 +35,7 @@ internal sealed class ClientLimits : IDisposable
         BytesPerConnection = ConnectionBytes + (hasTls ? TlsBytes : 0);
         Memory = (budget?.Memory ?? NodeMemory.Default()).Clients;
         _requests = budget?.Requests;
+        Leaving = _leaving.Token;
         Slow = new SlowClients(Memory);
         Connections = connectionsMax is { } setting ? new ConnectionTable(Math.Min(setting, ConnectionsInMemory)) : null;
         if (budget is not null)
@@ -47,8 +48,8 @@ internal sealed class ClientLimits : IDisposable
 
     public int BytesPerConnection { get; }
 
-    /// <summary>The node is about to stop, and wants its clients to connect to another one.</summary>
-    public bool IsLeaving => _isLeaving;
+    /// <summary>Is cancelled when the node is about to stop, and wants its clients to turn to another one.</summary>
+    public CancellationToken Leaving { get; }
 
     public SlowClients Slow { get; }
 
@@ -72,7 +73,7 @@ internal sealed class ClientLimits : IDisposable
     private long MemoryWaitersMax =>
         Math.Max(MemoryWaitersMin, Connections is null ? Memory.BytesMax / 4 / HostReadAheadBytes : ConnectionsMax / 8);
 
-    public void Leave() => _isLeaving = true;
+    public void Leave() => _leaving.Cancel();
 
     public bool TryBeginLongRequest() => TryCount(ref _longRequests, LongRequestsMax);
 
@@ -116,7 +117,11 @@ internal sealed class ClientLimits : IDisposable
 
     public void NoteDisconnect() => Interlocked.Increment(ref _disconnected);
 
-    public void Dispose() => Slow.Dispose();
+    public void Dispose()
+    {
+        Slow.Dispose();
+        _leaving.Dispose();
+    }
 
     private static bool TryCount(ref int count, long max)
     {

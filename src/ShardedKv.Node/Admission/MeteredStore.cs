@@ -13,7 +13,7 @@ internal sealed class MeteredStore(IKvStore store, RequestMemory memory, TimeSpa
         KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {
         memory.ReleaseReply();
-        if ((request.IsWrite && request.Type.Has(RequestTraits.Waits) && !memory.TryStayLong())
+        if ((WaitsForLock(request) && !memory.TryStayLong())
             || (MemoryCosts.ReturnsValues(request)
                 && !await memory.WaitForReplyAsync(MemoryCosts.WriteReply).ConfigureAwait(false)))
         {
@@ -38,6 +38,8 @@ internal sealed class MeteredStore(IKvStore store, RequestMemory memory, TimeSpa
         return (await TryAskAsync(request, time, mustKeep: false, cancellation).ConfigureAwait(false)).Reply ?? NoRoom;
     }
 
+    private static bool WaitsForLock(KvRequest request) => request.IsWrite && request.Type.Has(RequestTraits.Waits);
+
     /// <summary>Waiting for memory takes at most half of a request's time.</summary>
     private static TimeSpan Left(TimeSpan time, TimeSpan spent) => spent < time / 2 ? time - spent : time / 2;
 
@@ -45,7 +47,10 @@ internal sealed class MeteredStore(IKvStore store, RequestMemory memory, TimeSpa
     private async ValueTask<(KvReply? Reply, long Cost)> TryAskAsync(
         KvRequest request, TimeSpan deadline, bool mustKeep, CancellationToken cancellation)
     {
-        var reply = await store.AskAsync(request, deadline, cancellation).ConfigureAwait(false);
+        var asked = WaitsForLock(request)
+            ? AskUntilLeavingAsync(request, deadline, cancellation)
+            : store.AskAsync(request, deadline, cancellation);
+        var reply = await asked.ConfigureAwait(false);
         if (reply is LockHeld)
         {
             memory.NoteLockHolder();
@@ -62,5 +67,26 @@ internal sealed class MeteredStore(IKvStore store, RequestMemory memory, TimeSpa
         }
 
         return (memory.TryHoldReply(cost) ? reply : null, cost);
+    }
+
+    /// <summary>A waiter would hold up the node's stop, and then lose its connection without an answer.</summary>
+    private async Task<KvReply> AskUntilLeavingAsync(
+        KvRequest request, TimeSpan deadline, CancellationToken cancellation)
+    {
+        if (memory.Leaving.IsCancellationRequested)
+        {
+            return new Unavailable("the node is stopping");
+        }
+
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(cancellation, memory.Leaving);
+        try
+        {
+            return await store.AskAsync(request, deadline, ending.Token).ConfigureAwait(false);
+        }
+        catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
+        {
+            return new OutcomeUnknown(
+                "The node is stopping. Acquire the lock again with the same holder, on another node, to go on waiting.");
+        }
     }
 }

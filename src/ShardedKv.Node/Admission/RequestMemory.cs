@@ -30,6 +30,9 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
     private long _streamBytes;
     private long? _abortedAt;
 
+    /// <inheritdoc cref="ClientLimits.Leaving"/>
+    public CancellationToken Leaving => limits.Leaving;
+
     public ClientPace Pace { get; } = new();
 
     /// <summary>How long the request has waited for memory.</summary>

@@ -33,18 +33,14 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
     private readonly QueryEndpoint _query = new(door, new RecordReader(door, settings));
     private readonly AuthEndpoint _auth = new(settings.Access as ClusterAccessControl);
     private readonly BrowserGuard _guard = new(settings.BrowserHosts, settings.OwnNames);
-    private volatile bool _isLeaving;
     private Func<Exchange, RequestTarget, Task>? _handle;
 
     public ClientLimits Limits { get; } =
         new(settings.Budget, ownsConnections ? settings.ConnectionsMax : null, hasTls: settings.Tls is not null);
 
-    /// <summary>Each connection ends with its next answer, so that clients find another node before this one is gone. Watches end at once: they could go on for ever.</summary>
-    public void Leave()
-    {
-        _isLeaving = true;
-        _watch.Leave();
-    }
+    /// <summary>Each connection ends with its next answer, so that clients find another node before this one is gone.
+    /// Watches and waits for a lock end at once, because they could go on for ever.</summary>
+    public void Leave() => Limits.Leave();
 
     /// <inheritdoc />
     public Exchange CreateContext(IFeatureCollection contextFeatures) =>
@@ -61,7 +57,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
         {
             hasRoom = context.Memory.TryBegin(
                 fault is null ? KindOf(target.Resource) : AdmissionKind.Plain, target.Timeout ?? settings.Deadline);
-            if (_isLeaving || context.Memory.IsOnSpareConnection)
+            if (Limits.Leaving.IsCancellationRequested || context.Memory.IsOnSpareConnection)
             {
                 context.IsLast();
             }
@@ -179,11 +175,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
     }
 
     /// <summary>Once no request is under way any more.</summary>
-    public void Dispose()
-    {
-        _watch.Dispose();
-        Limits.Dispose();
-    }
+    public void Dispose() => Limits.Dispose();
 
     private static AdmissionKind KindOf(Resource resource) => resource switch
     {

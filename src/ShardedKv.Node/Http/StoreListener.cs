@@ -116,11 +116,7 @@ public sealed class StoreListener : IAsyncDisposable
     }
 
     /// <summary>Has each connection end with its next answer. New ones are taken until <see cref="StopAsync"/>.</summary>
-    internal void Leave()
-    {
-        _application.Limits.Leave();
-        _application.Leave();
-    }
+    internal void Leave() => _application.Leave();
 
     /// <summary>Takes no new connection, and lets the requests that are under way finish until the token is cancelled.</summary>
     public Task StopAsync(CancellationToken cancellation)

@@ -27,6 +27,25 @@ public abstract class LockEndpointTests(Serving serving)
     }
 
     [Fact]
+    public async Task A_waiter_is_answered_at_once_when_its_node_is_leaving()
+    {
+        const string Acquire = """{"op":"acquire","lock":"l","holder":"b"}""";
+        await using var served = await StartAsync();
+        await AskAsync(served, """{"op":"acquire","lock":"l","holder":"a","expiresAfterMs":600000}""");
+        var waiting = AskAsync(served, Acquire, "?timeout=60s");
+        while (!(await AskAsync(served, """{"op":"get","lock":"l"}""")).Body.Contains("\"ahead\":2"))
+        {
+            Assert.False(waiting.IsCompleted);
+        }
+
+        served.Leave();
+
+        Assert.Equal(504, (await waiting).Status);
+        Assert.Contains("The node is stopping.", (await waiting).Body);
+        Assert.Equal(503, (await AskAsync(served, Acquire, "?timeout=60s")).Status);
+    }
+
+    [Fact]
     public async Task A_request_with_the_token_of_an_earlier_holder_is_refused()
     {
         await using var served = await StartAsync();

@@ -9,21 +9,13 @@ namespace ShardedKv.Node.Http.Endpoints;
 
 /// <summary><c>GET /v1/watch</c>: changes of keys as they happen, as server-sent events until the client leaves, or as one answer in JSON with the next changes.</summary>
 /// <remarks>Nothing is kept of a client but its place. One that is slow is asked for less often, and disconnected when others need its memory.</remarks>
-internal sealed class WatchEndpoint(HttpSettings settings) : IDisposable
+internal sealed class WatchEndpoint(HttpSettings settings)
 {
     /// <summary>How long a stream that goes on waits for a refusal before it says that it has begun: the first change can be hours away.</summary>
     private static readonly TimeSpan RefusalTimeMax = TimeSpan.FromMilliseconds(250);
 
     private static readonly Problem Stopping = ReplyProblems.NotServing(
         "The node is stopping, and there were no changes to report. Retry, on another node if possible.");
-
-    private readonly CancellationTokenSource _leaving = new();
-
-    /// <summary>Ends all that wait, at once.</summary>
-    public void Leave() => _leaving.Cancel();
-
-    /// <inheritdoc />
-    public void Dispose() => _leaving.Dispose();
 
     public async Task HandleAsync(Exchange exchange, string text)
     {
@@ -60,7 +52,8 @@ internal sealed class WatchEndpoint(HttpSettings settings) : IDisposable
                 : exchange.IsHead ? Task.FromResult(exchange.BeginEvents())
                 : StreamAsync(exchange, watch, query, isBack: lastEvent.Length > 0)).ConfigureAwait(false);
         }
-        catch (OperationCanceledException) when (exchange.Gone.IsCancellationRequested || _leaving.IsCancellationRequested)
+        catch (OperationCanceledException) when (exchange.Gone.IsCancellationRequested
+            || exchange.Memory.Leaving.IsCancellationRequested)
         {
             // Nobody waits for it any more, or who does comes again.
         }
@@ -96,7 +89,8 @@ internal sealed class WatchEndpoint(HttpSettings settings) : IDisposable
             return;
         }
 
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(exchange.Gone, watch.From is null ? default : _leaving.Token);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(
+            exchange.Gone, watch.From is null ? default : exchange.Memory.Leaving);
         KvReply reply;
         try
         {
@@ -142,7 +136,7 @@ internal sealed class WatchEndpoint(HttpSettings settings) : IDisposable
             watch = watch with { From = begun.Next };
         }
 
-        using var ending = CancellationTokenSource.CreateLinkedTokenSource(exchange.Gone, _leaving.Token);
+        using var ending = CancellationTokenSource.CreateLinkedTokenSource(exchange.Gone, exchange.Memory.Leaving);
         var changes = Metered(exchange).WatchRepliesAsync(watch, settings.WatchSilenceMax, ending.Token)
             .GetAsyncEnumerator(CancellationToken.None);
         await using var end = changes.ConfigureAwait(false);
