@@ -86,7 +86,7 @@ internal sealed class MeteredStore(IKvStore store, RequestMemory memory, TimeSpa
         catch (OperationCanceledException) when (!cancellation.IsCancellationRequested)
         {
             return new OutcomeUnknown(
-                "The node is stopping. Acquire the lock again with the same holder, on another node, to go on waiting.");
+                "The node is stopping. To go on waiting, send the same request to another node.");
         }
     }
 }

@@ -9,7 +9,7 @@ namespace ShardedKv.Node.Scheduling;
 /// <summary>A stand-alone node's scheduler, whose thread sleeps until the next job is due.</summary>
 /// <remarks>
 /// Akka.NET's own scheduler wakes the timer thread and the thread pool at every tick, whether or not a job is due,
-/// which is about half of what an idle node costs. This one keeps its rules: a job runs at the first tick after its
+/// which is a third of what an idle node costs. This one keeps its rules: a job runs at the first tick after its
 /// time, and a repeated job does not catch up after a pause. Akka creates it by its name in stand-alone.conf.
 /// </remarks>
 internal sealed class NodeScheduler : SchedulerBase, IDisposable

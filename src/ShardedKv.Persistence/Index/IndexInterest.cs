@@ -17,7 +17,8 @@ internal sealed class IndexInterest(StoreCalls store, IndexKeys keys)
     public void Show()
     {
         var (now, next) = (Environment.TickCount64, Volatile.Read(ref _nextAt));
-        if (now >= next && Interlocked.CompareExchange(ref _nextAt, now + (long)Interval.TotalMilliseconds, next) == next)
+        if (now >= next
+            && Interlocked.CompareExchange(ref _nextAt, now + (long)Interval.TotalMilliseconds, next) == next)
         {
             _ = WriteAsync();
         }

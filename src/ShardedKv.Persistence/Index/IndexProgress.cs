@@ -21,7 +21,8 @@ internal static class IndexProgress
 
     /// <summary>Waits until the index has everything that was acknowledged before this call.</summary>
     /// <param name="interest">Null if the caller is in no hurry.</param>
-    public static async Task<IndexState> CurrentAsync(StoreCalls store, JournalKeys keys, IndexInterest? interest = null)
+    public static async Task<IndexState> CurrentAsync(
+        StoreCalls store, JournalKeys keys, IndexInterest? interest = null)
     {
         var tips = await TipsAsync(store, keys).ConfigureAwait(false);
         using var patience = CancellationTokenSource.CreateLinkedTokenSource(store.Cancellation);

@@ -27,9 +27,9 @@ internal sealed class InspectionRules(WorkloadOptions options, ChangeLog log, IR
         foreach (var row in page.Rows.Where(row => log.Keys.Contains(row.Key)))
         {
             var written = log.Of(row.Key).FirstOrDefault(change => change.Revision == row.Revision.Value)?.Value;
+            var (bytes, shard) = ListedSize.Decode(row.Value.Span);
             ViolationException.Unless(
-                written is not null
-                && ListedSize.Decode(row.Value.Span) == new ListedSize(Values.Length(written), options.ShardOf(row.Key)),
+                written is not null && bytes == Values.Length(written) && shard == options.ShardOf(row.Key),
                 "A listing shows the wrong size or shard of a key.",
                 listing);
         }
