@@ -47,7 +47,7 @@ public sealed class WatchClusterTests
         var written = await cluster.AskAsync(0, new Put(Key.FromText("{a}busy"), default));
         await TestCluster.UntilAsync(async () =>
             await cluster.AskAsync(0, watch with { From = begun }, TimeSpan.FromMilliseconds(1)) is Watched polled
-            && !polled.Next.Equals(begun));
+            && !polled.Next.Marks.SequenceEqual(begun.Marks));
 
         await stopping.CancelAsync();
         var last = (await Assert.ThrowsAsync<WatchCanceledException>(() => waiting)).Last;
