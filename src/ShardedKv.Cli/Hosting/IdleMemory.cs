@@ -25,6 +25,9 @@ internal sealed class IdleMemory
     private int _idleIntervals;
     private int _wait = 1;
 
+    /// <summary>In the last interval.</summary>
+    public bool IsIdle { get; private set; }
+
     public static async Task RunAsync(CancellationToken stop)
     {
         var memory = new IdleMemory();
@@ -36,6 +39,12 @@ internal sealed class IdleMemory
             {
                 Collect(memory);
             }
+
+            // Stores close their idle databases some time after the load has ended. This does not pause the process.
+            if (memory.IsIdle)
+            {
+                Posix.TrimNativeHeap();
+            }
         }
     }
 
@@ -44,9 +53,9 @@ internal sealed class IdleMemory
     /// <param name="committed">The memory that the managed heap takes now.</param>
     public bool IsDue(long allocated, long committed)
     {
-        var isIdle = allocated - _allocated < IdleAllocationMax;
+        IsIdle = allocated - _allocated < IdleAllocationMax;
         _allocated = allocated;
-        (_idleIntervals, _wait) = isIdle ? (_idleIntervals + 1, _wait) : (0, 1);
+        (_idleIntervals, _wait) = IsIdle ? (_idleIntervals + 1, _wait) : (0, 1);
         return _idleIntervals >= _wait && committed - _committedAfterLast >= GainMin;
     }
 

@@ -2,7 +2,7 @@ using System.Runtime.InteropServices;
 
 namespace ShardedKv.Cli.Hosting;
 
-/// <summary>System calls for processes and pipes that .NET does not offer.</summary>
+/// <summary>System calls for processes, pipes and memory that .NET does not offer.</summary>
 internal static class Posix
 {
     public const int HangUp = 1;
@@ -45,6 +45,20 @@ internal static class Posix
         const int setFlags = 2, closeOnExec = 1;
         _ = OperatingSystem.IsLinux() ? fcntl(descriptor, setFlags, closeOnExec) : 0;
     }
+
+    /// <summary>Returns the free pages inside the native heap, which glibc would keep. Other C libraries do not need
+    /// this, and do not have it.</summary>
+    public static void TrimNativeHeap()
+    {
+        if (OperatingSystem.IsLinux()
+            && NativeLibrary.TryGetExport(NativeLibrary.GetMainProgramHandle(), "malloc_trim", out _))
+        {
+            _ = malloc_trim(0);
+        }
+    }
+
+    [DllImport("libc"), DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
+    private static extern int malloc_trim(nuint keptBytes);
 
     [DllImport("libc"), DefaultDllImportSearchPaths(DllImportSearchPath.System32)]
     private static extern int kill(int process, int signal);

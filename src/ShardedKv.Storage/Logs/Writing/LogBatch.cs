@@ -9,9 +9,11 @@ namespace ShardedKv.Storage.Logs.Writing;
 /// <param name="definitions">Persistence ids that it defines.</param>
 internal sealed class LogBatch(long segment, int definitions)
 {
+    private const int BufferBytesMin = 64 * 1024;
+
     private readonly List<Placed> records = [];
     private readonly List<LogStream> defined = [];
-    private byte[] buffer = new byte[64 * 1024];
+    private byte[] buffer = new byte[BufferBytesMin];
     private int definitions = definitions;
 
     public long Segment { get; private set; } = segment;
@@ -24,6 +26,8 @@ internal sealed class LogBatch(long segment, int definitions)
     public bool IsEmpty => records.Count == 0;
 
     public IReadOnlyList<Placed> Records => records;
+
+    public bool HasGrown => buffer.Length > BufferBytesMin;
 
     /// <summary>What an event's record takes.</summary>
     public static long SizeOf(LogEvent logEvent) => RecordFrame.HeaderBytes + logEvent.Length;
@@ -101,6 +105,9 @@ internal sealed class LogBatch(long segment, int definitions)
         defined.Clear();
         RecordsEnd = 0;
     }
+
+    /// <summary>Gives up the room that large batches have needed. Only between two batches.</summary>
+    public void Shrink() => buffer = new byte[BufferBytesMin];
 
     private Span<byte> Reserve(LogStream stream, int payloadBytes)
     {

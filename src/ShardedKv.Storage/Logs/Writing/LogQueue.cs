@@ -68,6 +68,15 @@ internal sealed class LogQueue(string path, SegmentedLogOptions options)
         }
     }
 
+    /// <returns>False if nothing has come in that time.</returns>
+    public bool WaitForItem(TimeSpan patience)
+    {
+        lock (gate)
+        {
+            return waiting.Count > 0 || closed || Monitor.Wait(gate, patience);
+        }
+    }
+
     public void Close()
     {
         lock (gate)

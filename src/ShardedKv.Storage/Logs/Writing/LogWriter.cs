@@ -10,6 +10,9 @@ namespace ShardedKv.Storage.Logs.Writing;
 /// end in a deadlock when what awaits them closes the log. So one caller after another reaches 85 % of a bare loop of writes and syncs.</remarks>
 internal sealed class LogWriter : IDisposable
 {
+    /// <summary>After so long without a write, the batch's buffer returns to its first size.</summary>
+    private static readonly TimeSpan BufferIdleMax = TimeSpan.FromSeconds(10);
+
     private readonly StreamIndex index;
     private readonly SegmentedLogOptions options;
     private readonly LogQueue queue;
@@ -50,7 +53,13 @@ internal sealed class LogWriter : IDisposable
     /// <summary>For tests, instead of <see cref="Start"/>: one turn of the thread's loop.</summary>
     public bool Turn(bool wait)
     {
-        if (!queue.Take(ref items, wait && !cleaner.IsDue))
+        var mayWait = wait && !cleaner.IsDue;
+        if (mayWait && batch.HasGrown && !queue.WaitForItem(BufferIdleMax))
+        {
+            batch.Shrink();
+        }
+
+        if (!queue.Take(ref items, mayWait))
         {
             return false;
         }
