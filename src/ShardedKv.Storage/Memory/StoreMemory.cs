@@ -53,6 +53,8 @@ public sealed class StoreMemory
 
     internal RowCache Rows { get; }
 
+    internal IdleDatabases IdleDatabases { get; init; } = new();
+
     /// <summary>The number of open RocksDB databases.</summary>
     internal int OpenDatabases => blockCache.Users;
 

@@ -21,6 +21,12 @@ internal sealed class CallGate
 
     public void Leave() => Interlocked.Decrement(ref calls);
 
+    /// <summary>Refuses further calls, unless one is under way.</summary>
+    public bool TryClose() => Interlocked.CompareExchange(ref calls, Closed, 0) == 0;
+
+    /// <summary>Undoes <see cref="TryClose"/>.</summary>
+    public void Reopen() => Interlocked.And(ref calls, ~Closed);
+
     /// <summary>Refuses further calls, and waits for those that are under way.</summary>
     public void Close()
     {

@@ -23,6 +23,8 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste)
 
     public Waste Unfinished => running is { } now ? Waste.Including(now.Begun) : Waste;
 
+    public bool HasWork(long liveBytes, bool savesSpace) => Waste.Due(Space(liveBytes), savesSpace) is not null;
+
     /// <summary>Begins the next compaction if it is time for one.</summary>
     /// <returns>When to call it again; infinite if nothing is left to free.</returns>
     public TimeSpan Step(long liveBytes, bool savesSpace, Func<long> freeBytes)
@@ -40,8 +42,7 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste)
             (running, changedAt) = (null, Stopwatch.GetTimestamp());
         }
 
-        var space = new SpaceInUse(
-            liveBytes, database.Property("live-blob-file-size"), database.Property("live-blob-file-garbage-size"));
+        var space = Space(liveBytes);
         if (Waste.Due(space, savesSpace) is not { } due)
         {
             return Timeout.InfiniteTimeSpan;
@@ -61,6 +62,12 @@ internal sealed class Reclaimer(RocksDatabase database, Waste waste)
         Begin(due, due == Reclaim.Blobs ? ShareOfBlobs(space.BlobBytes, freeBytes()) : 0);
         Waste = Waste.Without(due, liveBytes);
         return Poll;
+    }
+
+    private SpaceInUse Space(long liveBytes)
+    {
+        var sizes = database.Sizes;
+        return new SpaceInUse(liveBytes, sizes.BlobBytes, sizes.BlobGarbageBytes);
     }
 
     /// <summary>As many of the oldest blob files as there is room for, and at least one.</summary>

@@ -9,7 +9,7 @@ namespace ShardedKv.Storage.RocksDb;
 /// <summary>A table or blob file, with the length and the CRC-32C that it was written with.</summary>
 internal readonly record struct DataFile(string Path, long Bytes, uint Checksum);
 
-/// <summary>One open RocksDB database. Any thread may call it, also while another closes it.</summary>
+/// <summary>One RocksDB database. Any thread may call it, also while another closes it.</summary>
 /// <remarks>It is only ever given whole table files (<see cref="Ingest"/>), so its own memtables and its write-ahead
 /// log stay empty. The store's memtables are the only ones, and the Raft log is the only write-ahead log.</remarks>
 internal sealed unsafe class RocksDatabase : IDisposable
@@ -19,138 +19,87 @@ internal sealed unsafe class RocksDatabase : IDisposable
     private const int ForcesBlobCollection = 0;
 
     private readonly StoreMemory memory;
-    private readonly CallGate gate = new();
-    private readonly HashSet<nint> snapshots = [];
-    private readonly nint handle;
-    private readonly DeletionPace deletions;
-    private int disposed;
+    private readonly RocksAccess access;
+    private readonly bool cutsAtShards;
+    private Func<LogPosition>? applied;
 
-    private RocksDatabase(string path, StoreMemory memory, bool creates, bool isReadOnly, bool cutsAtShards = false)
+    private RocksDatabase(string path, StoreMemory memory, RocksMode mode, bool cutsAtShards = false)
     {
-        RocksLibrary.Require(path);
-        (Path, this.memory) = (path, memory);
-        var cache = memory.EnterBlockCache();
-        try
-        {
-            var isOneOfMany = memory.OpenDatabases > RocksOptions.RoomyDatabasesMax;
-            Options = RocksOptions.Create(path, cache, creates, cutsAtShards, isForFlushes: false, isOneOfMany);
-            FlushOptions = RocksOptions.Create(path, cache, creates, cutsAtShards: false, isForFlushes: true);
-            deletions = new DeletionPace(Options);
-            var error = nint.Zero;
-            handle = isReadOnly
-                ? rocksdb_open_for_read_only(Options, path, 0, ref error)
-                : rocksdb_open(Options, path, ref error);
-            Check(error);
-            Family = rocksdb_get_default_column_family_handle(handle);
-        }
-        catch
-        {
-            FreeOptions();
-            throw;
-        }
-
-        if (!isReadOnly)
-        {
-            // RocksDB creates its files open to all. The directory's own mode protects those that come later.
-            PrivateFiles.CloseContentsToOthers(path);
-        }
+        (Path, this.memory, this.cutsAtShards) = (path, memory, cutsAtShards);
+        access = new RocksAccess(path, new RocksConnection(path, memory, mode, cutsAtShards), Reconnect);
     }
 
     public string Path { get; }
 
-    /// <summary>The only column family, for the calls that need it named.</summary>
-    public nint Family { get; }
-
-    /// <summary>Also for the table files of a bulk load.</summary>
-    public nint Options { get; }
-
-    /// <summary>For the table file of a flush.</summary>
-    public nint FlushOptions { get; }
-
-    /// <summary>The table and blob files together; 0 once the database is closed.</summary>
-    public long FileBytes => Property("total-sst-files-size") + Property("total-blob-file-size");
+    /// <summary>All 0 once the database is disposed of.</summary>
+    public DatabaseSizes Sizes => access.Sizes;
 
     /// <param name="path">An empty directory.</param>
-    public static RocksDatabase Create(string path, StoreMemory memory) =>
-        new(path, memory, creates: true, isReadOnly: false);
+    public static RocksDatabase Create(string path, StoreMemory memory) => new(path, memory, RocksMode.Create);
 
     /// <param name="cutsAtShards">As in <see cref="RocksOptions.Create"/>.</param>
     public static RocksDatabase Open(string path, StoreMemory memory, bool cutsAtShards) =>
-        new(path, memory, creates: false, isReadOnly: false, cutsAtShards);
+        new(path, memory, RocksMode.Write, cutsAtShards);
 
     /// <summary>Changes none of its files.</summary>
-    public static RocksDatabase OpenToRead(string path, StoreMemory memory) =>
-        new(path, memory, creates: false, isReadOnly: true);
+    public static RocksDatabase OpenToRead(string path, StoreMemory memory) => new(path, memory, RocksMode.Read);
 
-    /// <summary>Keeps the database open until the result is disposed of.</summary>
-    /// <exception cref="StoreException">It is closed.</exception>
-    public Call Enter() => gate.TryEnter()
-        ? new Call(gate, handle)
-        : throw new StoreException(StoreFailure.SnapshotExpired, Path, "The store was closed");
+    /// <summary>Lets <see cref="IdleDatabases"/> close the database between its uses.</summary>
+    /// <param name="expected">The position that it must have when it is opened again.</param>
+    public void CloseWhenIdle(Func<LogPosition> expected)
+    {
+        applied = expected;
+        memory.IdleDatabases.Add(access);
+    }
+
+    /// <summary>Keeps the database open until the result is disposed of. Do not enter again meanwhile.</summary>
+    /// <exception cref="StoreException">It was disposed of, or does not open again.</exception>
+    public RocksCall EnterToRead() => access.Enter(RocksMode.Read);
+
+    /// <summary>As <see cref="EnterToRead"/>, but the caller may enter again.</summary>
+    public RocksCall EnterToWrite() => access.Enter(RocksMode.Write);
+
+    /// <inheritdoc cref="RocksAccess.TryEnter"/>
+    public bool TryEnter(RocksMode mode, out RocksCall call) => access.TryEnter(mode, out call);
 
     public void Check(nint error) => RocksFailures.ThrowIfSet(Path, error);
 
-    public nint CreateSnapshot()
-    {
-        using var call = Enter();
-        lock (snapshots)
-        {
-            var snapshot = rocksdb_create_snapshot(handle);
-            snapshots.Add(snapshot);
-            return snapshot;
-        }
-    }
+    public RocksSnapshot CreateSnapshot() => access.CreateSnapshot();
 
-    public void Release(nint snapshot)
-    {
-        lock (snapshots)
-        {
-            if (snapshots.Remove(snapshot))
-            {
-                rocksdb_release_snapshot(handle, snapshot);
-            }
-        }
-    }
+    public void Release(RocksSnapshot snapshot) => access.Release(snapshot);
 
     /// <summary>Verifies synced table files and adds all their rows at once, durably. The files themselves stay.
     /// </summary>
     public void Ingest(params string[] files)
     {
-        using var call = Enter();
+        using var call = EnterToWrite();
         var (options, error) = (rocksdb_ingestexternalfileoptions_create(), nint.Zero);
         rocksdb_ingestexternalfileoptions_set_link_files(options, 1);
         rocksdb_ingestexternalfileoptions_set_fill_cache(options, 0);
         rocksdb_ingestexternalfileoptions_set_verify_checksums_before_ingest(options, 1);
         rocksdb_ingestexternalfileoptions_set_verify_checksums_readahead_size(options, VerifyReadBytes);
-        rocksdb_ingest_external_file(handle, files, (nuint)files.Length, options, ref error);
+        rocksdb_ingest_external_file(call.Handle, files, (nuint)files.Length, options, ref error);
+        access.NoteChange();
         rocksdb_ingestexternalfileoptions_destroy(options);
         Check(error);
     }
 
     /// <param name="name">Without "rocksdb." in front.</param>
-    /// <returns>0 once the database is closed.</returns>
     public long Property(string name)
     {
-        if (!gate.TryEnter())
-        {
-            return 0;
-        }
-
-        using var call = new Call(gate, handle);
-        var text = rocksdb_property_value(handle, "rocksdb." + name);
-        var value = Marshal.PtrToStringUTF8(text);
-        rocksdb_free(text);
-        return long.TryParse(value, out var number) ? number : throw new InvariantException($"RocksDB knows {name}");
+        using var call = EnterToWrite();
+        return call.Connection.Property(name);
     }
 
     /// <summary>About how much the table files hold of [first, end), compressed and with deleted rows.</summary>
     public long StoredBytes(byte[] first, byte[] end)
     {
-        using var call = Enter();
+        using var call = EnterToRead();
         var (firstLength, endLength, bytes, error) = ((nuint)first.Length, (nuint)end.Length, 0UL, nint.Zero);
         fixed (byte* firstBytes = first, endBytes = end)
         {
-            rocksdb_approximate_sizes(handle, 1, &firstBytes, &firstLength, &endBytes, &endLength, &bytes, ref error);
+            rocksdb_approximate_sizes(
+                call.Handle, 1, &firstBytes, &firstLength, &endBytes, &endLength, &bytes, ref error);
         }
 
         Check(error);
@@ -160,16 +109,16 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <inheritdoc cref="DeletionPace.Adapt"/>
     public bool PaceDeletions(Func<long> freeBytes)
     {
-        using var call = Enter();
-        return deletions.Adapt(FileBytes, freeBytes);
+        using var call = EnterToWrite();
+        return call.Connection.Deletions.Adapt(Sizes.FileBytes, freeBytes);
     }
 
     public void SetOptions(params (string Name, long Value)[] options)
     {
-        using var call = Enter();
+        using var call = EnterToWrite();
         var error = nint.Zero;
         rocksdb_set_options(
-            handle, options.Length, [.. options.Select(option => option.Name)],
+            call.Handle, options.Length, [.. options.Select(option => option.Name)],
             [.. options.Select(option => $"{option.Value}")], ref error);
         Check(error);
     }
@@ -181,7 +130,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <param name="oldestBlobs">The share of the blob files, oldest first, whose values are copied to new ones.</param>
     public void Compact(byte[] first, byte[] last, bool rewritesAll, double oldestBlobs = 0)
     {
-        using var call = Enter();
+        using var call = EnterToWrite();
         var options = rocksdb_compactoptions_create();
         rocksdb_compactoptions_set_allow_write_stall(options, 1);
         if (rewritesAll)
@@ -195,7 +144,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
             rocksdb_compactoptions_set_blob_garbage_collection_age_cutoff(options, oldestBlobs);
         }
 
-        rocksdb_compact_range_opt(handle, options, first, (nuint)first.Length, last, (nuint)last.Length);
+        rocksdb_compact_range_opt(call.Handle, options, first, (nuint)first.Length, last, (nuint)last.Length);
         rocksdb_compactoptions_destroy(options);
     }
 
@@ -203,8 +152,8 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// A compaction that has dropped all such rows leaves every sequence number at zero.</summary>
     public List<(byte[] First, byte[] Last)> FilesWithOldVersions()
     {
-        using var call = Enter();
-        var (list, files) = (rocksdb_livefiles(handle), new List<(byte[], byte[])>());
+        using var call = EnterToWrite();
+        var (list, files) = (rocksdb_livefiles(call.Handle), new List<(byte[], byte[])>());
         for (var i = 0; i < rocksdb_livefiles_count(list); i++)
         {
             if (rocksdb_livefiles_level(list, i) == RocksOptions.Levels - 1
@@ -223,11 +172,11 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// <summary>The files that hold rows now. A compaction may delete any of them at any time.</summary>
     public List<DataFile> DataFiles()
     {
-        using var call = Enter();
+        using var call = EnterToRead();
         var (options, error) = (rocksdb_livefiles_storage_info_options_create(), nint.Zero);
         rocksdb_livefiles_storage_info_options_set_include_checksum_info(options, 1);
         rocksdb_livefiles_storage_info_options_set_wal_size_for_flush(options, ulong.MaxValue);
-        var list = rocksdb_get_livefiles_storage_info(handle, options, ref error);
+        var list = rocksdb_get_livefiles_storage_info(call.Handle, options, ref error);
         rocksdb_livefiles_storage_info_options_destroy(options);
         Check(error);
         var files = new List<DataFile>();
@@ -253,9 +202,9 @@ internal sealed unsafe class RocksDatabase : IDisposable
     /// </summary>
     public void CreateCheckpoint(string directory)
     {
-        using var call = Enter();
+        using var call = EnterToWrite();
         var error = nint.Zero;
-        var checkpoints = rocksdb_checkpoint_object_create(handle, ref error);
+        var checkpoints = rocksdb_checkpoint_object_create(call.Handle, ref error);
         Check(error);
         rocksdb_checkpoint_create(checkpoints, directory, logBytesForFlush: ulong.MaxValue, ref error);
         rocksdb_checkpoint_object_destroy(checkpoints);
@@ -264,47 +213,29 @@ internal sealed unsafe class RocksDatabase : IDisposable
         PrivateFiles.CloseContentsToOthers(directory);
     }
 
-    /// <summary>Ends the compactions, waits for the calls that are under way, and closes.</summary>
+    /// <inheritdoc cref="RocksAccess.Dispose"/>
     public void Dispose()
     {
-        if (Interlocked.Exchange(ref disposed, 1) != 0)
-        {
-            return;
-        }
-
-        rocksdb_disable_manual_compaction(handle);
-        gate.Close();
-        lock (snapshots)
-        {
-            foreach (var snapshot in snapshots)
-            {
-                rocksdb_release_snapshot(handle, snapshot);
-            }
-
-            snapshots.Clear();
-        }
-
-        rocksdb_column_family_handle_destroy(Family);
-        rocksdb_close(handle);
-        FreeOptions();
+        memory.IdleDatabases.Remove(access);
+        access.Dispose();
     }
 
-    private void FreeOptions()
+    /// <summary>RocksDB takes a damaged end of its list of files for a crash, and opens an earlier state. The store
+    /// has long reported the later one as durable, and would go on without the writes between them.</summary>
+    private RocksConnection Reconnect(RocksMode mode)
     {
-        foreach (var options in new[] { Options, FlushOptions }.Where(options => options != 0))
+        var connection = new RocksConnection(Path, memory, mode, cutsAtShards);
+        try
         {
-            rocksdb_options_destroy(options);
+            var (found, expected) = (RocksReader.ReadState(Path, connection).Applied, applied?.Invoke());
+            return found == expected
+                ? connection
+                : throw StoreException.Damaged(Path, $"It was closed at position {expected}, but opens at {found}");
         }
-
-        deletions?.Dispose();
-        memory.LeaveBlockCache();
-    }
-
-    /// <summary>The database stays open while this is held.</summary>
-    internal readonly struct Call(CallGate gate, nint handle) : IDisposable
-    {
-        public nint Handle => handle;
-
-        public void Dispose() => gate.Leave();
+        catch
+        {
+            connection.Dispose();
+            throw;
+        }
     }
 }

@@ -104,7 +104,7 @@ internal sealed class RocksLoad : IStoreLoad
     }
 
     private TableFile FileOf(KeySpace space) => files[(int)space] ??=
-        new TableFile(database, Path.Combine(database.Path, $"loading-{(int)space}"), database.Options);
+        new TableFile(database, Path.Combine(database.Path, $"loading-{(int)space}"), isOfFlush: false);
 
     private void IngestAll() => Array.ForEach(Enum.GetValues<KeySpace>(), Ingest);
 

@@ -10,53 +10,61 @@ internal sealed unsafe class RocksReader : IDisposable
     private const int PageBytesMax = 256 * 1024;
     private const int StackKeyBytesMax = 512;
 
-    // At this tier, a read that would need a file fails instead.
-    private const int BlockCacheTier = 1;
-
     // A page of so many rows belongs to a long scan, whose blocks would push those of single reads out of the cache.
     private const int UncachedRowsMin = 256;
 
     private readonly RocksDatabase database;
-    private readonly nint snapshot;
-    private readonly nint options;
-    private readonly nint cacheOnlyOptions;
+    private readonly RocksSnapshot snapshot;
 
     public RocksReader(RocksDatabase database)
     {
         this.database = database;
         snapshot = database.CreateSnapshot();
-        options = CreateOptions();
-        cacheOnlyOptions = CreateOptions();
-        rocksdb_readoptions_set_read_tier(cacheOnlyOptions, BlockCacheTier);
     }
 
     /// <returns>False to stop.</returns>
-    private delegate bool RowVisitor(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored);
+    private delegate bool RowVisitor(RocksCall call, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored);
 
     /// <exception cref="StoreException">The row is missing or damaged, or a newer version wrote it.</exception>
     public RocksState ReadState()
     {
-        using var call = database.Enter();
-        using var row = Find(call, KeySpace.State, []);
-        return row.Exists
-            ? RocksState.Decode(database.Path, row.Bytes)
-            : throw StoreException.Damaged(database.Path, "The applied position is missing");
+        using var call = database.EnterToRead();
+        return ReadState(database.Path, call.Connection, snapshot.Options);
+    }
+
+    /// <summary>As <see cref="ReadState()"/>, from a connection that nobody else uses yet.</summary>
+    public static RocksState ReadState(string path, RocksConnection connection)
+    {
+        var options = rocksdb_readoptions_create();
+        try
+        {
+            return ReadState(path, connection, options);
+        }
+        finally
+        {
+            rocksdb_readoptions_destroy(options);
+        }
     }
 
     /// <returns>A copy of the value, or null.</returns>
     public byte[]? Get(ReadOnlySpan<byte> key)
     {
-        using var call = database.Enter();
+        using var call = database.EnterToRead();
         using var row = Find(call, KeySpace.Rows, key);
-        return row.Exists ? Value(key, row.Bytes, int.MaxValue) : null;
+        return row.Exists ? Value(call, key, row.Bytes, int.MaxValue) : null;
     }
 
     /// <inheritdoc cref="Stores.BaseView.TryGetCached"/>
     public bool TryGetCached(ReadOnlySpan<byte> key, int bytesMax, out byte[]? value)
     {
         value = null;
-        using var call = database.Enter();
-        using var row = Find(call, cacheOnlyOptions, KeySpace.Rows, key, out var error);
+        if (!database.TryEnter(RocksMode.Read, out var entered))
+        {
+            return false;
+        }
+
+        using var call = entered;
+        using var row = Find(call.Connection, snapshot.CacheOnlyOptions, KeySpace.Rows, key, out var error);
         if (error != 0)
         {
             rocksdb_free(error);
@@ -75,19 +83,21 @@ internal sealed unsafe class RocksReader : IDisposable
 
     /// <summary>As <see cref="Get"/> for each key. Most of a lookup's time goes into reaching each file's bloom filter,
     /// and here many keys share that.</summary>
+    /// <param name="found">Must not read from the store.</param>
     public void GetEach(ReadOnlySpan<byte[]> keys, RowFound found)
     {
-        using var call = database.Enter();
+        using var call = database.EnterToRead();
         for (var first = 0; first < keys.Length; first += RocksRowsFound.KeysMax)
         {
             var some = keys.Slice(first, Math.Min(RocksRowsFound.KeysMax, keys.Length - first));
-            using var rows = new RocksRowsFound(database, call, options, some);
+            using var rows = new RocksRowsFound(database, call, snapshot.Options, some);
             for (var place = 0; place < some.Length; place++)
             {
                 if (rows.TryGet(place, out var stored))
                 {
                     var known = RocksRows.Read(database.Path, some[place], stored, out var valueBytes);
-                    found(some[place], known.Length == valueBytes ? known : Value(some[place], stored, int.MaxValue));
+                    var value = known.Length == valueBytes ? known : Value(call, some[place], stored, int.MaxValue);
+                    found(some[place], value);
                 }
             }
         }
@@ -96,9 +106,9 @@ internal sealed unsafe class RocksReader : IDisposable
     /// <summary>Asks the bloom filters. False is certain.</summary>
     public bool MayHaveLarge(ReadOnlySpan<byte> key)
     {
-        using var call = database.Enter();
+        using var call = database.EnterToRead();
         var stored = RocksRows.Key(KeySpace.Large, key);
-        return rocksdb_key_may_exist(call.Handle, options, stored, (nuint)stored.Length, 0, 0, 0, 0, 0) != 0;
+        return rocksdb_key_may_exist(call.Handle, snapshot.Options, stored, (nuint)stored.Length, 0, 0, 0, 0, 0) != 0;
     }
 
     /// <summary>Adds copies of the first or the last rows of [first, end), bounded in bytes too.</summary>
@@ -109,9 +119,9 @@ internal sealed unsafe class RocksReader : IDisposable
         List<KeyValuePair<byte[], byte[]>> rows, int valueBytesMax)
     {
         var bytes = 0L;
-        return Visit(first, end, descending, fillsCache: rowsMax < UncachedRowsMin, (key, stored) =>
+        return Visit(first, end, descending, fillsCache: rowsMax < UncachedRowsMin, (call, key, stored) =>
         {
-            var value = Value(key, stored, valueBytesMax);
+            var value = Value(call, key, stored, valueBytesMax);
             rows.Add(new(key.ToArray(), value));
             bytes += key.Length + Math.Max(value.Length, stored.Length);
             return rows.Count < rowsMax && bytes < PageBytesMax;
@@ -123,7 +133,7 @@ internal sealed unsafe class RocksReader : IDisposable
     public (RangeSize Size, byte[]? Next) Count(ReadOnlySpan<byte> first, ReadOnlySpan<byte> end, int rowsMax)
     {
         var (size, next) = (default(RangeSize), default(byte[]));
-        Visit(first, end, descending: false, fillsCache: false, (key, stored) =>
+        Visit(first, end, descending: false, fillsCache: false, (_, key, stored) =>
         {
             RocksRows.Read(database.Path, key, stored, out var valueBytes);
             size = new RangeSize(size.Rows + 1, size.Bytes + key.Length + valueBytes);
@@ -134,22 +144,18 @@ internal sealed unsafe class RocksReader : IDisposable
     }
 
     /// <summary>No read may be under way or follow.</summary>
-    public void Dispose()
+    public void Dispose() => database.Release(snapshot);
+
+    private static RocksState ReadState(string path, RocksConnection connection, nint options)
     {
-        rocksdb_readoptions_destroy(options);
-        rocksdb_readoptions_destroy(cacheOnlyOptions);
-        database.Release(snapshot);
+        using var row = Find(connection, options, KeySpace.State, [], out var error);
+        RocksFailures.ThrowIfSet(path, error);
+        return row.Exists
+            ? RocksState.Decode(path, row.Bytes)
+            : throw StoreException.Damaged(path, "The applied position is missing");
     }
 
-    private nint CreateOptions()
-    {
-        using var call = database.Enter();
-        var created = rocksdb_readoptions_create();
-        rocksdb_readoptions_set_snapshot(created, snapshot);
-        return created;
-    }
-
-    private byte[] Value(ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored, int valueBytesMax)
+    private byte[] Value(RocksCall call, ReadOnlySpan<byte> key, ReadOnlySpan<byte> stored, int valueBytesMax)
     {
         var known = RocksRows.Read(database.Path, key, stored, out var valueBytes);
         var wanted = Math.Min(valueBytes, valueBytesMax);
@@ -158,7 +164,6 @@ internal sealed unsafe class RocksReader : IDisposable
             return known[..wanted].ToArray();
         }
 
-        using var call = database.Enter();
         using var large = Find(call, KeySpace.Large, key);
         var value = large.Exists ? StoredRow.Verified(database.Path, key, large.Bytes) : default;
         return value.Length == valueBytes
@@ -166,21 +171,21 @@ internal sealed unsafe class RocksReader : IDisposable
             : throw StoreException.Damaged(database.Path, $"The value of key {Convert.ToHexString(key)} is missing");
     }
 
-    private FoundRow Find(RocksDatabase.Call call, KeySpace space, ReadOnlySpan<byte> key)
+    private FoundRow Find(RocksCall call, KeySpace space, ReadOnlySpan<byte> key)
     {
-        var row = Find(call, options, space, key, out var error);
+        var row = Find(call.Connection, snapshot.Options, space, key, out var error);
         database.Check(error);
         return row;
     }
 
     private static FoundRow Find(
-        RocksDatabase.Call call, nint options, KeySpace space, ReadOnlySpan<byte> key, out nint error)
+        RocksConnection connection, nint options, KeySpace space, ReadOnlySpan<byte> key, out nint error)
     {
         var stored = key.Length < StackKeyBytesMax ? stackalloc byte[key.Length + 1] : new byte[key.Length + 1];
         stored[0] = (byte)space;
         key.CopyTo(stored[1..]);
         error = nint.Zero;
-        return new FoundRow(rocksdb_get_pinned(call.Handle, options, stored, (nuint)stored.Length, ref error));
+        return new FoundRow(rocksdb_get_pinned(connection.Handle, options, stored, (nuint)stored.Length, ref error));
     }
 
     /// <returns>Whether the visitor stopped before the range's end.</returns>
@@ -192,17 +197,17 @@ internal sealed unsafe class RocksReader : IDisposable
             return false;
         }
 
-        using var call = database.Enter();
+        using var call = database.EnterToRead();
         fixed (byte* lower = RocksRows.Key(KeySpace.Rows, first), upper = RocksRows.Key(KeySpace.Rows, end))
         {
-            var bounded = CreateOptions();
+            var bounded = snapshot.CreateOptions();
             rocksdb_readoptions_set_fill_cache(bounded, fillsCache ? (byte)1 : (byte)0);
             rocksdb_readoptions_set_iterate_lower_bound(bounded, lower, (nuint)first.Length + 1);
             rocksdb_readoptions_set_iterate_upper_bound(bounded, upper, (nuint)end.Length + 1);
             var iterator = rocksdb_create_iterator(call.Handle, bounded);
             try
             {
-                return Walk(iterator, descending, visitor);
+                return Walk(call, iterator, descending, visitor);
             }
             finally
             {
@@ -212,7 +217,7 @@ internal sealed unsafe class RocksReader : IDisposable
         }
     }
 
-    private bool Walk(nint iterator, bool descending, RowVisitor visitor)
+    private bool Walk(RocksCall call, nint iterator, bool descending, RowVisitor visitor)
     {
         Action<nint> begin = descending ? rocksdb_iter_seek_to_last : rocksdb_iter_seek_to_first;
         Action<nint> step = descending ? rocksdb_iter_prev : rocksdb_iter_next;
@@ -220,7 +225,7 @@ internal sealed unsafe class RocksReader : IDisposable
         {
             var key = new ReadOnlySpan<byte>(rocksdb_iter_key(iterator, out var keyLength), (int)keyLength);
             var stored = new ReadOnlySpan<byte>(rocksdb_iter_value(iterator, out var length), (int)length);
-            if (!visitor(key[1..], stored))
+            if (!visitor(call, key[1..], stored))
             {
                 return true;
             }

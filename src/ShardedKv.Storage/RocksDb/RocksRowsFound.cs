@@ -13,11 +13,11 @@ internal readonly unsafe ref struct RocksRowsFound
     private readonly nint[] slices;
 
     /// <exception cref="StoreException">One of the keys could not be read.</exception>
-    public RocksRowsFound(RocksDatabase database, RocksDatabase.Call call, nint options, ReadOnlySpan<byte[]> keys)
+    public RocksRowsFound(RocksDatabase database, RocksCall call, nint options, ReadOnlySpan<byte[]> keys)
     {
         slices = new nint[keys.Length];
         Span<nint> errors = stackalloc nint[keys.Length];
-        Find(call, database.Family, options, keys, slices, errors);
+        Find(call, call.Connection.Family, options, keys, slices, errors);
         var firstError = nint.Zero;
         foreach (var error in errors)
         {
@@ -58,7 +58,7 @@ internal readonly unsafe ref struct RocksRowsFound
     }
 
     private static void Find(
-        RocksDatabase.Call call, nint family, nint options, ReadOnlySpan<byte[]> keys, Span<nint> slices, Span<nint> errors)
+        RocksCall call, nint family, nint options, ReadOnlySpan<byte[]> keys, Span<nint> slices, Span<nint> errors)
     {
         var bytes = keys.Length;
         foreach (var key in keys)

@@ -13,8 +13,11 @@ internal sealed class TableFile : IDisposable
     private byte[] keyBuffer = new byte[256];
     private bool isFinished;
 
-    public TableFile(RocksDatabase database, string path, nint options)
+    /// <param name="isOfFlush">The file is tuned for the top level, where every read looks into it.</param>
+    public TableFile(RocksDatabase database, string path, bool isOfFlush)
     {
+        using var call = database.EnterToWrite();
+        var options = isOfFlush ? call.Connection.FlushOptions : call.Connection.Options;
         (this.database, Path) = (database, path);
 
         // After a crash this name may be a second link to a file of the database, which must not be written over.

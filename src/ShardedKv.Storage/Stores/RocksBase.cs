@@ -25,7 +25,6 @@ internal sealed class RocksBase : IStoreBase
     private readonly RocksDatabase database;
     private readonly Reclaimer reclaimer;
     private RocksState state;
-    private long firstLevelBytes = RocksOptions.FirstLevelBytesMax;
 
     // The table whose files are written and not ingested yet.
     private (Memtable Table, RocksState State, Func<Waste, Waste> Add)? written;
@@ -55,11 +54,12 @@ internal sealed class RocksBase : IStoreBase
         }
 
         reclaimer = new Reclaimer(database, state.Waste);
+        database.CloseWhenIdle(() => state.Applied);
     }
 
     public string Path => database.Path;
 
-    public long FileBytes => database.FileBytes;
+    public long FileBytes => database.Sizes.FileBytes;
 
     public long WalBytes => 0;
 
@@ -67,14 +67,15 @@ internal sealed class RocksBase : IStoreBase
 
     public void Write(Memtable table, MemtableQueue queue)
     {
-        WaitForCompactions(queue);
-        options.Probe?.Invoke(FlushStep.Taken);
         try
         {
+            using var call = database.EnterToWrite();
+            WaitForCompactions(queue);
+            options.Probe?.Invoke(FlushStep.Taken);
             written ??= WriteFiles(table);
             Invariant.Holds(written.Value.Table == table, "a table is flushed before the next one");
             options.Probe?.Invoke(FlushStep.Written);
-            FitFirstLevel(queue.SavesSpace);
+            FitFirstLevel(call.Connection, queue.SavesSpace);
             database.Ingest(FlushFiles.Left(Path));
             state = written.Value.State;
             reclaimer.Waste = written.Value.Add(reclaimer.Waste);
@@ -97,9 +98,16 @@ internal sealed class RocksBase : IStoreBase
 
     public TimeSpan Tidy(MemtableQueue queue)
     {
+        var isOpen = database.TryEnter(RocksMode.Write, out var entered);
+        if (!isOpen && !reclaimer.HasWork(state.Sizes.Bytes, queue.SavesSpace))
+        {
+            return Timeout.InfiniteTimeSpan;
+        }
+
+        using var call = isOpen ? entered : database.EnterToWrite();
         if (queue.SavesSpace)
         {
-            FitFirstLevel(savesSpace: true);
+            FitFirstLevel(call.Connection, savesSpace: true);
         }
 
         var isDeleting = database.PaceDeletions(() => queue.SavesSpace ? 0 : options.FreeBytes(Path));
@@ -147,7 +155,7 @@ internal sealed class RocksBase : IStoreBase
         var sizes = state.Sizes.After(table, out var droppedBytes);
         var worthCompacting = Array.FindAll(changes.Ranges, range => droppedBytes >= Waste.BytesMin
             || database.StoredBytes(RocksRows.Key(KeySpace.Rows, range.First), RocksRows.Key(KeySpace.Rows, range.End))
-            >= Math.Max(Waste.BytesMin, database.FileBytes / 4));
+            >= Math.Max(Waste.BytesMin, FileBytes / 4));
         var next = new RocksState(table.Applied, sizes)
         {
             HasLarge = state.HasLarge || changes.LargeBytes > 0,
@@ -158,12 +166,12 @@ internal sealed class RocksBase : IStoreBase
         var runs = changes.TakeRuns(before);
         foreach (var (place, run) in runs.Index())
         {
-            using var own = new TableFile(database, FlushFiles.In(Path, place), database.Options);
+            using var own = new TableFile(database, FlushFiles.In(Path, place), isOfFlush: false);
             run.ForEach(entry => own.PutValue(KeySpace.Rows, entry.Key, entry.Newest.Value));
             own.Finish();
         }
 
-        using var file = new TableFile(database, FlushFiles.In(Path, runs.Count), database.FlushOptions);
+        using var file = new TableFile(database, FlushFiles.In(Path, runs.Count), isOfFlush: true);
         file.PutState(next);
         changes.WriteTo(file, state.HasLarge ? before : null);
         file.Finish();
@@ -192,14 +200,14 @@ internal sealed class RocksBase : IStoreBase
 
     /// <summary>A compaction of flushes needs room for a copy of the whole first level. As the disk fills up, that
     /// level, the files and the other compactions are kept smaller, at the price of more rewriting.</summary>
-    private void FitFirstLevel(bool savesSpace)
+    private void FitFirstLevel(RocksConnection connection, bool savesSpace)
     {
         var room = savesSpace ? 0 : options.FreeBytes(Path) / 8;
         var bytes = 1L << BitOperations.Log2(
             (ulong)Math.Clamp(room, FirstLevelBytesMin, RocksOptions.FirstLevelBytesMax));
-        if (bytes != firstLevelBytes)
+        if (bytes != connection.FirstLevelBytes)
         {
-            firstLevelBytes = bytes;
+            connection.FirstLevelBytes = bytes;
             try
             {
                 database.SetOptions(
