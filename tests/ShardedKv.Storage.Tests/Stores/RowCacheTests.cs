@@ -30,6 +30,37 @@ public sealed class RowCacheTests : IDisposable
     }
 
     [Fact]
+    public void A_row_that_was_kept_for_an_older_view_is_kept_again_at_its_first_miss()
+    {
+        var cache = new RowCache(1 << 20);
+        cache.Offer(view: 1, "key"u8, hash: 7, "old"u8);
+        cache.Offer(view: 1, "key"u8, hash: 7, "old"u8);
+        var bytes = cache.Bytes;
+        cache.Offer(view: 1, "other"u8, hash: 7 + (1 << 20), "row"u8);
+
+        cache.Offer(view: 2, "key"u8, hash: 7, "new"u8);
+
+        Assert.True(cache.TryGet(view: 2, "key"u8, hash: 7, out var row));
+        Assert.Equal("new"u8, row.Span);
+        Assert.Equal(bytes, cache.Bytes);
+    }
+
+    [Fact]
+    public void Rows_that_fill_a_small_part_of_the_cache_do_not_push_each_other_out()
+    {
+        var (cache, random) = (new RowCache(16 << 20), new Random(1));
+        (byte[] Key, int Hash)[] keys =
+            [.. Enumerable.Range(0, 10_000).Select(number => (BitConverter.GetBytes(number), random.Next()))];
+
+        foreach (var (key, hash) in keys.SelectMany(key => new[] { key, key }))
+        {
+            cache.Offer(view: 1, key, hash, new byte[256]);
+        }
+
+        Assert.InRange(keys.Count(key => !cache.TryGet(view: 1, key.Key, key.Hash, out _)), 0, 2);
+    }
+
+    [Fact]
     public void Threads_that_share_it_get_their_own_rows_and_it_stays_within_its_bound()
     {
         const int bytesMax = 64 * 1024;
