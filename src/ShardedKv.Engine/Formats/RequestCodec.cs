@@ -89,7 +89,9 @@ public static class RequestCodec
         return WireWriter.SizeOfNumber((long)KindOf(request))
             + WireWriter.SizeOfBytes(request.Key.Memory.Length)
             + WireWriter.SizeOfBytes(
-                request is Batch batch ? BatchCodec.SizeOf(batch) : ValueOf(request, operands).Length)
+                request is Batch batch ? BatchCodec.SizeOf(batch)
+                : TransactionCodec.StepIn(request) is { } step ? TransactionCodec.SizeOf(step)
+                : ValueOf(request, operands).Length)
             + ConditionView.Of(operands.Condition).Size
             + ReadTierView.Of(request).Size
             + WireWriter.SizeOfNumber(ExpiryField.Of(operands.ExpiresAfter))
@@ -106,6 +108,11 @@ public static class RequestCodec
         {
             writer.Message(3, BatchCodec.SizeOf(batch));
             BatchCodec.Write(ref writer, batch);
+        }
+        else if (TransactionCodec.StepIn(request) is { } step)
+        {
+            writer.Message(3, TransactionCodec.SizeOf(step));
+            TransactionCodec.Write(ref writer, step);
         }
         else
         {
@@ -158,13 +165,11 @@ public static class RequestCodec
         return new Operands(view.Value, condition, ExpiryField.ToTime(view.ExpiresAfter), number);
     }
 
-    /// <summary>Numbers, holders, transactions and ranges all travel in the field for the value.</summary>
+    /// <summary>Numbers, holders and ranges all travel in the field for the value.</summary>
     private static ReadOnlyMemory<byte> ValueOf(KvRequest request, in Operands operands) => request switch
     {
         _ when request.Type.Has(OperandKinds.Number) => CounterText.Of(operands.Number),
         _ when request.Type.Has(OperandKinds.Holder) => LockCodec.HolderOf(operands.Holder),
-        Transaction transaction => TransactionCodec.Encode(TransactionCodec.StepOf(transaction)),
-        TransactionStep step => TransactionCodec.Encode(step),
         DeleteRange range => RangeDeleteCodec.ValueOf(range),
         DeleteKeys step => RangeDeleteCodec.ValueOf(step),
         AwaitLock wait => LockCodec.HolderOf(wait.Holder),

@@ -63,6 +63,18 @@ internal sealed class ApplyScope : IDisposable
         }
     }
 
+    /// <summary>Writes a row that does not exist. The state's hash then need not search the store's files for it.
+    /// </summary>
+    public void PutNew(byte[] key, ReadOnlyMemory<byte> value)
+    {
+        if (!IsWritten(key))
+        {
+            Before.Know(key, null);
+        }
+
+        Batch.Put(key, value);
+    }
+
     /// <summary>Called before a row is written again with its old value. A row that the entry holds already takes no
     /// more memory then.</summary>
     public void CountRewrite(byte[] key, int bytes) => CountCopy(IsWritten(key) ? 0 : bytes);

@@ -34,7 +34,8 @@ internal sealed class ReadRows(IStoreSnapshot store) : IStoreSnapshot, IReadsMan
     }
 
     /// <summary>What the store is known to have.</summary>
-    public void Know(byte[] key, ReadOnlyMemory<byte> value) => rows[key] = value;
+    /// <param name="value">Null if it has no such row.</param>
+    public void Know(byte[] key, ReadOnlyMemory<byte>? value) => rows[key] = value;
 
     public bool TryGet(ReadOnlySpan<byte> key, out ReadOnlyMemory<byte> value)
     {

@@ -11,11 +11,11 @@ internal sealed class StepView
     public Guid Transaction { get; set; }
 
     /// <summary>Each as a <see cref="CompareAndDelete"/>.</summary>
-    public List<RequestView> If { get; } = [];
+    public required List<RequestView> If { get; init; }
 
-    public List<RequestView> Then { get; } = [];
+    public required List<RequestView> Then { get; init; }
 
-    public List<RequestView> Else { get; } = [];
+    public required List<RequestView> Else { get; init; }
 
     /// <summary>As <see cref="TransactionStep.Keys"/>.</summary>
     public List<ReadOnlyMemory<byte>> Keys { get; } = [];

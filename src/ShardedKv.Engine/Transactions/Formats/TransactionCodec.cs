@@ -18,31 +18,46 @@ internal static class TransactionCodec
     public static TransactionStep StepOf(Transaction transaction) =>
         new(transaction.Key, StepKind.Commit, default) { If = transaction.If, Then = transaction.Then, Else = transaction.Else, Decision = Decision.Then };
 
-    public static byte[] Encode(TransactionStep step)
+    /// <returns>Null if the request is neither a transaction nor a step of one.</returns>
+    public static TransactionStep? StepIn(KvRequest request) =>
+        request is Transaction transaction ? StepOf(transaction) : request as TransactionStep;
+
+    public static int SizeOf(TransactionStep step)
     {
-        var lists = new List<(int Field, byte[] Bytes)>(step.If.Length + step.Then.Length + step.Else.Length);
+        var bytes = WireWriter.SizeOfNumber((long)step.Kind) + WireWriter.SizeOfMessage(16)
+            + WireWriter.SizeOfNumber((long)step.Decision) + WireWriter.SizeOfNumber(step.ThenIsRefused ? 1 : 0)
+            + WireWriter.SizeOfNumber(step.ElseIsRefused ? 1 : 0) + WireWriter.SizeOfNumber(step.IsAttempt ? 1 : 0)
+            + WireWriter.SizeOfBytes(step.Found.Length);
         foreach (var compare in step.If)
         {
-            lists.Add((IfField, RequestCodec.Encode(RequestCodec.AsPart(compare))));
+            bytes += WireWriter.SizeOfMessage(RequestCodec.SizeOf(RequestCodec.AsPart(compare)));
         }
 
-        foreach (var (place, operation) in step.Then.AddRange(step.Else).Index())
+        foreach (var key in step.Keys)
         {
-            var field = place < step.Then.Length ? ThenField : ElseField;
-            lists.Add((field, RequestCodec.Encode(RequestCodec.AsPart(operation))));
+            bytes += WireWriter.SizeOfMessage(key.Memory.Length);
         }
 
-        var bytes = new byte[WireWriter.SizeOfNumber((long)step.Kind) + WireWriter.SizeOfMessage(16) + lists.Sum(item => WireWriter.SizeOfMessage(item.Bytes.Length))
-            + step.Keys.Sum(key => WireWriter.SizeOfMessage(key.Memory.Length)) + WireWriter.SizeOfNumber((long)step.Decision)
-            + WireWriter.SizeOfNumber(step.ThenIsRefused ? 1 : 0) + WireWriter.SizeOfNumber(step.ElseIsRefused ? 1 : 0)
-            + WireWriter.SizeOfNumber(step.IsAttempt ? 1 : 0) + WireWriter.SizeOfBytes(step.Found.Length)];
-        var writer = new WireWriter(bytes);
+        return bytes + SizeOf(step.Then) + SizeOf(step.Else);
+    }
+
+    public static void Write(ref WireWriter writer, TransactionStep step)
+    {
         writer.Number(1, (long)step.Kind);
         writer.Id(2, step.Transaction);
-        foreach (var (field, item) in lists)
+        foreach (var compare in step.If)
         {
-            writer.Message(field, item.Length);
-            writer.Raw(item);
+            WritePart(ref writer, IfField, RequestCodec.AsPart(compare));
+        }
+
+        foreach (var operation in step.Then)
+        {
+            WritePart(ref writer, ThenField, RequestCodec.AsPart(operation));
+        }
+
+        foreach (var operation in step.Else)
+        {
+            WritePart(ref writer, ElseField, RequestCodec.AsPart(operation));
         }
 
         foreach (var key in step.Keys)
@@ -56,7 +71,6 @@ internal static class TransactionCodec
         writer.Number(9, step.ElseIsRefused ? 1 : 0);
         writer.Number(10, step.IsAttempt ? 1 : 0);
         writer.Bytes(11, step.Found.Span);
-        return bytes;
     }
 
     /// <summary>Keys and values are slices of <paramref name="value"/>.</summary>
@@ -65,7 +79,7 @@ internal static class TransactionCodec
     {
         try
         {
-            var step = new StepView();
+            var step = WithRoom(value);
             long kind = 0, decision = 0;
             var reader = new WireReader(value);
             while (reader.TryReadTag(out var field, out var type))
@@ -142,6 +156,43 @@ internal static class TransactionCodec
             Found = view.Found,
         };
         return view is { Kind: StepKind.Commit, Transaction: var id } && id == default ? new Transaction(step.If, step.Then, step.Else) : step;
+    }
+
+    private static int SizeOf(ImmutableArray<KvRequest> operations)
+    {
+        var bytes = 0;
+        foreach (var operation in operations)
+        {
+            bytes += WireWriter.SizeOfMessage(RequestCodec.SizeOf(RequestCodec.AsPart(operation)));
+        }
+
+        return bytes;
+    }
+
+    private static void WritePart(ref WireWriter writer, int field, KvRequest part)
+    {
+        writer.Message(field, RequestCodec.SizeOf(part));
+        RequestCodec.Write(ref writer, part);
+    }
+
+    /// <summary>Counts the parts first. Their views are large, so lists that grow would be most of what a replica
+    /// allocates for a transaction.</summary>
+    private static StepView WithRoom(ReadOnlyMemory<byte> value)
+    {
+        int compares = 0, then = 0, otherwise = 0;
+        var reader = new WireReader(value);
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            compares += field == IfField ? 1 : 0;
+            then += field == ThenField ? 1 : 0;
+            otherwise += field == ElseField ? 1 : 0;
+            reader.Skip(type);
+        }
+
+        return new StepView { If = new(Room(compares)), Then = new(Room(then)), Else = new(Room(otherwise)) };
+
+        // Malformed bytes must not make a large list.
+        static int Room(int count) => Math.Min(count, Transaction.OperationsMax);
     }
 
     private static bool IsOperation(RequestView request) => request.Type.IsOperation;

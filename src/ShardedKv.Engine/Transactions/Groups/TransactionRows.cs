@@ -11,7 +11,11 @@ namespace ShardedKv.Engine.Transactions;
 /// <summary>A part that waits for its decision: TransactionRow of store.proto.</summary>
 /// <param name="Time">The shard's, when it was prepared.</param>
 /// <param name="Step">The Prepare as it came.</param>
-internal sealed record PreparedPart(LogTime Time, ReadOnlyMemory<byte> Step);
+internal sealed record PreparedPart(LogTime Time, ReadOnlyMemory<byte> Step)
+{
+    /// <summary>Every write of a locked key looks at it, so it is read only once.</summary>
+    public StepView View => field ??= TransactionCodec.Read(Step)!;
+}
 
 /// <summary>How a transaction was decided here: DecisionRow of store.proto. Without a decision it says that a part was
 /// given up before its prepare arrived.</summary>
@@ -81,21 +85,23 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     /// locked below <see cref="FeatureLevels.TransactionAttempts"/>.</returns>
     public LogTime? PinnedAt(ReadOnlySpan<byte> key) =>
         locks.Count > 0 && locks.GetAlternateLookup<ReadOnlySpan<byte>>().TryGetValue(key, out var holder)
-        && prepared[holder] is var part && TransactionCodec.Read(part.Step)!.IsAttempt
+        && prepared[holder] is var part && part.View.IsAttempt
             ? part.Time
             : null;
 
     /// <param name="step">Copied: a slice would keep the whole entry alive.</param>
-    public void Prepare(StepView step, ReadOnlySpan<byte> bytes, LogTime time, StoreBatch batch)
+    public void Prepare(StepView step, ReadOnlySpan<byte> bytes, LogTime time, ApplyScope scope)
     {
-        var part = new PreparedPart(time, bytes.ToArray());
+        var (part, isNew) = (new PreparedPart(time, bytes.ToArray()), !prepared.ContainsKey(step.Transaction));
         prepared[step.Transaction] = part;
-        batch.Put(StoreKeys.Transaction(preparedPrefix, step.Transaction), Row(time, Decision.None, part.Step, []));
+        var row = Row(time, Decision.None, part.Step, []);
+        Put(StoreKeys.Transaction(preparedPrefix, step.Transaction), row, isNew, scope);
         var holder = step.Transaction.ToByteArray(bigEndian: true);
         foreach (var key in step.PartKeys)
         {
+            var isFree = !locks.GetAlternateLookup<ReadOnlySpan<byte>>().ContainsKey(key.Span);
             locks[key.ToArray()] = step.Transaction;
-            batch.Put(StoreKeys.Value(lockPrefix, key.Span), holder);
+            Put(StoreKeys.Value(lockPrefix, key.Span), holder, isFree, scope);
         }
     }
 
@@ -113,11 +119,12 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
         }
     }
 
-    public void Decide(Guid transaction, DecidedTransaction decision, StoreBatch batch)
+    public void Decide(Guid transaction, DecidedTransaction decision, ApplyScope scope)
     {
-        Remove(transaction);
+        var isNew = !Remove(transaction);
         Add(transaction, decision);
-        batch.Put(StoreKeys.Transaction(decidedPrefix, transaction), Row(decision.Time, decision.Decision, decision.Key, decision.Waiting));
+        var row = Row(decision.Time, decision.Decision, decision.Key, decision.Waiting);
+        Put(StoreKeys.Transaction(decidedPrefix, transaction), row, isNew, scope);
     }
 
     public void Forget(Guid transaction, StoreBatch batch)
@@ -166,6 +173,18 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     /// goes on with the transaction, and may ask for the commit under a new session. For a third that question is taken. The fourth is for shards whose times run apart.</remarks>
     public static LogTime DueOf(DecidedTransaction decision, StoreLimits limits) =>
         decision.Time.After(decision.Decision == Decision.Abort ? AbortLifetimes * (long)limits.SessionLifetime.TotalMilliseconds : PatienceMilliseconds);
+
+    private static void Put(byte[] key, byte[] row, bool isNew, ApplyScope scope)
+    {
+        if (isNew)
+        {
+            scope.PutNew(key, row);
+        }
+        else
+        {
+            scope.Batch.Put(key, row);
+        }
+    }
 
     private static LogTime? Earlier(LogTime? one, LogTime? other) => one is null || other < one ? other : one;
 

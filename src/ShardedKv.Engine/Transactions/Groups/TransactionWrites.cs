@@ -94,7 +94,7 @@ internal static class TransactionWrites
     public static StepResult Finish(
         Guid transaction, Decision decision, ShardGeneration shard, LogTime time, StoreLimits limits, ApplyScope scope)
     {
-        var prepared = TransactionCodec.Read(shard.Transactions.Prepared[transaction].Step)!;
+        var prepared = shard.Transactions.Prepared[transaction].View;
         var replies = new List<StoredReply>();
         (Key Key, StoredReply Why)? refused = null;
         if (decision is Decision.Then or Decision.Else)
@@ -132,7 +132,8 @@ internal static class TransactionWrites
 
         if (step.Keys.Count > 0)
         {
-            shard.Transactions.Decide(step.Transaction, new DecidedTransaction(time, key.ToArray(), decision, [.. step.Keys.Select(other => (ReadOnlyMemory<byte>)other.ToArray())]), scope.Batch);
+            List<ReadOnlyMemory<byte>> waiting = [.. step.Keys.Select(other => (ReadOnlyMemory<byte>)other.ToArray())];
+            shard.Transactions.Decide(step.Transaction, new(time, key.ToArray(), decision, waiting), scope);
         }
 
         return compared with { Decision = decision, Replies = replies };
@@ -148,7 +149,7 @@ internal static class TransactionWrites
 
         var compared = Compare(step, shard, time, scope);
         var (then, otherwise) = (Try(step.Then, shard, time, limits, scope), Try(step.Else, shard, time, limits, scope));
-        shard.Transactions.Prepare(step, bytes.Span, time, scope.Batch);
+        shard.Transactions.Prepare(step, bytes.Span, time, scope);
         return compared with { ThenRefused = then, ElseRefused = otherwise };
     }
 
@@ -160,7 +161,7 @@ internal static class TransactionWrites
             if (step.IsAttempt)
             {
                 var givenUp = new DecidedTransaction(time, key.ToArray(), Decision.None, []);
-                shard.Transactions.Decide(step.Transaction, givenUp, scope.Batch);
+                shard.Transactions.Decide(step.Transaction, givenUp, scope);
             }
 
             return new StepResult(Decision.None);
@@ -174,7 +175,7 @@ internal static class TransactionWrites
         if (!shard.Transactions.Decided.TryGetValue(step.Transaction, out var decided))
         {
             decided = new DecidedTransaction(time, key.ToArray(), Decision.Abort, []);
-            shard.Transactions.Decide(step.Transaction, decided, scope.Batch);
+            shard.Transactions.Decide(step.Transaction, decided, scope);
         }
 
         // A part that the decision does not wait for is of another transaction that was sent under the same id, and refused.
@@ -190,7 +191,7 @@ internal static class TransactionWrites
             var left = decided.Waiting.Where(key => !step.Keys.Exists(confirmed => confirmed.Span.SequenceEqual(key.Span))).ToList();
             if (left.Count > 0)
             {
-                shard.Transactions.Decide(step.Transaction, decided with { Waiting = left }, scope.Batch);
+                shard.Transactions.Decide(step.Transaction, decided with { Waiting = left }, scope);
             }
             else if (decided.Decision != Decision.Abort || TransactionRows.DueOf(decided, limits) <= time)
             {

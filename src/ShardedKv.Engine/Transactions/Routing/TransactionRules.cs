@@ -32,7 +32,7 @@ internal static class TransactionRules
             return refused;
         }
 
-        var bytes = TransactionCodec.Encode(TransactionCodec.StepOf(transaction)).Length;
+        var bytes = TransactionCodec.SizeOf(TransactionCodec.StepOf(transaction));
         return bytes > Transaction.BytesMax
             ? new(RejectReason.BatchBounds, $"the transaction has {bytes} bytes, at most {Transaction.BytesMax} are allowed; nothing was done")
             : null;
