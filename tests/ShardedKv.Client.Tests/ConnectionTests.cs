@@ -95,13 +95,7 @@ public class ConnectionTests
     [Fact]
     public async Task A_single_address_is_asked_again_after_a_refused_connection()
     {
-        Uri address;
-        using (var listener = new TcpListener(IPAddress.Loopback, 0))
-        {
-            listener.Start();
-            address = new Uri($"http://{listener.LocalEndpoint}");
-        }
-
+        var address = FreePorts.Closed();
         using var client = new KvClient(new KvClientOptions([address]));
         var asking = client.AskAsync(Read);
         await Task.WhenAny(asking, Task.Delay(TimeSpan.FromMilliseconds(300)));

@@ -161,8 +161,8 @@ public class KvClientTests
         drained.Ask = _ => new Unavailable("n2 was drained and holds nothing");
         serving.Ask = before => before == 0 ? new Found("v"u8.ToArray(), new Revision(3)) : new Done(new Revision(4));
 
-        var read = await AskAsync(new Get(K), Patience, null, Closed(), drained.Address, serving.Address);
-        var written = await AskAsync(Write, Patience, null, Closed(), drained.Address, serving.Address);
+        var read = await AskAsync(new Get(K), Patience, null, FreePorts.Closed(), drained.Address, serving.Address);
+        var written = await AskAsync(Write, Patience, null, FreePorts.Closed(), drained.Address, serving.Address);
 
         Assert.Equal(new Revision(3), Assert.IsType<Found>(read.Reply).Revision);
         Assert.Equal(new Done(new Revision(4)), written.Reply);
@@ -175,8 +175,8 @@ public class KvClientTests
         await using var node = await ControllerInProcess.StartAsync();
         node.Ask = _ => new Unavailable("no leader");
 
-        var answer = await AskAsync(Write, Patience, null, node.Address, Closed());
-        var nobody = await AskAsync(Write, Soon, null, Closed());
+        var answer = await AskAsync(Write, Patience, null, node.Address, FreePorts.Closed());
+        var nobody = await AskAsync(Write, Soon, null, FreePorts.Closed());
 
         Assert.Equal((new Unavailable("no leader"), "Unavailable: no leader"), (answer.Reply, answer.Problem?.ToString()));
         Assert.Single(node.Requests);
@@ -339,12 +339,4 @@ public class KvClientTests
     }
 
     private static Uri AddressOf(TcpListener listener) => new($"http://{listener.LocalEndpoint}");
-
-    /// <summary>An address that refuses connections.</summary>
-    private static Uri Closed()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return AddressOf(listener);
-    }
 }

@@ -49,7 +49,7 @@ public class ChangeClientTests
     {
         await using var second = await ControllerInProcess.StartAsync();
 
-        var document = await RunAsync(Patience, Closed(), second.Address);
+        var document = await RunAsync(Patience, FreePorts.Closed(), second.Address);
 
         Assert.Equal(12, document.Number);
     }
@@ -89,7 +89,7 @@ public class ChangeClientTests
         await using var node = await ControllerInProcess.StartAsync();
         var soon = TimeSpan.FromSeconds(3);
 
-        var unsent = await Assert.ThrowsAsync<ChangeFailedException>(() => RunAsync(soon, Closed()));
+        var unsent = await Assert.ThrowsAsync<ChangeFailedException>(() => RunAsync(soon, FreePorts.Closed()));
         node.Change = _ => new OperationAnswer.Unknown("no leader");
         var sent = await Assert.ThrowsAsync<ChangeFailedException>(() => RunAsync(soon, node.Address));
         node.Change = _ => new OperationAnswer.Pending();
@@ -109,13 +109,5 @@ public class ChangeClientTests
     {
         using var cluster = new ClusterHttp(new(nodes));
         return await new ChangeClient(cluster).RunAsync(Body, "k", patience, CancellationToken.None);
-    }
-
-    /// <summary>An address that refuses connections.</summary>
-    private static Uri Closed()
-    {
-        using var listener = new TcpListener(IPAddress.Loopback, 0);
-        listener.Start();
-        return new Uri($"http://{listener.LocalEndpoint}");
     }
 }

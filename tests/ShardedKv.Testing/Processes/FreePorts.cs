@@ -12,6 +12,26 @@ public static class FreePorts
 
     private static readonly int[] Thousands = [12_000, 14_000, 16_000, 18_000, 20_000, 26_000, 28_000, 30_000];
     private static readonly List<TcpListener> Guards = [];
+    private static readonly Queue<int> Singles = [];
+
+    /// <summary>A port that no other test gets, also while nothing listens on it. The system would give a port of its
+    /// own choice to another test's server as soon as it is closed.</summary>
+    public static int One()
+    {
+        lock (Singles)
+        {
+            if (Singles.Count == 0)
+            {
+                var (first, _) = Blocks((SlotPorts - 1) / 2);
+                Enumerable.Range(first, SlotPorts - 1).ToList().ForEach(Singles.Enqueue);
+            }
+
+            return Singles.Dequeue();
+        }
+    }
+
+    /// <summary>An address that refuses connections.</summary>
+    public static Uri Closed() => new($"http://127.0.0.1:{One()}");
 
     /// <summary>Two blocks of <paramref name="count"/> ports, the first for HTTP, the second for remoting.</summary>
     public static (int Http, int Remote) Blocks(int count)

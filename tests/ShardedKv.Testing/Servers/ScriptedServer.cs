@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using System.Text;
+using ShardedKv.Testing.Processes;
 
 namespace ShardedKv.Testing.Servers;
 
@@ -8,7 +9,7 @@ namespace ShardedKv.Testing.Servers;
 /// refused: one that waited to be accepted would be no failure yet.</summary>
 public sealed class ScriptedServer : IDisposable
 {
-    private readonly TcpListener _listener = new(IPAddress.Loopback, 0);
+    private readonly TcpListener _listener = new(IPAddress.Loopback, FreePorts.One());
     private readonly CancellationTokenSource _stop = new();
     private readonly StringBuilder _received = new();
 
