@@ -90,7 +90,7 @@ public static class RequestCodec
             + WireWriter.SizeOfBytes(request.Key.Memory.Length)
             + WireWriter.SizeOfBytes(
                 request is Batch batch ? BatchCodec.SizeOf(batch)
-                : TransactionCodec.StepIn(request) is { } step ? TransactionCodec.SizeOf(step)
+                : StepIn(request) is { } step ? TransactionCodec.SizeOf(step)
                 : ValueOf(request, operands).Length)
             + ConditionView.Of(operands.Condition).Size
             + ReadTierView.Of(request).Size
@@ -109,7 +109,7 @@ public static class RequestCodec
             writer.Message(3, BatchCodec.SizeOf(batch));
             BatchCodec.Write(ref writer, batch);
         }
-        else if (TransactionCodec.StepIn(request) is { } step)
+        else if (StepIn(request) is { } step)
         {
             writer.Message(3, TransactionCodec.SizeOf(step));
             TransactionCodec.Write(ref writer, step);
@@ -148,6 +148,10 @@ public static class RequestCodec
         RequestKind.DeleteKeys when RangeDeleteCodec.ReadStep(view.Key, view.Value) is { } step => step,
         _ => throw new CoreFormatException($"a malformed request of kind {view.Kind}"),
     };
+
+    /// <returns>Null if the request is neither a transaction nor a step of one.</returns>
+    private static TransactionStep? StepIn(KvRequest request) =>
+        request is Transaction transaction ? TransactionCodec.StepOf(transaction) : request as TransactionStep;
 
     private static RequestKind KindOf(KvRequest request) => request.Type.Kind is var kind and not RequestKind.None
         ? kind

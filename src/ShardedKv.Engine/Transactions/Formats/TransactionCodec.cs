@@ -18,10 +18,6 @@ internal static class TransactionCodec
     public static TransactionStep StepOf(Transaction transaction) =>
         new(transaction.Key, StepKind.Commit, default) { If = transaction.If, Then = transaction.Then, Else = transaction.Else, Decision = Decision.Then };
 
-    /// <returns>Null if the request is neither a transaction nor a step of one.</returns>
-    public static TransactionStep? StepIn(KvRequest request) =>
-        request is Transaction transaction ? StepOf(transaction) : request as TransactionStep;
-
     public static int SizeOf(TransactionStep step)
     {
         var bytes = WireWriter.SizeOfNumber((long)step.Kind) + WireWriter.SizeOfMessage(16)
