@@ -55,9 +55,6 @@ internal sealed class GroupCounters
     /// <summary>The group is idle, and the replica gets few ticks.</summary>
     public bool IsSleeping { get; set; }
 
-    /// <summary>Shared by all groups of the node.</summary>
-    public JournalPace Journal { get; init; } = new();
-
     /// <summary>Null while the replica is down.</summary>
     public Func<StoreStatus>? Store
     {

@@ -50,7 +50,7 @@ internal sealed class NodeMeter : IDisposable
     public JournalPace Journal { get; } = new();
 
     /// <summary>The same for all lives of a group's replica here. From any thread.</summary>
-    public GroupCounters Group(GroupId group) => _groups.GetOrAdd(group, _ => new GroupCounters { Journal = Journal });
+    public GroupCounters Group(GroupId group) => _groups.GetOrAdd(group, _ => new GroupCounters());
 
     /// <summary>The group is dissolved.</summary>
     public void Forget(GroupId group) => _groups.TryRemove(group, out _);

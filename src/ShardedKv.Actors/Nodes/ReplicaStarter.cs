@@ -61,6 +61,7 @@ internal sealed class ReplicaStarter(
             Room = room,
             Engines = engines,
             Awake = _awake,
+            JournalPace = meter.Journal,
         };
         if (replica.Restarts > 0)
         {

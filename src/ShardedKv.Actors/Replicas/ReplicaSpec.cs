@@ -41,6 +41,9 @@ internal sealed record ReplicaSpec(
     /// <summary>Shared by all replicas of a node.</summary>
     public AwakeReplicas Awake { get; init; } = new();
 
+    /// <summary>Shared by all replicas of a node.</summary>
+    public JournalPace JournalPace { get; init; } = new();
+
     public GroupReplicaOptions Options => OptionsOf(Settings);
 
     /// <summary>The persistence id: one journal stream per replica number, which is never given twice.</summary>

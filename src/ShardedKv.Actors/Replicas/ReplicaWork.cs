@@ -176,7 +176,7 @@ internal sealed class ReplicaWork(ReplicaSpec spec, StoreOpened opened, IActorCo
         Cuts.Tick();
         _backlog.Tick();
         var (writeTime, at) = replica.JournalPace;
-        spec.Counters.Journal.Note(writeTime, at);
+        spec.JournalPace.Note(writeTime, at);
     }
 
     private bool MayApplyLater(GroupReplica<Caller> replica) => spec.Group != MetaState.MetaGroup
