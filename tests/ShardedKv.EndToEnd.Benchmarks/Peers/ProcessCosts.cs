@@ -13,6 +13,10 @@ internal readonly record struct ProcessCosts(double Microseconds, long Allocated
     public static ProcessCosts operator +(ProcessCosts one, ProcessCosts other) => new(
         one.Microseconds + other.Microseconds, one.Allocated + other.Allocated, one.Resident + other.Resident);
 
+    /// <summary>The part of <see cref="Resident"/> that is mapped program files, which processes share.</summary>
+    public static long MappedBytes(int process) => 1024 * Number(File.ReadLines($"/proc/{process}/status")
+        .First(line => line.StartsWith("RssFile:", StringComparison.Ordinal))["RssFile:".Length..^"kB".Length]);
+
     public static ProcessCosts Of(params IEnumerable<int> processes) =>
         processes.Aggregate(default(ProcessCosts), (sum, process) => sum + OfTree(process));
 

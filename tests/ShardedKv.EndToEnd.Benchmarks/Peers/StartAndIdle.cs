@@ -67,7 +67,10 @@ internal static class StartAndIdle
         await Task.Delay(IdleTime);
         var after = ProcessCosts.Of(nodes.ProcessIds);
         var share = (after.Microseconds - before.Microseconds) / IdleTime.TotalMicroseconds / 3;
+        var mapped = nodes.ProcessIds.Sum(ProcessCosts.MappedBytes);
         return string.Create(
-            CultureInfo.InvariantCulture, $"{100 * share:0.0} % of a core and {after.Resident / 3 >> 20} MiB");
+            CultureInfo.InvariantCulture,
+            $"{100 * share:0.0} % of a core and {after.Resident / 3 >> 20} MiB, of which {mapped / 3 >> 20} MiB are "
+            + $"mapped program files");
     }
 }
