@@ -8,7 +8,9 @@ namespace ShardedKv.Core.Failures;
 internal static class ResourceShortage
 {
     private const string Descriptors = "the process has run out of file descriptors (too many open files)";
-    private const string Memory = "the process has run out of memory, or cannot start a thread";
+    private const string Memory =
+        "the process has run out of memory, or cannot start a thread, which also needs a free file descriptor";
+
     private const string Library = "a library could not be loaded, usually for lack of file descriptors or memory";
 
     public static bool IsCauseOf(Exception? failure) => Of(failure) is not null;
