@@ -14,7 +14,7 @@ internal static class Descriptors
 
     private const int ConnectionsMin = 16;
 
-    /// <param name="own">The descriptors that are open, without the HTTP connections.</param>
+    /// <param name="own">The descriptors that are open or reserved, without the HTTP connections.</param>
     public static int ConnectionsWithin(long limit, long own) => (int)Math.Clamp(
         limit - Math.Max(own, OwnMin) - Margin - ConnectionTable.SpareMax, ConnectionsMin, int.MaxValue);
 
@@ -30,7 +30,7 @@ internal static class Descriptors
 
         try
         {
-            var open = Directory.EnumerateFileSystemEntries("/dev/fd").Count();
+            var open = Directory.EnumerateFileSystemEntries("/dev/fd").Count() + ReservedDescriptors.Count;
             return ConnectionsWithin((long)Math.Min(limit.Soft, int.MaxValue), open - connections);
         }
         catch (IOException failure) when (ResourceShortage.IsCauseOf(failure))

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Failures;
 using static ShardedKv.Storage.RocksDb.RocksNative;
 
 namespace ShardedKv.Storage.RocksDb;
@@ -21,6 +22,7 @@ internal sealed class RocksAccess : IDisposable
     private volatile bool isDisposed;
     private volatile bool wasUsed = true;
     private long changes;
+    private int reserved;
 
     /// <param name="connect">Opens the database again.</param>
     public RocksAccess(string path, RocksConnection first, Func<RocksMode, RocksConnection> connect)
@@ -116,6 +118,7 @@ internal sealed class RocksAccess : IDisposable
             }
 
             sizesAtClose = open.Sizes;
+            var descriptors = open.Descriptors;
             if (!open.Gate.TryClose())
             {
                 return;
@@ -128,6 +131,7 @@ internal sealed class RocksAccess : IDisposable
                 return;
             }
 
+            Reserve(descriptors);
             Close(open);
         }
     }
@@ -140,6 +144,7 @@ internal sealed class RocksAccess : IDisposable
         lock (changing)
         {
             (open, connection, sizesAtClose) = (connection, null, DatabaseSizes.None);
+            Reserve(0);
         }
 
         // Outside the lock, because a call that is under way may be waiting for it.
@@ -185,7 +190,18 @@ internal sealed class RocksAccess : IDisposable
             }
 
             (connection, wasUsed) = (next, true);
+            if (next.IsWritable)
+            {
+                Reserve(0);
+            }
         }
+    }
+
+    /// <summary>Keeps clients' connections from taking the descriptors that the next opening needs.</summary>
+    private void Reserve(int descriptors)
+    {
+        ReservedDescriptors.Add(descriptors - reserved);
+        reserved = descriptors;
     }
 
     private bool HasOlderSnapshot()

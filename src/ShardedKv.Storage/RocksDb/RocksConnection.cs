@@ -19,6 +19,9 @@ internal enum RocksMode
 /// <summary>The native objects of a database, from one opening until it is closed.</summary>
 internal sealed class RocksConnection : IDisposable
 {
+    /// <summary>For its lock, its logs and its directories.</summary>
+    private const int OwnDescriptors = 7;
+
     private readonly StoreMemory memory;
 
     /// <param name="cutsAtShards">As in <see cref="RocksOptions.Create"/>.</param>
@@ -79,6 +82,18 @@ internal sealed class RocksConnection : IDisposable
         Property("total-sst-files-size") + Property("total-blob-file-size"),
         Property("live-blob-file-size"),
         Property("live-blob-file-garbage-size"));
+
+    /// <summary>About the most that the database needs for its present files.</summary>
+    public int Descriptors
+    {
+        get
+        {
+            var list = rocksdb_livefiles(Handle);
+            var files = rocksdb_livefiles_count(list) + Property("num-blob-files");
+            rocksdb_livefiles_destroy(list);
+            return OwnDescriptors + (int)Math.Min(files, RocksOptions.OpenFilesMax);
+        }
+    }
 
     /// <summary>Closing would interrupt or postpone a compaction.</summary>
     public bool IsCompacting =>

@@ -1,4 +1,5 @@
 using System.Text;
+using ShardedKv.Core.Failures;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Stores;
 using ShardedKv.Storage.Tests.Stores;
@@ -39,6 +40,24 @@ public sealed class IdleDatabaseTests : IDisposable
         store.Dispose();
         using var reopened = Open(StorePath);
         Assert.Equal(StoreModel.Text(model.Current), TextNow(reopened));
+    }
+
+    [Fact]
+    public async Task A_closed_database_reserves_its_descriptors_until_it_is_written_or_disposed_of()
+    {
+        using var store = await OpenWithRowsAsync();
+        var used = Directory.GetFiles(StorePath).Count(file => Path.GetExtension(file) is ".sst" or ".blob" or ".log");
+
+        await CloseAsync();
+        Assert.InRange(ReservedDescriptors.Count, used, used + 10);
+        TextNow(store);
+        Assert.InRange(ReservedDescriptors.Count, used, used + 10);
+        await WriteAsync(store, ("a", "changed"));
+        Assert.Equal(0, ReservedDescriptors.Count);
+
+        await CloseAsync();
+        store.Dispose();
+        Assert.Equal(0, ReservedDescriptors.Count);
     }
 
     [Fact]
