@@ -51,6 +51,10 @@ public sealed class StoreMemory
     /// <summary>Each connection's share, in powers of two, so that an opening seldom changes it.</summary>
     public long CacheBytesPerConnection => Volatile.Read(ref cacheBytesPerConnection);
 
+    /// <summary>Whether a store may keep a table that it has flushed. The table counts until it is released, which
+    /// happens before any writer waits.</summary>
+    internal bool HasRoomToSpare => MemtableBytes <= MemtableBytesMax / 2;
+
     internal RowCache Rows { get; }
 
     internal IdleDatabases IdleDatabases { get; init; } = new();
@@ -66,9 +70,10 @@ public sealed class StoreMemory
 
     /// <param name="flush">Flushes the store's active table soon.</param>
     /// <param name="trim">Applies the share soon.</param>
-    internal MemtableAccount Enter(Action flush, Action trim)
+    /// <param name="releaseFlushed">Releases the table that the store has kept since its last flush, at once.</param>
+    internal MemtableAccount Enter(Action flush, Action trim, Action releaseFlushed)
     {
-        var account = new MemtableAccount(this, flush, trim);
+        var account = new MemtableAccount(this, flush, trim, releaseFlushed);
         lock (gate)
         {
             accounts.Add(account);
@@ -111,6 +116,12 @@ public sealed class StoreMemory
     {
         while (MemtableBytes >= MemtableBytesMax && !stopped())
         {
+            if (HolderOfFlushed() is { } holder)
+            {
+                holder.ReleaseFlushed();
+                continue;
+            }
+
             waits();
             LargestActive()?.Flush();
             lock (gate)
@@ -141,12 +152,20 @@ public sealed class StoreMemory
 
     internal void Froze(long bytes) => Interlocked.Add(ref activeBytes, -bytes);
 
-    internal void Flushed(long bytes)
+    internal void Released(long bytes)
     {
         Interlocked.Add(ref memtableBytes, -bytes);
         lock (gate)
         {
             Monitor.PulseAll(gate);
+        }
+    }
+
+    private MemtableAccount? HolderOfFlushed()
+    {
+        lock (gate)
+        {
+            return accounts.Find(account => account.HoldsFlushed);
         }
     }
 

@@ -15,7 +15,7 @@ internal enum FlushStep
     /// <summary>Committed and synced; snapshots still read the memtable.</summary>
     Committed,
 
-    /// <summary>Snapshots read the file; the memtable is let go.</summary>
+    /// <summary>Snapshots read the file, and no longer depend on the memtable.</summary>
     Published,
 
     /// <summary>The WAL was copied into the file, as far as snapshots allowed.</summary>

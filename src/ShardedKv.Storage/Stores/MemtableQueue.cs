@@ -34,7 +34,7 @@ internal sealed class MemtableQueue
         this.path = path;
         this.options = options;
         this.memory = memory;
-        account = memory.Enter(Ask(() => flushAsked = true), Ask(() => trimAsked = true));
+        account = memory.Enter(Ask(() => flushAsked = true), Ask(() => trimAsked = true), Ask(ReleaseFlushed));
         state = new StoreState([new Memtable(view.Applied)], view);
     }
 
@@ -261,8 +261,16 @@ internal sealed class MemtableQueue
             Invariant.Holds(
                 state.Oldest.Applied == view.Applied, "the view is at the position where the flushed table ends");
             var before = state.View;
+            var isBusy = state.Oldest.Bytes >= options.MemtableBytesMax && !state.Active.IsEmpty;
             account.Flushed(state.Oldest.Bytes);
             Volatile.Write(ref state, state.WithoutOldest(view));
+
+            // The active table of a busy store will be flushed too, so an idle store never keeps one.
+            if (!isBusy || !memory.HasRoomToSpare)
+            {
+                ReleaseFlushed();
+            }
+
             Wake();
             return before;
         }
@@ -397,6 +405,12 @@ internal sealed class MemtableQueue
             Fail(reason);
             throw reason;
         }
+    }
+
+    private void ReleaseFlushed()
+    {
+        Volatile.Write(ref state, state.WithoutLastFlushed());
+        account.ReleasedFlushed();
     }
 
     private bool TryFreeze()

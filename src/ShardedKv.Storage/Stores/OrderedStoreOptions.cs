@@ -3,8 +3,9 @@ using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage;
 
-/// <summary>Bounds of one replica's store. Memory held is about (<see cref="FrozenMax"/> + 1) * <see cref="MemtableBytesMax"/>, and
-/// one batch.</summary>
+/// <summary>Bounds of one replica's store. It holds up to <see cref="FrozenMax"/> + 2 tables of
+/// <see cref="MemtableBytesMax"/> in memory, and one batch: the frozen tables, the active one, and the one that was
+/// flushed last.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record OrderedStoreOptions
 {

@@ -4,11 +4,16 @@ namespace ShardedKv.Storage.Stores;
 
 /// <summary>What a snapshot begins from, exchanged as one reference.</summary>
 /// <param name="tables">Newest first: the active memtable, then the frozen ones, none of which is in <paramref name="view"/>.</param>
-internal sealed class StoreState(Memtable[] tables, BaseView view)
+internal sealed class StoreState(Memtable[] tables, BaseView view, Memtable? lastFlushed = null)
 {
     public Memtable[] Tables { get; } = tables;
 
     public BaseView View { get; } = view;
+
+    /// <summary>The table that the view ends with, if it is still in memory. It knows nothing that the view does not,
+    /// but a lookup in it is much faster. Every write reads the row that it replaces, so without this table each
+    /// flush would send all busy keys to the disk's engine once more.</summary>
+    public Memtable? LastFlushed { get; } = lastFlushed;
 
     public Memtable Active => Tables[0];
 
@@ -33,12 +38,16 @@ internal sealed class StoreState(Memtable[] tables, BaseView view)
             }
         }
 
-        return View.Deleted.Containing(key) is null ? null : MemtableVersion.InDeletedRange;
+        return View.Deleted.Containing(key) is null
+            ? LastFlushed?.Find(key, hash, sequence)
+            : MemtableVersion.InDeletedRange;
     }
 
-    public StoreState WithActive(Memtable added) => new([added, .. Tables], View);
+    public StoreState WithActive(Memtable added) => new([added, .. Tables], View, LastFlushed);
 
-    public StoreState WithoutOldest(BaseView newer) => new(Tables[..^1], newer);
+    public StoreState WithoutOldest(BaseView newer) => new(Tables[..^1], newer, Oldest);
 
-    public StoreState WithView(BaseView newer) => new(Tables, newer);
+    public StoreState WithoutLastFlushed() => new(Tables, View);
+
+    public StoreState WithView(BaseView newer) => new(Tables, newer, LastFlushed);
 }
