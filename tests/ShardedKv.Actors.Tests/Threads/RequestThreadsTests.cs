@@ -11,15 +11,13 @@ public sealed class RequestThreadsTests
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(20);
 
     [Fact]
-    public async Task Actors_that_write_to_each_other_go_on_where_the_first_was_written_to()
+    public void Actors_that_write_to_each_other_go_on_where_the_first_was_written_to()
     {
         using var system = ActorSystem.Create("threads", ShardedKvExtension.DefaultConfig());
         var seen = new ConcurrentQueue<(string Who, int Thread)>();
-        var last = system.ActorOf(Props.Create(() => new Relay("last", ActorRefs.Nobody, seen)).OnRequestThreads());
-        var first = system.ActorOf(Props.Create(() => new Relay("first", last, seen)).OnRequestThreads());
+        var last = StartIdle(system, Props.Create(() => new Relay("last", ActorRefs.Nobody, seen)));
+        var first = StartIdle(system, Props.Create(() => new Relay("first", last, seen)));
 
-        // Both have started.
-        await Task.WhenAll(first.Ask<ActorIdentity>(new Identify(1), Patience), last.Ask<ActorIdentity>(new Identify(2), Patience));
         using (RequestThreads.Begin())
         {
             first.Tell("a request");
@@ -68,6 +66,16 @@ public sealed class RequestThreadsTests
         });
 
         await next.Task.WaitAsync(Patience);
+    }
+
+    /// <summary>Starts the actor on this thread, so that its first turn has ended when this returns.</summary>
+    /// <remarks><see cref="ActorSystem.ActorOf"/> starts it on another thread. Even after it has replied, its turn can
+    /// still be running there, and would take the next message.</remarks>
+    private static IActorRef StartIdle(ActorSystem system, Props props)
+    {
+        using var stretch = RequestThreads.Begin();
+        var guardian = (ActorRefWithCell)((ExtendedActorSystem)system).Guardian;
+        return ((ActorCell)guardian.Underlying).ActorOf(props.OnRequestThreads());
     }
 
     private sealed class Relay(string name, IActorRef next, ConcurrentQueue<(string Who, int Thread)> seen) : UntypedActor
