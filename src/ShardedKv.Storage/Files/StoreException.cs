@@ -11,10 +11,12 @@ public sealed class StoreException : Exception
         Path = path;
     }
 
-    /// <summary>Damage at rest, with the one remedy there is for it: no byte of the file can be trusted to be the only bad one.</summary>
+    /// <summary>The only remedy is a new copy of the store, because the damage that was found may not be all.
+    /// </summary>
     internal static StoreException Damaged(string path, string detail) => new(
         StoreFailure.Corrupt, path,
-        $"{detail}: the file is damaged on disk; 'skv repair' rebuilds this replica from its peers");
+        $"{detail}: the file is damaged on disk. If the group has other replicas, a running node fetches a new copy "
+        + "from them by itself; only a stopped node needs 'skv repair'");
 
     /// <param name="refused">An <see cref="IOException"/> or an <see cref="UnauthorizedAccessException"/>.</param>
     internal static StoreException OfDisk(string path, Exception refused) => new(
