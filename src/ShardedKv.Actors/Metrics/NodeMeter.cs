@@ -38,6 +38,9 @@ internal sealed class NodeMeter : IDisposable
         Meter.CreateObservableGauge(
             "shardedkv.store.cache", () => new Measurement<long>(memory.BlockCacheBytes, tag), "By",
             "Memory used by the block cache of all RocksDB stores");
+        Meter.CreateObservableGauge(
+            "shardedkv.store.databases.open", () => new Measurement<int>(memory.OpenDatabases, tag), "{database}",
+            "Number of open RocksDB databases; a node with many stores closes those of idle ones");
         Requests = new RequestInstruments(Meter);
         LogInstruments.Create(Meter, log);
         GroupInstruments.Create(Meter, () => _groups.OrderBy(group => group.Key).Select(group => (group.Key, group.Value)));

@@ -104,6 +104,7 @@ public sealed class NodeMetricsTests : IDisposable
         Assert.True(samples["shardedkv_log_sync_time_seconds_total{node=\"n1\"}"] > 0);
         Assert.Equal(0, samples["shardedkv_log_failed{node=\"n1\"}"]);
         Assert.True(samples["shardedkv_store_size_bytes{group=\"g1\",node=\"n1\"}"] > 0);
+        Assert.True(samples["shardedkv_store_databases_open{node=\"n1\"}"] > 0);
         Assert.Equal(0, samples["shardedkv_replica_restarts_total{group=\"g1\",node=\"n1\"}"]);
         Assert.Equal(0, samples["shardedkv_scrub_findings_total{group=\"g1\",node=\"n1\"}"]);
         Assert.Equal(1, samples["shardedkv_scrub_progress_ratio{group=\"g1\",node=\"n1\"}"]);
