@@ -1,24 +1,24 @@
 namespace ShardedKv.Storage.Memory;
 
 /// <summary>One store's part in the node's memory. Changed under the store's lock.</summary>
-internal sealed class MemtableAccount(StoreMemory memory, Action flush, Action trim, Action releaseFlushed)
+internal sealed class MemtableAccount(StoreMemory memory, Action flush, Action trim, Action releaseKept)
 {
     private long active;
     private long total;
-    private long flushed;
+    private long kept;
     private bool writtenOff;
 
     /// <summary>In the table that takes writes.</summary>
     public long ActiveBytes => Interlocked.Read(ref active);
 
-    /// <summary>A table that is on disk already still counts.</summary>
-    public bool HoldsFlushed => Interlocked.Read(ref flushed) > 0;
+    /// <summary>Whether a <see cref="Stores.KeptTable"/> counts toward the node's limit.</summary>
+    public bool KeepsTable => Interlocked.Read(ref kept) > 0;
 
     public void Flush() => flush();
 
     public void Trim() => trim();
 
-    public void ReleaseFlushed() => releaseFlushed();
+    public void ReleaseKept() => releaseKept();
 
     public void Added(long bytes)
     {
@@ -33,10 +33,8 @@ internal sealed class MemtableAccount(StoreMemory memory, Action flush, Action t
         Interlocked.Exchange(ref active, 0);
     }
 
-    /// <summary>The table takes the place of the one that was flushed before it.</summary>
-    public void Flushed(long bytes) => Release(Interlocked.Exchange(ref flushed, bytes));
-
-    public void ReleasedFlushed() => Flushed(0);
+    /// <summary>The store now keeps a flushed table of this size instead of the previous one; 0 means none.</summary>
+    public void Kept(long bytes) => Release(Interlocked.Exchange(ref kept, bytes));
 
     /// <summary>Nothing of this store counts from now on.</summary>
     public void WriteOff()

@@ -52,7 +52,7 @@ public sealed class StoreMemory
     public long CacheBytesPerConnection => Volatile.Read(ref cacheBytesPerConnection);
 
     /// <summary>Whether a store may keep a table that it has flushed. The table counts until it is released, which
-    /// happens before any writer waits.</summary>
+    /// happens before a writer waits for the node's limit.</summary>
     internal bool HasRoomToSpare => MemtableBytes <= MemtableBytesMax / 2;
 
     internal RowCache Rows { get; }
@@ -70,10 +70,10 @@ public sealed class StoreMemory
 
     /// <param name="flush">Flushes the store's active table soon.</param>
     /// <param name="trim">Applies the share soon.</param>
-    /// <param name="releaseFlushed">Releases the table that the store has kept since its last flush, at once.</param>
-    internal MemtableAccount Enter(Action flush, Action trim, Action releaseFlushed)
+    /// <param name="releaseKept">Releases the table that the store has kept since its last flush, at once.</param>
+    internal MemtableAccount Enter(Action flush, Action trim, Action releaseKept)
     {
-        var account = new MemtableAccount(this, flush, trim, releaseFlushed);
+        var account = new MemtableAccount(this, flush, trim, releaseKept);
         lock (gate)
         {
             accounts.Add(account);
@@ -116,9 +116,9 @@ public sealed class StoreMemory
     {
         while (MemtableBytes >= MemtableBytesMax && !stopped())
         {
-            if (HolderOfFlushed() is { } holder)
+            if (HolderOfKeptTable() is { } holder)
             {
-                holder.ReleaseFlushed();
+                holder.ReleaseKept();
                 continue;
             }
 
@@ -161,11 +161,11 @@ public sealed class StoreMemory
         }
     }
 
-    private MemtableAccount? HolderOfFlushed()
+    private MemtableAccount? HolderOfKeptTable()
     {
         lock (gate)
         {
-            return accounts.Find(account => account.HoldsFlushed);
+            return accounts.Find(account => account.KeepsTable);
         }
     }
 

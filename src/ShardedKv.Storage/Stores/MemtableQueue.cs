@@ -11,6 +11,7 @@ internal sealed class MemtableQueue
     private readonly object gate = new();
     private readonly string path;
     private readonly OrderedStoreOptions options;
+    private readonly FlushRules rules;
     private readonly FlushWaiters waiting = new();
     private readonly StoreMemory memory;
     private readonly MemtableAccount account;
@@ -34,7 +35,8 @@ internal sealed class MemtableQueue
         this.path = path;
         this.options = options;
         this.memory = memory;
-        account = memory.Enter(Ask(() => flushAsked = true), Ask(() => trimAsked = true), Ask(ReleaseFlushed));
+        rules = new FlushRules(options);
+        account = memory.Enter(Ask(() => flushAsked = true), Ask(() => trimAsked = true), Ask(ReleaseKept));
         state = new StoreState([new Memtable(view.Applied)], view);
     }
 
@@ -46,15 +48,6 @@ internal sealed class MemtableQueue
 
     /// <summary>As in <see cref="ReplicaStore.SaveSpace"/>.</summary>
     public bool SavesSpace => Volatile.Read(ref savesSpace);
-
-    /// <summary>Every flush is a file that RocksDB has to merge, so it gets few large ones, unless a flush leads to
-    /// freeing disk space.</summary>
-    private TimeSpan AgeMax => state.View.Engine == StoreEngine.RocksDb && !savesSpace && !state.Active.HasDeletedRanges
-        ? options.RocksDbMemtableAgeMax ?? options.MemtableAgeMax
-        : options.MemtableAgeMax;
-
-    private bool IsWorthFlushing =>
-        state.View.Engine == StoreEngine.Sqlite && state.Active.IsWorthFlushing(options.MemtableBytesMax);
 
     private bool IsIdle =>
         state is { FrozenCount: 0, Active.IsEmpty: true } && !closing && !trimAsked && !tidyAsked && failure is null;
@@ -111,7 +104,7 @@ internal sealed class MemtableQueue
                 throw new ArgumentException($"a batch at {batch.Applied} does not follow {applied}", nameof(batch));
             }
 
-            while ((state.Active.Bytes >= options.MemtableBytesMax || state.Active.DeletesUnder(batch)) && !TryFreeze())
+            while (rules.NeedsNewTable(state, batch) && !TryFreeze())
             {
                 options.Probe?.Invoke(FlushStep.WriterWaits);
                 Monitor.Wait(gate);
@@ -127,9 +120,7 @@ internal sealed class MemtableQueue
             var before = state.Active.Bytes;
             AddWhole(batch);
             account.Added(state.Active.Bytes - before);
-
-            // While the disk is busy large values gather, too: a slow one would otherwise have a sync for every few of them.
-            if (state.Active.Bytes >= options.MemtableBytesMax || (state.FrozenCount == 0 && IsWorthFlushing))
+            if (rules.FreezesAfterWrite(state))
             {
                 TryFreeze();
             }
@@ -184,8 +175,9 @@ internal sealed class MemtableQueue
                 }
 
                 var age = state.Active.IsEmpty ? 0 : Environment.TickCount64 - activeSince;
-                var left = (long)AgeMax.TotalMilliseconds - age;
-                if (!state.Active.IsEmpty && (flushAsked || closing || failure is not null || left <= 0 || IsWorthFlushing))
+                var left = (long)rules.AgeMax(state, savesSpace).TotalMilliseconds - age;
+                if (!state.Active.IsEmpty
+                    && (flushAsked || closing || failure is not null || left <= 0 || rules.IsWorthFlushing(state)))
                 {
                     TryFreeze();
                     continue;
@@ -261,14 +253,13 @@ internal sealed class MemtableQueue
             Invariant.Holds(
                 state.Oldest.Applied == view.Applied, "the view is at the position where the flushed table ends");
             var before = state.View;
-            var isBusy = state.Oldest.Bytes >= options.MemtableBytesMax && !state.Active.IsEmpty;
-            account.Flushed(state.Oldest.Bytes);
+            var isWorthKeeping = rules.KeepsOldest(state);
+            state.Kept?.Release();
+            account.Kept(state.Oldest.Bytes);
             Volatile.Write(ref state, state.WithoutOldest(view));
-
-            // The active table of a busy store will be flushed too, so an idle store never keeps one.
-            if (!isBusy || !memory.HasRoomToSpare)
+            if (!isWorthKeeping || !memory.HasRoomToSpare)
             {
-                ReleaseFlushed();
+                ReleaseKept();
             }
 
             Wake();
@@ -407,15 +398,15 @@ internal sealed class MemtableQueue
         }
     }
 
-    private void ReleaseFlushed()
+    private void ReleaseKept()
     {
-        Volatile.Write(ref state, state.WithoutLastFlushed());
-        account.ReleasedFlushed();
+        state.Kept?.Release();
+        account.Kept(0);
     }
 
     private bool TryFreeze()
     {
-        if (state.FrozenCount >= options.FrozenMax)
+        if (!rules.MayFreeze(state))
         {
             return false;
         }

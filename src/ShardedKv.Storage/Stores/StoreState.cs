@@ -4,16 +4,14 @@ namespace ShardedKv.Storage.Stores;
 
 /// <summary>What a snapshot begins from, exchanged as one reference.</summary>
 /// <param name="tables">Newest first: the active memtable, then the frozen ones, none of which is in <paramref name="view"/>.</param>
-internal sealed class StoreState(Memtable[] tables, BaseView view, Memtable? lastFlushed = null)
+internal sealed class StoreState(Memtable[] tables, BaseView view, KeptTable? kept = null)
 {
     public Memtable[] Tables { get; } = tables;
 
     public BaseView View { get; } = view;
 
-    /// <summary>The table that the view ends with, if it is still in memory. It knows nothing that the view does not,
-    /// but a lookup in it is much faster. Every write reads the row that it replaces, so without this table each
-    /// flush would send all busy keys to the disk's engine once more.</summary>
-    public Memtable? LastFlushed { get; } = lastFlushed;
+    /// <summary>The table that the view ends with. Null before the first flush.</summary>
+    public KeptTable? Kept { get; } = kept;
 
     public Memtable Active => Tables[0];
 
@@ -39,15 +37,13 @@ internal sealed class StoreState(Memtable[] tables, BaseView view, Memtable? las
         }
 
         return View.Deleted.Containing(key) is null
-            ? LastFlushed?.Find(key, hash, sequence)
+            ? Kept?.Find(key, hash, sequence)
             : MemtableVersion.InDeletedRange;
     }
 
-    public StoreState WithActive(Memtable added) => new([added, .. Tables], View, LastFlushed);
+    public StoreState WithActive(Memtable added) => new([added, .. Tables], View, Kept);
 
-    public StoreState WithoutOldest(BaseView newer) => new(Tables[..^1], newer, Oldest);
+    public StoreState WithoutOldest(BaseView newer) => new(Tables[..^1], newer, new KeptTable(Oldest));
 
-    public StoreState WithoutLastFlushed() => new(Tables, View);
-
-    public StoreState WithView(BaseView newer) => new(Tables, newer, LastFlushed);
+    public StoreState WithView(BaseView newer) => new(Tables, newer, Kept);
 }

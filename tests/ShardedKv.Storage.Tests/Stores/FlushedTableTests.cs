@@ -63,6 +63,64 @@ public abstract class FlushedTableTests(bool isRocksDb) : EngineTests(isRocksDb)
     }
 
     [Fact]
+    public async Task A_snapshot_lets_go_of_it_when_the_store_does()
+    {
+        using var store = Open("busy", new StoreMemory(1 << 20, 1 << 20));
+        await FlushWhileBusyAsync(store, ("key", "old"));
+        using var snapshot = store.Snapshot();
+        Assert.True(snapshot.TryGet("filling"u8, out var kept));
+
+        await FlushWhileBusyAsync(store, ("key", "new"));
+
+        Assert.True(snapshot.TryGet("filling"u8, out var fromDisk));
+        Assert.False(kept.Span.Overlaps(fromDisk.Span));
+        Assert.Equal("old", StoreModel.Get(snapshot, "key"));
+        await FlushAllAsync(store);
+    }
+
+    [Fact]
+    public async Task Old_and_new_snapshots_agree_with_the_model_through_many_flushes()
+    {
+        var (random, model) = (new Random(42), new StoreModel());
+        string[] keys = [.. Enumerable.Range(10, 30).Select(number => $"key-{number}")];
+        using var store = Open("busy", new StoreMemory(1 << 20, 1 << 20));
+        var snapshots = new Queue<(IStoreSnapshot Snapshot, LogPosition At)>();
+        for (var round = 0; round < 40; round++)
+        {
+            for (var write = 0; write < 10; write++)
+            {
+                var value = random.Next(4) == 0 ? null : $"{round}.{write}";
+                store.Write(model.Next(1, (keys[random.Next(keys.Length)], value)));
+            }
+
+            // The range goes last, because a write into it would freeze the table early.
+            var first = random.Next(keys.Length - 3);
+            store.Write(model.NextDeletingRange(1, keys[first], keys[first + 3]));
+            snapshots.Enqueue((store.Snapshot(), model.Applied));
+            store.Write(model.Next(1, ("filling", Filling)));
+            store.Write(model.Next(1, ("next", "x")));
+            mayFlush.Release();
+            Assert.True(await flushed.WaitAsync(Patience));
+            snapshots.Enqueue((store.Snapshot(), model.Applied));
+
+            foreach (var (snapshot, at) in snapshots)
+            {
+                Assert.Equal(
+                    keys.Select(key => model.At(at).GetValueOrDefault(Encoding.UTF8.GetBytes(key)))
+                        .Select(value => value is null ? null : Encoding.UTF8.GetString(value)),
+                    keys.Select(key => StoreModel.Get(snapshot, key)));
+            }
+
+            while (snapshots.Count > (round == 39 ? 0 : 3))
+            {
+                snapshots.Dequeue().Snapshot.Dispose();
+            }
+        }
+
+        await FlushAllAsync(store);
+    }
+
+    [Fact]
     public async Task It_is_not_kept_when_half_of_the_nodes_memory_is_in_use()
     {
         var memory = new StoreMemory(2 * TableBytes, 1 << 20);

@@ -1,0 +1,33 @@
+using ShardedKv.Core.Store;
+
+namespace ShardedKv.Storage.Stores;
+
+/// <summary>Decides when a store freezes its active memtable, and whether it keeps one that it has flushed.</summary>
+internal sealed class FlushRules(OrderedStoreOptions options)
+{
+    public bool MayFreeze(StoreState state) => state.FrozenCount < options.FrozenMax;
+
+    public bool NeedsNewTable(StoreState state, StoreBatch batch) => IsFull(state) || state.Active.DeletesUnder(batch);
+
+    /// <summary>While a flush is running, large values gather in the active table. A slow disk would otherwise have a
+    /// sync for every few of them.</summary>
+    public bool FreezesAfterWrite(StoreState state) =>
+        IsFull(state) || (state.FrozenCount == 0 && IsWorthFlushing(state));
+
+    public bool IsWorthFlushing(StoreState state) =>
+        state.View.Engine == StoreEngine.Sqlite && state.Active.IsWorthFlushing(options.MemtableBytesMax);
+
+    /// <summary>Every flush is a file that RocksDB has to merge, so it gets few large ones, unless a flush leads to
+    /// freeing disk space.</summary>
+    public TimeSpan AgeMax(StoreState state, bool savesSpace) =>
+        state.View.Engine == StoreEngine.RocksDb && !savesSpace && !state.Active.HasDeletedRanges
+            ? options.RocksDbMemtableAgeMax ?? options.MemtableAgeMax
+            : options.MemtableAgeMax;
+
+    /// <summary>Whether the oldest table is worth keeping after its flush. The active table must have a write, because
+    /// its flush is what releases the kept one. So an idle store never keeps a table.</summary>
+    public bool KeepsOldest(StoreState state) =>
+        state.Oldest.Bytes >= options.MemtableBytesMax && !state.Active.IsEmpty;
+
+    private bool IsFull(StoreState state) => state.Active.Bytes >= options.MemtableBytesMax;
+}
