@@ -69,7 +69,7 @@ internal sealed class RestorePointList(BackupSettings settings)
         try
         {
             var manifest = repository.ManifestOf(name, cancellation);
-            return new Point(name.Id, manifest.Rows, manifest.BytesAddedBy(name.Id), null);
+            return new Point(name.Id, manifest.Keys, manifest.BytesAddedBy(name.Id), null);
         }
         catch (BackupException unreadable) when (unreadable is BackupKeyException or BackupDamageException)
         {

@@ -105,7 +105,7 @@ internal sealed class ScheduledBackups(
         _instruments.Succeeded(point.Id.Time, added, watch.Elapsed);
         log.Info(
             "Backed up {0} keys as restore point {1}: {2} new bytes in {3} ms, at {4}",
-            manifest.Rows, point.Id, added, watch.ElapsedMilliseconds, repository.Address);
+            manifest.Keys, point.Id, added, watch.ElapsedMilliseconds, repository.Address);
         await PruneAsync(repository, cluster, cancellation).ConfigureAwait(false);
     }
 

@@ -8,6 +8,10 @@ namespace ShardedKv.Cli.Backups;
 /// <param name="Sha256">Of the file's bytes, 64 hexadecimal digits.</param>
 internal sealed record BackupFile(int Shard, string File, long Bytes, long Rows, long Revision, string Hash, string Sha256)
 {
+    /// <summary>The rows without the parts of large values. Null if an earlier version wrote the backup; such a version
+    /// ignores this field.</summary>
+    public long? Keys { get; init; }
+
     public static string NameOf(int shard) => string.Create(CultureInfo.InvariantCulture, $"shard-{shard:d5}.skvb");
 
     public static string HashOf(BackupSum sum) => sum.Hash.ToString("x16", CultureInfo.InvariantCulture);

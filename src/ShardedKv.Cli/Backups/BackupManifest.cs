@@ -29,6 +29,10 @@ internal sealed record BackupManifest(
     [JsonIgnore]
     public long Rows => Shards.Sum(shard => shard.Rows);
 
+    /// <summary>A large value counts once, except in files that lack <see cref="BackupFile.Keys"/>.</summary>
+    [JsonIgnore]
+    public long Keys => Shards.Sum(shard => shard.Keys ?? shard.Rows);
+
     /// <summary>JSON whose last member is the SHA-256 of every byte before it.</summary>
     public byte[] Write()
     {

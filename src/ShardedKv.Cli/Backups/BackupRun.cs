@@ -204,7 +204,10 @@ internal sealed class BackupRun(ClusterClient cluster, ProgressView view, TimePr
 
     private static BackupFile FileOf(ExportCheck export, long length, IncrementalHash sha) => new(
         export.Header!.Shard.Value, BackupFile.NameOf(export.Header.Shard.Value), length, export.Sum.Rows, export.Header.Revision.Value, BackupFile.HashOf(export.Sum),
-        Convert.ToHexStringLower(sha.GetHashAndReset()));
+        Convert.ToHexStringLower(sha.GetHashAndReset()))
+    {
+        Keys = export.Keys,
+    };
 
     private static ShardDocument ShardOf(Key key, ConfigurationDocument configuration)
     {

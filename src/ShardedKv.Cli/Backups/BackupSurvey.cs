@@ -16,7 +16,6 @@ internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? pre
     private (int Key, int Value) _longest;
     private (int Key, int Value) _longestOfLargeValues;
     private long _rows;
-    private long _keys;
     private bool _hasRecords;
 
     public PrefixSelection? Prefix { get; } = prefix is { } given ? new PrefixSelection(given) : null;
@@ -28,7 +27,10 @@ internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? pre
     public BackedUpJournals Journals { get; } = new();
 
     /// <summary>The rows to restore, including the parts of large values.</summary>
-    public long Rows => Prefix is null ? _rows : _keys + Prefix.RowsOfLargeValues;
+    public long Rows => Prefix is null ? _rows : Keys + Prefix.RowsOfLargeValues;
+
+    /// <summary>The keys to restore. A large value counts once.</summary>
+    public long Keys { get; private set; }
 
     public bool HasLargeValues => Prefix is null ? _hasRecords : Prefix.RowsOfLargeValues > 0;
 
@@ -69,7 +71,7 @@ internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? pre
                 }
                 else if (Prefix?.See(row) != false)
                 {
-                    _keys++;
+                    Keys += ObjectKeys.Contains(row.Key) ? 0 : 1;
                     _longest = Longer(_longest, row);
                 }
             }

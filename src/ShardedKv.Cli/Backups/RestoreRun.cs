@@ -65,8 +65,10 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
             ? await cluster.PauseCleaningAsync(cancellation).ConfigureAwait(false)
             : null;
         var size = new RestoreRequestSize(mayGrow: written.Count == 0 && Shards is null);
-        var sums = await LoadAsync(backup, plans, id, overwrite, recordsLast, size, cancellation).ConfigureAwait(false);
-        return await CompareAsync(backup.Source, plans, sums, written, cancellation).ConfigureAwait(false);
+        var (sums, keys) = await LoadAsync(backup, plans, id, overwrite, recordsLast, size, cancellation)
+            .ConfigureAwait(false);
+        var result = await CompareAsync(backup.Source, plans, sums, written, cancellation).ConfigureAwait(false);
+        return result with { Keys = keys };
     }
 
     private static void Check(VerifiedBackup backup, ConfigurationDocument target)
@@ -127,11 +129,12 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
         return reader.Check.Header;
     }
 
-    private async Task<IReadOnlyDictionary<int, BackupSum>> LoadAsync(
+    private async Task<(IReadOnlyDictionary<int, BackupSum> Sums, long Keys)> LoadAsync(
         VerifiedBackup backup, ImmutableArray<RestorePlan> plans, RestoreId id, bool overwrite, bool recordsLast,
         RestoreRequestSize size, CancellationToken cancellation)
     {
         var sums = new ConcurrentDictionary<int, BackupSum>();
+        var keys = 0L;
         await view.RunAsync("restoring", Shards is null ? backup.Survey.Rows : 0, "rows", async meter =>
         {
             var shards = plans.ToDictionary(
@@ -144,8 +147,9 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
             await ForEachAsync(
                 plans, ShardsAtOnce, (plan, token) => shards[plan.Target.Shard].FinishAsync(token), cancellation)
                 .ConfigureAwait(false);
+            keys = shards.Values.Sum(shard => shard.Keys);
         }).ConfigureAwait(false);
-        return sums;
+        return (sums, keys);
     }
 
     /// <summary>Whole shards are read back. One that was written to before or meanwhile holds more than the backup, and is compared key by key.</summary>
@@ -216,6 +220,9 @@ internal sealed class RestoreRun(ClusterClient cluster, ProgressView view)
 /// <param name="Skipped">Shards that clients wrote to before or while the restore ran, and so not compared as a whole.</param>
 internal sealed record RestoreResult(long Rows, int Shards, int Skipped, ImmutableArray<ShardDifference> Different)
 {
+    /// <summary>The restored rows without the parts of large values.</summary>
+    public long Keys { get; init; }
+
     /// <summary>The backup's keys in those shards.</summary>
     public ShardKeys Besides { get; init; }
 }

@@ -1,6 +1,8 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Backups;
 
@@ -24,13 +26,27 @@ internal static class ShardComparison
                     isMore = await rows.MoveNextAsync().ConfigureAwait(false);
                 }
 
-                keys = !isMore || rows.Current.Key != expected.Key || rows.Current.Revision > plan.Floor ? keys with { Since = keys.Since + 1 }
-                    : rows.Current.Revision == expected.Revision && rows.Current.Value.Span.SequenceEqual(expected.Value.Span) ? keys with { Same = keys.Same + 1 }
-                    : keys with { Wrong = keys.Wrong + 1 };
+                keys += Compare(expected, isMore ? rows.Current : null, plan.Floor);
             }
         }
 
         return keys;
+    }
+
+    /// <param name="next">The shard's first row that is not before the expected one; null if it has none.</param>
+    /// <param name="floor">Higher revisions are those of clients' writes.</param>
+    private static ShardKeys Compare(BackupRow expected, BackupRow? next, Revision floor)
+    {
+        // The parts of a large value are not counted as keys, but a wrong one still fails the restore.
+        var count = ObjectKeys.Contains(expected.Key) ? 0 : 1;
+        if (next is not { } found || found.Key != expected.Key || found.Revision > floor)
+        {
+            return new ShardKeys(Same: 0, Since: count, Wrong: 0);
+        }
+
+        return found.Revision == expected.Revision && found.Value.Span.SequenceEqual(expected.Value.Span)
+            ? new ShardKeys(Same: count, Since: 0, Wrong: 0)
+            : new ShardKeys(Same: 0, Since: 0, Wrong: 1);
     }
 
     /// <summary>What all files have for the shard, in the order of keys.</summary>

@@ -20,6 +20,9 @@ internal sealed class ShardRestorer(
     private long _there;
     private long _passed;
 
+    /// <summary>Once it has run: the backup's keys for this shard. A large value counts once.</summary>
+    public long Keys { get; private set; }
+
     private int RowBytesMax => size.Bytes - RestoreCodec.HeadBytesMax;
 
     /// <param name="recordsLast">Leaves the records of large values to <see cref="FinishAsync"/>.</param>
@@ -35,6 +38,7 @@ internal sealed class ShardRestorer(
                 foreach (var row in block.Where(row => plan.Takes(row.Key)))
                 {
                     sum = sum.With(row);
+                    Keys += ObjectKeys.Contains(row.Key) ? 0 : 1;
                     if (recordsLast && ObjectKeys.IsRecord(row.Key))
                     {
                         // Copied, because a slice would keep its whole block in memory.

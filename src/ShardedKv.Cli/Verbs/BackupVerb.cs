@@ -70,7 +70,7 @@ internal static class BackupVerb
         var manifest = await run.RunAsync(path, cancellation).ConfigureAwait(false);
         await Output.LineAsync(string.Create(
             CultureInfo.InvariantCulture,
-            $"{manifest.Rows} keys in {manifest.Shards.Length} shards, {manifest.Shards.Sum(file => file.Bytes)} bytes, "
+            $"{manifest.Keys} keys in {manifest.Shards.Length} shards, {manifest.Shards.Sum(file => file.Bytes)} bytes, "
             + $"in {time.GetElapsedTime(began).TotalSeconds:f1} s: backup {manifest.Backup} in {Path.GetFullPath(path)}")).ConfigureAwait(false);
         foreach (var key in run.Incomplete)
         {

@@ -42,7 +42,7 @@ internal sealed class BackupsVerb
         {
             var backup = await BackupVerification.ManifestOfAsync(directory, cancellation).ConfigureAwait(false);
             var only = new Row(
-                backup.Backup.ToString(), backup.Taken, backup.Configuration.Cluster, backup.Rows,
+                backup.Backup.ToString(), backup.Taken, backup.Configuration.Cluster, backup.Keys,
                 backup.Shards.Sum(file => file.Bytes), null);
             await PrintAsync([only], isJson).ConfigureAwait(false);
             return ExitCode.Ok;
@@ -72,7 +72,7 @@ internal sealed class BackupsVerb
         try
         {
             var manifest = repository.ManifestOf(point, cancellation);
-            return row with { Keys = manifest.Rows, NewBytes = manifest.BytesAddedBy(point.Id) };
+            return row with { Keys = manifest.Keys, NewBytes = manifest.BytesAddedBy(point.Id) };
         }
         catch (BackupException unreadable) when (unreadable is BackupKeyException or BackupDamageException)
         {

@@ -110,7 +110,7 @@ internal sealed class RestoreVerb
         {
             await Output.LineAsync(
                 $"sound: {backup.Name} of {PointChoice.Text(backup.Taken)}, "
-                + $"{backup.Survey.Rows} keys in {backup.Revisions.Count} shards").ConfigureAwait(false);
+                + $"{backup.Survey.Keys} keys in {backup.Revisions.Count} shards").ConfigureAwait(false);
             return ExitCode.Ok;
         }
 
@@ -174,8 +174,8 @@ internal sealed class RestoreVerb
 
         await Output.LineAsync(string.Create(
             CultureInfo.InvariantCulture,
-            $"{result.Rows} keys of {backup.Name} in {result.Shards} shards in {seconds:f1} s "
-            + $"({result.Rows / Math.Max(0.001, seconds):f0} keys/s)")).ConfigureAwait(false);
+            $"{result.Keys} keys of {backup.Name} in {result.Shards} shards in {seconds:f1} s "
+            + $"({result.Keys / Math.Max(0.001, seconds):f0} keys/s)")).ConfigureAwait(false);
         await Output.LineAsync(Verdict(result)).ConfigureAwait(false);
         return result.Different.IsEmpty ? ExitCode.Ok : ExitCode.Failed;
     }
@@ -188,7 +188,7 @@ internal sealed class RestoreVerb
         {
             { Skipped: 0 } => $"{result.Shards - result.Different.Length} of {result.Shards} shards are equal to the backup",
             { Different.IsEmpty: false } => $"{result.Shards - result.Different.Length} of {result.Shards} shards have what the backup has",
-            _ => $"{result.Rows - since} of {result.Rows} keys are as the backup has them"
+            _ => $"{result.Keys - since} of {result.Keys} keys are as the backup has them"
                 + (since == 0 ? "" : $"; clients have changed or deleted the other {since} since, or they expired"),
         };
         return string.Join(

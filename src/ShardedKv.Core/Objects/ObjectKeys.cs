@@ -10,12 +10,13 @@ internal static class ObjectKeys
     private const byte RecordKind = (byte)'r';
     private const byte AliveKind = (byte)'a';
     private const byte MovedKind = (byte)'m';
+    private const byte LockKind = (byte)'l';
 
     /// <summary>Of all records.</summary>
     public static KeyRange Records { get; } = KeyRange.Prefix(Key.Of((byte[])[.. ReservedKeys.Prefix, RecordKind]));
 
     /// <summary>What only one node at a time may do.</summary>
-    public static Key CleaningLock { get; } = Key.Of((byte[])[.. ReservedKeys.Prefix, (byte)'l']);
+    public static Key CleaningLock { get; } = Key.Of((byte[])[.. ReservedKeys.Prefix, LockKind]);
 
     /// <summary>Says which key the object is for, from before its first part until its last one is deleted: an <see cref="ObjectRecord"/>.</summary>
     public static Key Record(Guid id) => Of(RecordKind, id);
@@ -38,6 +39,11 @@ internal static class ObjectKeys
     public static KeyRange Parts(Guid id) => KeyRange.Prefix(Of(PartKind, id));
 
     public static int NumberOf(Key part) => BinaryPrimitives.ReadInt32BigEndian(part.Span[^sizeof(int)..]);
+
+    /// <summary>Whether the key is one of this class's. Users see a large value as one key, and none of these.
+    /// </summary>
+    public static bool Contains(Key key) => ReservedKeys.Contains(key.Span)
+        && key.Span[ReservedKeys.Prefix.Length..] is [PartKind or RecordKind or AliveKind or MovedKind or LockKind, ..];
 
     public static bool IsPart(Key key) => Is(PartKind, sizeof(int), key);
 

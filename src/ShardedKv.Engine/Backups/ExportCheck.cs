@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
 
 namespace ShardedKv.Core.Backups;
 
@@ -19,6 +20,9 @@ public sealed class ExportCheck
 
     /// <summary>The trailer is there, and is right: the export is whole.</summary>
     public bool IsComplete { get; private set; }
+
+    /// <summary>The keys among the rows so far. A large value counts once.</summary>
+    internal long Keys { get; private set; }
 
     /// <param name="bytes">Of one block, whole. The rows are slices of it.</param>
     /// <returns>The rows of a block of rows; of another block none.</returns>
@@ -66,6 +70,7 @@ public sealed class ExportCheck
                 Check(row);
                 rows.Add(row);
                 Sum = Sum.With(row);
+                Keys += ObjectKeys.Contains(row.Key) ? 0 : 1;
             }
             else
             {

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Backups;
+using ShardedKv.Core.Objects;
 using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Storage.Backups;
@@ -24,7 +25,7 @@ internal sealed record ShardBackup(string Point, PointShard? Before, DateTimeOff
             return same with { Time = time };
         }
 
-        var sum = default(BackupSum);
+        var (sum, keys) = (default(BackupSum), 0L);
         var below = Layers.BaseOfNext(Before?.Layers ?? [], FullSince);
         try
         {
@@ -41,15 +42,19 @@ internal sealed record ShardBackup(string Point, PointShard? Before, DateTimeOff
             var layer = repository.WriteLayer(header.Cluster.Value, Point, shard, layers, Rows(), cancellation);
             return new PointShard(
                 shard, header.Range.First, header.Range.End, header.Revision.Value, time, sum.Rows, sum.Hash,
-                layers.Add(layer));
+                layers.Add(layer))
+            {
+                Keys = keys,
+            };
         }
 
         IEnumerable<LayerRow> Rows()
         {
-            sum = default;
+            (sum, keys) = (default, 0);
             foreach (var row in rows)
             {
                 sum = sum.With(row);
+                keys += ObjectKeys.Contains(row.Key) ? 0 : 1;
                 yield return LayerRow.Of(row, time);
             }
         }

@@ -26,12 +26,15 @@ internal sealed class BackupFolder : IDisposable
         return await new BackupRun(cluster, new ProgressLines(TextWriter.Null, TimeProvider.System), TimeProvider.System).RunAsync(Sub(name), default);
     }
 
+    public Task<VerifiedBackup> VerifyAsync(string name, string? prefix = null) => BackupVerification.RunAsync(
+        BackupDirectory.Open(Sub(name)), new ProgressLines(TextWriter.Null, TimeProvider.System), default,
+        prefix is null ? (Key?)null : Key.FromText(prefix));
+
     public async Task<RestoreResult> RestoreAsync(
         StoreInProcess store, string name, bool overwrite = false, string? prefix = null)
     {
         var view = new ProgressLines(TextWriter.Null, TimeProvider.System);
-        var backup = await BackupVerification.RunAsync(
-            BackupDirectory.Open(Sub(name)), view, default, prefix is null ? (Key?)null : Key.FromText(prefix));
+        var backup = await VerifyAsync(name, prefix);
         using var cluster = new ClusterClient(new([store.Address]) { Handler = Handler }, Patience);
         return await new RestoreRun(cluster, view) { Time = new StoppedClock(backup.Taken + Age) }
             .RunAsync(backup, overwrite, default);

@@ -1,5 +1,6 @@
 using ShardedKv.Cli.Backups;
 using ShardedKv.Cli.Progress;
+using ShardedKv.Cli.Verbs;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
@@ -29,8 +30,10 @@ public sealed class LargeValuesInBackupsTests : IDisposable
         await using var source = await StartAsync();
         await using var target = await StoreInProcess.StartAsync(3);
 
-        await _folder.BackUpAsync(source, "b");
+        var manifest = await _folder.BackUpAsync(source, "b");
         var restored = await _folder.RestoreAsync(target, "b");
+
+        Assert.Equal((101, 101), (manifest.Keys, restored.Keys));
 
         // Beside 100 small keys: its key, its record, its parts, and the sign of life of an upload if a shard was copied during it.
         Assert.Empty(restored.Different);
@@ -39,6 +42,26 @@ public sealed class LargeValuesInBackupsTests : IDisposable
         using var copy = new MemoryStream();
         await content.CopyToAsync(copy);
         Assert.Equal(_bytes, copy.ToArray());
+    }
+
+    [Theory]
+    [InlineData(null, 4)]
+    [InlineData("disk-", 1)]
+    public async Task It_counts_as_one_key(string? prefix, int keys)
+    {
+        await using var store = await StoreInProcess.StartAsync(2);
+        StoreRows.Fill(store, 3);
+        await store.PutObjectAsync(Name, new MemoryStream(_bytes));
+        await _folder.BackUpAsync(store, "b");
+
+        var verified = await _folder.VerifyAsync("b", prefix);
+        var restored = await _folder.RestoreAsync(store, "b", overwrite: true, prefix);
+
+        var stored = await BackupVerification.ManifestOfAsync(BackupDirectory.Open(_folder.Sub("b")), default);
+        Assert.Equal(4, stored.Keys);
+        Assert.Equal((keys, keys), (verified.Survey.Keys, restored.Keys));
+        Assert.Equal(new ShardKeys(Same: keys, Since: 0, Wrong: 0), restored.Besides);
+        Assert.Equal($"verified: {keys} of {keys} keys are as the backup has them", RestoreVerb.Verdict(restored));
     }
 
     [Fact]

@@ -37,6 +37,8 @@ internal sealed class BackedUpShard : IDisposable
         _rows[Key.FromText(key)] = (revision ?? _revision, value, Time + (long?)ttl?.TotalMilliseconds);
     }
 
+    public void Put(Key key, byte[] value) => _rows[key] = (++_revision, value, null);
+
     public void Delete(string key) => _revision += _rows.Remove(Key.FromText(key)) ? 1 : 0;
 
     public List<string> State() => TextOf(Rows());

@@ -1,4 +1,5 @@
 using System.Text;
+using ShardedKv.Core.Objects;
 using ShardedKv.Engine.Backups;
 using ShardedKv.Storage.Backups;
 
@@ -38,6 +39,23 @@ public sealed class RestorePointTests : IDisposable
             _shard.Points.SelectMany(point => _shard.ManifestOf(point).Files().Append(point.Manifest))
                 .Select(file => Path.GetFullPath(file, _shard.Root)).ToHashSet(),
             _shard.Files.ToHashSet());
+    }
+
+    [Fact]
+    public void A_large_value_counts_as_one_key_unless_an_earlier_version_wrote_the_manifest()
+    {
+        var id = Guid.NewGuid();
+        _shard.Put("large", Bytes(30));
+        _shard.Put(ObjectKeys.Record(id), Bytes(30));
+        _shard.Put(ObjectKeys.Part(id, 0), Bytes(100));
+        _shard.Put(ObjectKeys.Part(id, 1), Bytes(100));
+
+        var first = _shard.ManifestOf(_shard.TakePoint());
+        var unchanged = _shard.ManifestOf(_shard.TakePoint());
+        var earlier = Encoding.UTF8.GetString(first.Encode()).Replace(",\"keys\":1", "", StringComparison.Ordinal);
+
+        Assert.Equal((4, 1, 1), (first.Rows, first.Keys, unchanged.Keys));
+        Assert.Equal(4, PointManifest.Decode(Encoding.UTF8.GetBytes(earlier)).Keys);
     }
 
     [Fact]

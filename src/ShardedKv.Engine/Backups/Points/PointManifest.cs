@@ -17,6 +17,10 @@ internal sealed record PointManifest(int Format, ConfigurationDocument Configura
     [JsonIgnore]
     public long Rows => Shards.Sum(shard => shard.Rows);
 
+    /// <summary>A large value counts once, except in shards that lack <see cref="PointShard.Keys"/>.</summary>
+    [JsonIgnore]
+    public long Keys => Shards.Sum(shard => shard.Keys ?? shard.Rows);
+
     /// <summary>The bytes of the layers that a point has added to its target.</summary>
     public long BytesAddedBy(PointId point) => Shards
         .Select(shard => shard.Layers[^1])
@@ -63,7 +67,12 @@ internal sealed record PointManifest(int Format, ConfigurationDocument Configura
 /// <param name="Layers">The oldest first. The first is a full copy, and each of the others has what changed since.
 /// </param>
 internal sealed record PointShard(
-    int Shard, long First, long End, long Revision, long Time, long Rows, ulong Hash, ImmutableArray<Layer> Layers);
+    int Shard, long First, long End, long Revision, long Time, long Rows, ulong Hash, ImmutableArray<Layer> Layers)
+{
+    /// <summary>The rows without the parts of large values. Null if an earlier version wrote the shard; such a version
+    /// ignores this field.</summary>
+    public long? Keys { get; init; }
+}
 
 /// <param name="Point">The id of the point that wrote it.</param>
 internal sealed record Layer(string Point, long RowsBytes, long KeysBytes)
