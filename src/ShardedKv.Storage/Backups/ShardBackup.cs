@@ -22,7 +22,9 @@ internal sealed record ShardBackup(string Point, PointShard? Before, DateTimeOff
         if (Before is { } same && !Layers.IsOld(same.Layers, FullSince)
             && (same.Revision, same.First, same.End) == (header.Revision.Value, header.Range.First, header.Range.End))
         {
-            return same with { Time = time };
+            // An earlier version has not counted the keys.
+            var counted = same.Keys ?? rows.LongCount(row => !ObjectKeys.Contains(row.Key));
+            return same with { Time = time, Keys = counted };
         }
 
         var (sum, keys) = (default(BackupSum), 0L);

@@ -22,6 +22,9 @@ internal sealed class BackedUpShard : IDisposable
 
     public DateTimeOffset Now { get; set; } = new(2027, 1, 31, 0, 0, 0, TimeSpan.Zero);
 
+    /// <summary>Leaves the number of keys out of new manifests, as earlier versions do.</summary>
+    public bool IsEarlierVersion { get; set; }
+
     public BackupRepository Repository => new(new DirectoryTarget(Root), EncryptionKey);
 
     public List<PointName> Points => Repository.Points(Cluster, default);
@@ -55,6 +58,7 @@ internal sealed class BackedUpShard : IDisposable
         var before = parent is null ? null : ManifestOf(parent).Shards[0];
         var shard = new ShardBackup(name.Id.ToString(), before, Now - TimeSpan.FromDays(7))
             .Write(Repository, header, Time, Rows(), default);
+        shard = IsEarlierVersion ? shard with { Keys = null } : shard;
         var configuration = new ConfigurationDocument(
             Cluster, 1, 1, new LimitsDocument(1, 1, 1, 1, 1), [new ShardDocument(0, range.First, range.End, 1)]);
         Repository.Publish(name, new PointManifest(PointManifest.FormatNow, configuration, [shard]), default);

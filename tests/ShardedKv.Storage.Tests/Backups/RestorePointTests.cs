@@ -50,12 +50,14 @@ public sealed class RestorePointTests : IDisposable
         _shard.Put(ObjectKeys.Part(id, 0), Bytes(100));
         _shard.Put(ObjectKeys.Part(id, 1), Bytes(100));
 
-        var first = _shard.ManifestOf(_shard.TakePoint());
+        _shard.IsEarlierVersion = true;
+        var earlier = _shard.ManifestOf(_shard.TakePoint());
+        _shard.IsEarlierVersion = false;
         var unchanged = _shard.ManifestOf(_shard.TakePoint());
-        var earlier = Encoding.UTF8.GetString(first.Encode()).Replace(",\"keys\":1", "", StringComparison.Ordinal);
+        _shard.Put("small", Bytes(30));
+        var changed = _shard.ManifestOf(_shard.TakePoint());
 
-        Assert.Equal((4, 1, 1), (first.Rows, first.Keys, unchanged.Keys));
-        Assert.Equal(4, PointManifest.Decode(Encoding.UTF8.GetBytes(earlier)).Keys);
+        Assert.Equal((4, 1, 2), (earlier.Keys, unchanged.Keys, changed.Keys));
     }
 
     [Fact]
