@@ -68,7 +68,8 @@ internal sealed class StoreRefetcher(ReplicaSpec spec, NodeName? first) : Untype
     {
         if (_sources.Next(spec.ReplicaLocations.Nodes) is not { } source)
         {
-            Later("its group has no other member");
+            Later("its group has no other member. Stop the node, put back intact copies of the store's files and run "
+                + "`skv repair`, or restore a backup into a new cluster with `skv restore`");
             return;
         }
 

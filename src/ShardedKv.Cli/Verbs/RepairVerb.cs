@@ -23,7 +23,8 @@ internal static class RepairVerb
             "repair",
             "Check and repair a stopped node's journal and stores. This lets the node start again after a failed disk "
             + "sync; check the disk first. A damaged store is marked as unusable, and the replica fetches a new copy "
-            + "from its group at the next start. Damage to the log is reported with exit code 7, but not repaired.")
+            + "from its group at the next start. The mark is removed if the store's files are intact again. "
+            + "Damage to the log is reported with exit code 7, but not repaired.")
         {
             directory, check,
         };
@@ -61,18 +62,34 @@ internal static class RepairVerb
                 : RepairUnsynced(directory)).ConfigureAwait(false);
         }
 
+        var hasDamagedStore = false;
         foreach (var finding in !isNode ? [] : isCheck ? StoreRepair.Check(directory) : StoreRepair.Run(directory))
         {
-            isSound &= finding.Withdrawn is null;
-            await Output.LineAsync(finding.Withdrawn is not { } reason
-                ? $"{finding.Replica}: its store is sound, {finding.Rows} rows."
-                : isCheck
-                    ? $"{finding.Replica}: its store is damaged; a repair withdraws it, and the node fetches another from the group: {reason}"
-                    : $"{finding.Replica}: its store is withdrawn, and fetched from the group when the node starts: {reason}").ConfigureAwait(false);
+            isSound &= finding is { Withdrawn: null, IsSoundAgain: false };
+            hasDamagedStore |= finding.Withdrawn is not null;
+            await Output.LineAsync($"{finding.Replica}: {Describe(finding, isCheck)}").ConfigureAwait(false);
+        }
+
+        if (hasDamagedStore)
+        {
+            await Output.LineAsync(
+                "At its next start, the node replaces a withdrawn store with a copy from another replica of the group. "
+                + "If the group has no other replica, put back intact copies of the damaged files and run "
+                + "'skv repair' again, or restore a backup into a new cluster.").ConfigureAwait(false);
         }
 
         return (int)(isCheck && !isSound ? ExitCode.Failed : ExitCode.Ok);
     }
+
+    private static string Describe(StoreFinding finding, bool isCheck) => finding switch
+    {
+        { Withdrawn: { } reason } when isCheck => $"its store is damaged; a repair withdraws it: {reason}",
+        { Withdrawn: { } reason } => $"its store is withdrawn: {reason}",
+        { IsSoundAgain: true } when isCheck =>
+            $"its store is sound again, {finding.Rows} rows, but still withdrawn; a repair puts it back in use.",
+        { IsSoundAgain: true } => $"its store is sound again, {finding.Rows} rows, and back in use.",
+        _ => $"its store is sound, {finding.Rows} rows.",
+    };
 
     /// <summary>A journal that is no segmented log and has a mark.</summary>
     private static string RepairUnsynced(string directory)

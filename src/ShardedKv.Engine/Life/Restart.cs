@@ -36,7 +36,8 @@ public abstract record Restart
         // Withdrawn, the store would be lost to its own node too.
         LifeEnd.StateDiffers or LifeEnd.StoreBehind or LifeEnd.StoreDamaged when isAlone =>
             new Repair(
-                "no other replica has the data: check the disk, and restore the group from a backup (`skv restore`)"),
+                "no other replica has the data. Check the disk. Then put back intact copies of the store's files and "
+                + "restart the node, or restore a backup into a new cluster with `skv restore`"),
         LifeEnd.StateDiffers or LifeEnd.StoreBehind or LifeEnd.StoreDamaged => new FetchStore(),
 
         // An older program finds so the stores of all members at once. Withdrawn, none would be left to fetch from.

@@ -13,7 +13,11 @@ namespace ShardedKv.Storage;
 /// <param name="Rows">That were read and verified.</param>
 /// <param name="Withdrawn">Why the replica fetches another store from its group at the node's next start; null: its store is sound.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
-public sealed record StoreFinding(string Replica, long Rows, string? Withdrawn);
+public sealed record StoreFinding(string Replica, long Rows, string? Withdrawn)
+{
+    /// <summary>The store was withdrawn for damage that it no longer has. A repair puts it back in use.</summary>
+    internal bool IsSoundAgain { get; init; }
+}
 
 /// <summary>Reads every row of every store of a node that does not run, and withdraws those that are damaged: their replicas keep their journals
 /// and fetch another store.</summary>
@@ -21,6 +25,7 @@ public sealed record StoreFinding(string Replica, long Rows, string? Withdrawn);
 public static class StoreRepair
 {
     private const int PageRowsMax = 256;
+    private const string WrongHash = "do not match their hash";
 
     private static readonly ReadOnlyMemory<byte> First = Array.Empty<byte>();
     private static readonly ReadOnlyMemory<byte> End = new byte[] { 0xFF };
@@ -54,7 +59,7 @@ public static class StoreRepair
         {
             if (!WithdrawnStore.IsMistaken(first))
             {
-                return new StoreFinding(name, 0, before);
+                return LookAgain(name, first, before, isCheck);
             }
 
             if (!isCheck)
@@ -63,36 +68,66 @@ public static class StoreRepair
             }
         }
 
-        var rows = 0L;
-        string? damage = null;
-        try
-        {
-            var file = isCheck ? ReplicaFiles.StoreOf(first) : ReplicaFiles.Open(first).Store;
-            if (StorePaths.IsRocksDb(file))
-            {
-                if (!isCheck && FlushFiles.Left(file).Length > 0)
-                {
-                    ReplicaStore.Open(file, new OrderedStoreOptions()).Dispose();
-                }
-
-                (rows, damage) = ReadRocksDb(file);
-            }
-            else if (File.Exists(file))
-            {
-                (rows, damage) = isCheck ? ReadOnly(file) : Read(file);
-            }
-        }
-        catch (Exception failure) when (failure is CoreFormatException or StoreException { Failure: StoreFailure.Corrupt })
-        {
-            damage = failure.Message;
-        }
-
+        var (rows, damage) = Examine(first, isCheck);
         if (damage is not null && !isCheck)
         {
             WithdrawnStore.Mark(first, damage);
         }
 
         return new StoreFinding(name, rows, damage);
+    }
+
+    /// <summary>Puts a withdrawn store back in use if its damaged files are intact again. For a group's only replica,
+    /// there is no other way to keep the data.</summary>
+    /// <param name="reason">Why it was withdrawn. Other reasons than damaged files, such as a state that differs from
+    /// the group's, cannot be checked here.</param>
+    private static StoreFinding LookAgain(string name, string first, string reason, bool isCheck)
+    {
+        var withdrawn = new StoreFinding(name, 0, reason);
+        var wasDamaged = StoreException.TellsOfDamage(reason) || reason.EndsWith(WrongHash, StringComparison.Ordinal);
+        try
+        {
+            if (!wasDamaged || !Path.Exists(ReplicaFiles.StoreOf(first))
+                || Examine(first, isCheck) is not (var rows, null))
+            {
+                return withdrawn;
+            }
+
+            if (!isCheck)
+            {
+                WithdrawnStore.Unmark(first);
+            }
+
+            return new StoreFinding(name, rows, null) { IsSoundAgain = true };
+        }
+        catch (StoreException)
+        {
+            // A store that cannot be read for any other reason is not known to be sound either.
+            return withdrawn;
+        }
+    }
+
+    private static (long Rows, string? Damage) Examine(string first, bool isCheck)
+    {
+        try
+        {
+            var file = isCheck ? ReplicaFiles.StoreOf(first) : ReplicaFiles.Open(first).Store;
+            if (!StorePaths.IsRocksDb(file))
+            {
+                return !File.Exists(file) ? (0, null) : isCheck ? ReadOnly(file) : Read(file);
+            }
+
+            if (!isCheck && FlushFiles.Left(file).Length > 0)
+            {
+                ReplicaStore.Open(file, new OrderedStoreOptions()).Dispose();
+            }
+
+            return ReadRocksDb(file);
+        }
+        catch (Exception failure) when (failure is CoreFormatException or StoreException { Failure: StoreFailure.Corrupt })
+        {
+            return (0, failure.Message);
+        }
     }
 
     private static (long Rows, string? Damage) Read(string file)
@@ -164,6 +199,6 @@ public static class StoreRepair
     private static string? Difference(StateHashes.Recount recount)
     {
         var differing = recount.Differing();
-        return differing.IsEmpty ? null : $"the rows of {string.Join(", ", differing)} do not match their hash";
+        return differing.IsEmpty ? null : $"the rows of {string.Join(", ", differing)} {WrongHash}";
     }
 }

@@ -11,12 +11,14 @@ public sealed class StoreException : Exception
         Path = path;
     }
 
-    /// <summary>The only remedy is a new copy of the store, because the damage that was found may not be all.
-    /// </summary>
-    internal static StoreException Damaged(string path, string detail) => new(
-        StoreFailure.Corrupt, path,
-        $"{detail}: the file is damaged on disk. If the group has other replicas, a running node fetches a new copy "
-        + "from them by itself; only a stopped node needs 'skv repair'");
+    /// <summary>The message gives no advice, because the remedy depends on whether the group has other replicas. The
+    /// node and <c>skv repair</c> add their own.</summary>
+    internal static StoreException Damaged(string path, string detail) =>
+        new(StoreFailure.Corrupt, path, $"The store is damaged on disk. {detail}");
+
+    /// <summary>Whether a text quotes the message of an exception with <see cref="StoreFailure.Corrupt"/>.</summary>
+    internal static bool TellsOfDamage(string text) =>
+        text.Contains($"', {StoreFailure.Corrupt})", StringComparison.Ordinal);
 
     /// <param name="refused">An <see cref="IOException"/> or an <see cref="UnauthorizedAccessException"/>.</param>
     internal static StoreException OfDisk(string path, Exception refused) => new(

@@ -1,6 +1,7 @@
 using System.Text;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage.Tests.Directories;
 
@@ -18,14 +19,7 @@ public abstract class StoreRepairTests(bool isRocksDb) : EngineTests(isRocksDb),
     public void Sound_stores_stay_in_use_and_a_damaged_one_is_withdrawn()
     {
         var (sound, damaged) = (Make("g1-r2"), Make("g2-r5"));
-        var rows = File.Exists(damaged) ? damaged : Directory.GetFiles(damaged, "*.sst").MaxBy(f => new FileInfo(f).Length)!;
-        using (var file = new FileStream(rows, FileMode.Open, FileAccess.ReadWrite))
-        {
-            file.Position = file.Length - 2000;
-            var one = file.ReadByte();
-            file.Position--;
-            file.WriteByte((byte)(one ^ 1));
-        }
+        FlipBit(damaged);
 
         var findings = StoreRepair.Run(directory.Path).ToList();
 
@@ -45,11 +39,50 @@ public abstract class StoreRepairTests(bool isRocksDb) : EngineTests(isRocksDb),
     }
 
     [Fact]
+    public void A_withdrawn_store_is_used_again_once_its_files_are_intact()
+    {
+        var store = Make("g1-r1");
+        FlipBit(store);
+        var reason = Assert.Single(StoreRepair.Run(directory.Path)).Withdrawn;
+        Assert.NotNull(reason);
+        Assert.Equal(reason, Assert.Single(StoreRepair.Run(directory.Path)).Withdrawn);
+
+        FlipBit(store);
+
+        var soundAgain = new StoreFinding("g1-r1", 200, null) { IsSoundAgain = true };
+        Assert.Equal(soundAgain, Assert.Single(StoreRepair.Check(directory.Path)));
+        Assert.Equal(reason, WithdrawnStore.ReasonOf(store));
+        Assert.Equal(soundAgain, Assert.Single(StoreRepair.Run(directory.Path)));
+        Assert.Null(WithdrawnStore.ReasonOf(store));
+    }
+
+    [Fact]
+    public void A_withdrawn_store_that_was_deleted_is_not_taken_for_an_empty_one()
+    {
+        var store = Make("g1-r1");
+        FlipBit(store);
+        var reason = Assert.Single(StoreRepair.Run(directory.Path)).Withdrawn;
+
+        Directory.GetFileSystemEntries(Path.GetDirectoryName(store)!, "store.db*").ToList().ForEach(StorePaths.Delete);
+
+        Assert.NotNull(reason);
+        Assert.Equal(reason, Assert.Single(StoreRepair.Run(directory.Path)).Withdrawn);
+    }
+
+    [Fact]
     public void A_node_that_runs_keeps_its_stores()
     {
         using var running = DataDirectory.Open(directory.Path, new NodeName("n1"));
 
         Assert.Throws<DataDirectoryException>(() => StoreRepair.Run(directory.Path).ToList());
+    }
+
+    private static void FlipBit(string store)
+    {
+        var rows = File.Exists(store) ? store : Directory.GetFiles(store, "*.sst").MaxBy(f => new FileInfo(f).Length)!;
+        var bytes = File.ReadAllBytes(rows);
+        bytes[^2000] ^= 1;
+        File.WriteAllBytes(rows, bytes);
     }
 
     private string Make(string replica)

@@ -44,7 +44,7 @@ public sealed class RocksDamageTests : IDisposable
                 });
 
                 Assert.True(found.Failure == StoreFailure.Corrupt, $"byte {at} of {length}: {found.Message}");
-                Assert.Contains("skv repair", found.Message, StringComparison.Ordinal);
+                Assert.Contains("damaged on disk", found.Message, StringComparison.Ordinal);
             }
         }
     }

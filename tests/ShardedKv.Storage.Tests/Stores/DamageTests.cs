@@ -47,7 +47,7 @@ public sealed class DamageTests : IDisposable
             {
                 Assert.True(failure.Failure == StoreFailure.Corrupt, $"seed {seed}, page {page + 1}, bit {bit}: {failure}");
                 Assert.Contains(path, failure.Message, StringComparison.Ordinal);
-                Assert.Contains("skv repair", failure.Message, StringComparison.Ordinal);
+                Assert.Contains("damaged on disk", failure.Message, StringComparison.Ordinal);
                 refused++;
             }
         }
@@ -203,6 +203,6 @@ public sealed class DamageTests : IDisposable
 
         Assert.Equal(StoreFailure.Corrupt, refused.Failure);
         Assert.Contains(path, refused.Message, StringComparison.Ordinal);
-        Assert.Contains("skv repair", refused.Message, StringComparison.Ordinal);
+        Assert.Contains("damaged on disk", refused.Message, StringComparison.Ordinal);
     }
 }

@@ -36,8 +36,8 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
 
     private static readonly Problem NobodyKnown = new(
         ProblemTypes.NoLeader,
-        "The shard's group is on other nodes, and none of them has a known HTTP address. "
-        + "Send the request to another node, or set sharded-kv.node.http-address on every node.")
+        "This node has no running replica of the shard's group, and knows no HTTP address of a node that has one. "
+        + "Check `skv health`, send the request to another node, or set sharded-kv.node.http-address on every node.")
     { RetryAfter = TimeSpan.FromSeconds(1) };
 
     private static readonly Problem CutGone = new(
