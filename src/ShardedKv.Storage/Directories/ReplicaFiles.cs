@@ -137,8 +137,7 @@ public sealed class ReplicaFiles
     {
         if (WithdrawnStore.ReasonOf(first) is not null)
         {
-            // It stays until another is in its place, so that a mark that was made by mistake costs no data. Where nobody knows which it is,
-            // whatever is there makes way.
+            // It stays until another is in its place, so that a mark that was made by mistake costs no data.
             return TryPointedTo() is { } known ? Path.Combine(directory, known) : first;
         }
 
@@ -167,6 +166,12 @@ public sealed class ReplicaFiles
         }
 
         File.Delete(pointer + Durably.UnfinishedSuffix);
+        if (TryPointedTo() is null || !Path.Exists(Store))
+        {
+            // The pointer of a withdrawn store may be lost. Any store here could then be the group's only copy.
+            return;
+        }
+
         var current = Path.GetFileName(Store);
         var extension = Path.GetExtension(first);
         foreach (var path in Directory.GetFileSystemEntries(directory, $"{StoreName}*{extension}*"))

@@ -93,6 +93,33 @@ public sealed class WithdrawnStoreTests : IDisposable
         Assert.False(File.Exists(withdrawn));
     }
 
+    [Theory]
+    [InlineData(true), InlineData(false)]
+    public void A_withdrawn_store_whose_pointer_is_lost_stays_until_another_is_in_its_place(bool isDeleted)
+    {
+        var files = ReplicaFiles.Open(First);
+        var withdrawn = files.Stage(new SnapshotId(9));
+        File.WriteAllText(withdrawn, "");
+        files.SwitchTo(withdrawn);
+        File.WriteAllText(directory.Of("store.current"), "rubbish");
+        if (isDeleted)
+        {
+            File.Delete(directory.Of("store.current"));
+        }
+
+        WithdrawnStore.Mark(First, "damage");
+
+        var later = ReplicaFiles.Open(First);
+        Assert.True(File.Exists(withdrawn));
+
+        var staged = later.Stage(new SnapshotId(10));
+        File.WriteAllText(staged, "");
+        later.SwitchTo(staged);
+        WithdrawnStore.Unmark(First);
+        Assert.Equal(staged, ReplicaFiles.Open(First).Store);
+        Assert.False(File.Exists(withdrawn));
+    }
+
     [Fact]
     public void A_withdrawn_store_whose_pointer_is_damaged_makes_way_for_another()
     {
