@@ -26,9 +26,6 @@ internal sealed record BackupManifest(
     /// <summary>Whether all shards are of one instant. Earlier versions neither write nor need it.</summary>
     public bool Consistent { get; init; }
 
-    [JsonIgnore]
-    public long Rows => Shards.Sum(shard => shard.Rows);
-
     /// <summary>A large value counts once, except in files that lack <see cref="BackupFile.Keys"/>.</summary>
     [JsonIgnore]
     public long Keys => Shards.Sum(shard => shard.Keys ?? shard.Rows);

@@ -71,7 +71,7 @@ internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? pre
                 }
                 else if (Prefix?.See(row) != false)
                 {
-                    Keys += ObjectKeys.Contains(row.Key) ? 0 : 1;
+                    Keys += row.KeyCount;
                     _longest = Longer(_longest, row);
                 }
             }

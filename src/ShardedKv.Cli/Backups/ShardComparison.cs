@@ -1,7 +1,6 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Backups;
@@ -38,7 +37,7 @@ internal static class ShardComparison
     private static ShardKeys Compare(BackupRow expected, BackupRow? next, Revision floor)
     {
         // The parts of a large value are not counted as keys, but a wrong one still fails the restore.
-        var count = ObjectKeys.Contains(expected.Key) ? 0 : 1;
+        var count = expected.KeyCount;
         if (next is not { } found || found.Key != expected.Key || found.Revision > floor)
         {
             return new ShardKeys(Same: 0, Since: count, Wrong: 0);

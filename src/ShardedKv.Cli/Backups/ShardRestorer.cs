@@ -38,7 +38,7 @@ internal sealed class ShardRestorer(
                 foreach (var row in block.Where(row => plan.Takes(row.Key)))
                 {
                     sum = sum.With(row);
-                    Keys += ObjectKeys.Contains(row.Key) ? 0 : 1;
+                    Keys += row.KeyCount;
                     if (recordsLast && ObjectKeys.IsRecord(row.Key))
                     {
                         // Copied, because a slice would keep its whole block in memory.

@@ -40,8 +40,7 @@ internal static class ObjectKeys
 
     public static int NumberOf(Key part) => BinaryPrimitives.ReadInt32BigEndian(part.Span[^sizeof(int)..]);
 
-    /// <summary>Whether the key is one of this class's. Users see a large value as one key, and none of these.
-    /// </summary>
+    /// <summary>Whether the key holds a part of a large value, or bookkeeping about large values.</summary>
     public static bool Contains(Key key) => ReservedKeys.Contains(key.Span)
         && key.Span[ReservedKeys.Prefix.Length..] is [PartKind or RecordKind or AliveKind or MovedKind or LockKind, ..];
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Objects;
 
 namespace ShardedKv.Core.Backups;
 
@@ -70,7 +69,7 @@ public sealed class ExportCheck
                 Check(row);
                 rows.Add(row);
                 Sum = Sum.With(row);
-                Keys += ObjectKeys.Contains(row.Key) ? 0 : 1;
+                Keys += row.KeyCount;
             }
             else
             {

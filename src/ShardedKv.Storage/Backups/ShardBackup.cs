@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Backups;
-using ShardedKv.Core.Objects;
 using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Storage.Backups;
@@ -23,7 +22,7 @@ internal sealed record ShardBackup(string Point, PointShard? Before, DateTimeOff
             && (same.Revision, same.First, same.End) == (header.Revision.Value, header.Range.First, header.Range.End))
         {
             // An earlier version has not counted the keys.
-            var counted = same.Keys ?? rows.LongCount(row => !ObjectKeys.Contains(row.Key));
+            var counted = same.Keys ?? rows.Sum(row => (long)row.KeyCount);
             return same with { Time = time, Keys = counted };
         }
 
@@ -56,7 +55,7 @@ internal sealed record ShardBackup(string Point, PointShard? Before, DateTimeOff
             foreach (var row in rows)
             {
                 sum = sum.With(row);
-                keys += ObjectKeys.Contains(row.Key) ? 0 : 1;
+                keys += row.KeyCount;
                 yield return LayerRow.Of(row, time);
             }
         }

@@ -27,7 +27,7 @@ public sealed class BackupTests : IDisposable
         var manifest = await BackUpAsync(source, "b");
         var result = await RestoreAsync(target, "b");
 
-        Assert.Equal((500, 4), (manifest.Rows, manifest.Shards.Length));
+        Assert.Equal((500, 4), (manifest.Keys, manifest.Shards.Length));
         Assert.Equal((500L, shards, 0, 0), (result.Rows, result.Shards, result.Skipped, result.Different.Length));
         Assert.All(keys, key => Assert.Equal(source.Text(key), target.Text(key)));
         Assert.Equal("absent", target.Text("deleted"));
@@ -45,7 +45,7 @@ public sealed class BackupTests : IDisposable
         var manifest = await new BackupRun(cluster, new ProgressLines(TextWriter.Null, TimeProvider.System),
             TimeProvider.System).RunAsync(Sub("b"), default);
 
-        Assert.Equal((10, false), (manifest.Rows, manifest.Consistent));
+        Assert.Equal((10, false), (manifest.Keys, manifest.Consistent));
         Assert.Contains("can have a part of a transaction", warnings.ToString(), StringComparison.Ordinal);
     }
 
@@ -124,7 +124,7 @@ public sealed class BackupTests : IDisposable
 
         var manifest = await BackUpAsync(source, "b");
 
-        Assert.Equal(50, manifest.Rows);
+        Assert.Equal(50, manifest.Keys);
         Assert.Equal(5, asked);
     }
 

@@ -23,7 +23,7 @@ public sealed class LostCutTests : IDisposable
 
         var manifest = await BackUpAsync(cuts);
 
-        Assert.Equal((20, true), (manifest.Rows, manifest.Consistent));
+        Assert.Equal((20, true), (manifest.Keys, manifest.Consistent));
         Assert.Equal([3, 3, 3], cuts.LastExported);
     }
 
@@ -45,7 +45,7 @@ public sealed class LostCutTests : IDisposable
 
         var manifest = await BackUpAsync(cuts);
 
-        Assert.Equal((20, false), (manifest.Rows, manifest.Consistent));
+        Assert.Equal((20, false), (manifest.Keys, manifest.Consistent));
     }
 
     private async Task<BackupManifest> BackUpAsync(Cuts cuts)
