@@ -71,7 +71,7 @@ internal sealed class BackupSurvey(ConfigurationDocument configuration, Key? pre
                 }
                 else if (Prefix?.See(row) != false)
                 {
-                    Keys += row.KeyCount;
+                    Keys += ObjectKeys.KeyCountOf(row.Key);
                     _longest = Longer(_longest, row);
                 }
             }

@@ -1,6 +1,7 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Backups;
@@ -37,7 +38,7 @@ internal static class ShardComparison
     private static ShardKeys Compare(BackupRow expected, BackupRow? next, Revision floor)
     {
         // The parts of a large value are not counted as keys, but a wrong one still fails the restore.
-        var count = expected.KeyCount;
+        var count = ObjectKeys.KeyCountOf(expected.Key);
         if (next is not { } found || found.Key != expected.Key || found.Revision > floor)
         {
             return new ShardKeys(Same: 0, Since: count, Wrong: 0);

@@ -38,7 +38,7 @@ internal sealed class ShardRestorer(
                 foreach (var row in block.Where(row => plan.Takes(row.Key)))
                 {
                     sum = sum.With(row);
-                    Keys += row.KeyCount;
+                    Keys += ObjectKeys.KeyCountOf(row.Key);
                     if (recordsLast && ObjectKeys.IsRecord(row.Key))
                     {
                         // Copied, because a slice would keep its whole block in memory.

@@ -40,9 +40,11 @@ internal static class ObjectKeys
 
     public static int NumberOf(Key part) => BinaryPrimitives.ReadInt32BigEndian(part.Span[^sizeof(int)..]);
 
-    /// <summary>Whether the key holds a part of a large value, or bookkeeping about large values.</summary>
-    public static bool Contains(Key key) => ReservedKeys.Contains(key.Span)
-        && key.Span[ReservedKeys.Prefix.Length..] is [PartKind or RecordKind or AliveKind or MovedKind or LockKind, ..];
+    /// <summary>What a row adds to a count of keys: 1, or 0 for the parts and bookkeeping of large values.</summary>
+    public static int KeyCountOf(Key row) => ReservedKeys.Contains(row.Span)
+        && row.Span[ReservedKeys.Prefix.Length..] is [PartKind or RecordKind or AliveKind or MovedKind or LockKind, ..]
+            ? 0
+            : 1;
 
     public static bool IsPart(Key key) => Is(PartKind, sizeof(int), key);
 

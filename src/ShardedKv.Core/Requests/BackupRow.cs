@@ -1,6 +1,5 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Core.Backups;
@@ -11,9 +10,6 @@ public readonly record struct BackupRow(Key Key, Revision Revision, ReadOnlyMemo
 {
     /// <summary>How long the key was to stay from that state on; a restored one stays as long from its restore on. Null: for ever.</summary>
     public TimeSpan? ExpiresIn { get; init; }
-
-    /// <summary>What the row adds to a count of keys: 1, or 0 for the parts and bookkeeping of a large value.</summary>
-    internal int KeyCount => ObjectKeys.Contains(Key) ? 0 : 1;
 
     /// <summary>As BackupRowMessage of backup.proto, without what frames it.</summary>
     internal int Size =>

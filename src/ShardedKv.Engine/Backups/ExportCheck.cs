@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
 
 namespace ShardedKv.Core.Backups;
 
@@ -69,7 +70,7 @@ public sealed class ExportCheck
                 Check(row);
                 rows.Add(row);
                 Sum = Sum.With(row);
-                Keys += row.KeyCount;
+                Keys += ObjectKeys.KeyCountOf(row.Key);
             }
             else
             {

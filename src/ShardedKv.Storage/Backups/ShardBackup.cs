@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Backups;
+using ShardedKv.Core.Objects;
 using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Storage.Backups;
@@ -22,7 +23,7 @@ internal sealed record ShardBackup(string Point, PointShard? Before, DateTimeOff
             && (same.Revision, same.First, same.End) == (header.Revision.Value, header.Range.First, header.Range.End))
         {
             // An earlier version has not counted the keys.
-            var counted = same.Keys ?? rows.Sum(row => (long)row.KeyCount);
+            var counted = same.Keys ?? rows.Sum(row => (long)ObjectKeys.KeyCountOf(row.Key));
             return same with { Time = time, Keys = counted };
         }
 
@@ -55,7 +56,7 @@ internal sealed record ShardBackup(string Point, PointShard? Before, DateTimeOff
             foreach (var row in rows)
             {
                 sum = sum.With(row);
-                keys += row.KeyCount;
+                keys += ObjectKeys.KeyCountOf(row.Key);
                 yield return LayerRow.Of(row, time);
             }
         }
