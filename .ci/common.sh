@@ -14,6 +14,14 @@ export DOTNET_EnableDiagnostics_Debugger=0
 # What is kept between runs. It can be deleted at any time.
 cache=${XDG_CACHE_HOME:-$HOME/.cache}/sharded-kv
 
+# Tests that take longer than this hang. The limit is for one "dotnet test", or for the whole job of low priority.
+tests_time_max=45m
+computing_time_max=90m
+
+# "${within[@]}" LIMIT COMMAND...: kills the command and all that it started at the limit. The command gets a process
+# group of its own, which a Ctrl-C for the gate does not reach, so "finish" ends it.
+within=(timeout --verbose --signal=KILL)
+
 work=$(mktemp -d)
 # Some tests run the program as other users.
 chmod 755 "$work"
@@ -25,6 +33,7 @@ programs=
 # A step that ends the gate early, such as the build, counts as one failure.
 finish() {
   [ $? -eq 0 ] || failed=$((failed + 1))
+  [ ! -s "$work/tests.pid" ] || { kill -- "-$(< "$work/tests.pid")" 2>/dev/null || true; failed=$((failed + 1)); }
   [ -z "$computing" ] || kill "$computing" 2>/dev/null || true
   [ -z "$programs" ] || wait "$programs" || true
   # Whoever sees only the end of the output still learns what failed.
@@ -100,14 +109,19 @@ run_tests() {
   local status=0
 
   # Everything is built already. Some tests send Ctrl-C, which a gate that was started in the background would ignore.
-  env --default-signal=INT VSTestNoBuild=true dotnet test -c Release "${project:-ShardedKv.Actors.sln}" "$@" 2>&1 \
-    | tee "$work/tests.log" || status=$?
+  {
+    "${within[@]}" "$tests_time_max" \
+      env --default-signal=INT VSTestNoBuild=true dotnet test -c Release "${project:-ShardedKv.Actors.sln}" "$@" &
+    echo $! > "$work/tests.pid"
+    wait $!
+  } 2>&1 | tee "$work/tests.log" || status=$?
+  rm "$work/tests.pid"
   count_results "$work/tests.log" "$status"
 }
 
 # count_results LOG STATUS: adds the results of one "dotnet test" to the totals.
 count_results() {
-  local log=$1 status=$2 failures skipped
+  local log=$1 status=$2 failures skipped name
 
   sum() {
     { grep -E '(Passed|Failed|Skipped)! +- +Failed:' "$log" | grep -oE "$1: +[0-9]+" || true; } \
@@ -126,6 +140,15 @@ count_results() {
   fi
   passed=$((passed + $(sum Passed)))
   failed=$((failed + failures + skipped))
+
+  if [ "$status" -ne 0 ] && grep -aq 'timeout: .*KILL' "$log"; then
+    echo "The tests were killed at their time limit. These projects had started and gave no result:" >> "$work/failures"
+    for name in $(grep -aoP 'Test run for .*/\K[^/ ]+\.dll' "$log"); do
+      grep -aqE "! +- +Failed:.* $name|No test matches .*/$name" "$log" || echo "  $name" >> "$work/failures"
+    done
+    # The failure is counted already, and "finish" sets the status.
+    exit 0
+  fi
 }
 
 # check SCRIPT [ARGUMENT]...: runs a script that counts as one test.
