@@ -17,6 +17,7 @@ internal enum NodeCallKind : byte
     HotKeys = 6,
     Settings = 7,
     LastBackupFailure = 8,
+    TimeOfDay = 9,
 }
 
 /// <summary>A call was not answered, or has failed at the other node.</summary>

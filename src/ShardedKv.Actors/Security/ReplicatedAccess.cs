@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Text.Json;
 using Akka.Actor;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Peers;
@@ -27,6 +28,9 @@ internal sealed class ReplicatedAccess
     /// <summary>How long a change waits for each node to confirm it.</summary>
     private static readonly TimeSpan SpreadTimeMax = TimeSpan.FromSeconds(2);
 
+    /// <summary>How long a change that needs room waits for each node's time of day.</summary>
+    private static readonly TimeSpan ClockWaitMax = TimeSpan.FromSeconds(2);
+
     private readonly ShardedKvExtension _extension;
     private readonly IActorRef _node;
     private readonly NodeCalls _calls;
@@ -39,6 +43,8 @@ internal sealed class ReplicatedAccess
                 .ConfigureAwait(false)
                 ? []
                 : throw new TimeoutException("it has not received the change yet"));
+        calls.Handle(NodeCallKind.TimeOfDay, _ =>
+            Task.FromResult(JsonSerializer.SerializeToUtf8Bytes(TimeProvider.System.GetUtcNow())));
     }
 
     public KnownAccess Known { get; }
@@ -105,6 +111,25 @@ internal sealed class ReplicatedAccess
             {
                 return node.Value;
             }
+        }
+    }
+
+    /// <returns>The time of day on each node; null for a node that does not answer, or is too old to know the call.
+    /// </returns>
+    public Task<DateTimeOffset?[]> ReadClocksAsync() =>
+        Task.WhenAll((Known.State?.Nodes.Keys ?? []).Select(ReadClockAsync));
+
+    private async Task<DateTimeOffset?> ReadClockAsync(NodeName node)
+    {
+        try
+        {
+            var answer = await _calls.CallAsync(node, NodeCallKind.TimeOfDay, [], ClockWaitMax, CancellationToken.None)
+                .ConfigureAwait(false);
+            return JsonSerializer.Deserialize<DateTimeOffset>(answer.Span);
+        }
+        catch (NodeCallException)
+        {
+            return null;
         }
     }
 

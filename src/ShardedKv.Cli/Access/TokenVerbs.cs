@@ -58,9 +58,15 @@ internal static class TokenVerbs
     private static Command Revoke()
     {
         var id = new Argument<string>("id") { Description = "The token's id, as 'skv token list' shows it." };
+        var older = new Option<bool>("--and-older")
+        {
+            Description = "Also revoke every token that expired no later than this one, which must have expired.",
+        };
         return AccessCall.Define(
-            new Command("revoke", "Revoke an API token.") { id },
+            new Command("revoke", "Revoke an API token.") { id, older },
             call => call.ChangeAsync(
-                AuthRoutes.RevokeToken, new ApiTokenIdDocument { Id = call.Value(id) }, "Revoked the token."));
+                AuthRoutes.RevokeToken,
+                new ApiTokenIdDocument { Id = call.Value(id), AndOlder = call.Value(older) ? true : null },
+                call.Value(older) ? "Revoked the token and the older ones." : "Revoked the token."));
     }
 }

@@ -19,7 +19,7 @@ internal sealed class ClusterAccessControl : AccessControl
         : base(store, audit)
     {
         Settings = settings;
-        Identities = new ClusterIdentities(node.Access, settings.RequiresLogin, node.Settings.Region.Deadline);
+        Identities = new ClusterIdentities(node.Access, settings, node.Settings.Region.Deadline);
         Authenticator = new Authenticator(Identities, node.Settings.DataDirectory, warn);
         _first = new FirstIdentities(node);
         var tag = NodeMeter.TagOf(node.Meter);

@@ -171,6 +171,9 @@ internal sealed class ApiTokenIdDocument
     [Field("The token's id.")]
     [JsonRequired]
     public string Id { get; set; } = "";
+
+    [Field("Also revoke every token that expired no later than this one, which must have expired.")]
+    public bool? AndOlder { get; set; }
 }
 
 [Document("Provider", "The OpenID Connect provider whose JWTs the cluster accepts.", IsClosed = true)]

@@ -53,7 +53,9 @@ internal sealed class AdministrationEndpoint(ClusterAccessControl access)
         }
 
         exchange.AuditedChange = AuthJson.Write(token);
-        await ChangeAsync(exchange, state => UserChanges.RevokeToken(state, token.Id)).ConfigureAwait(false);
+        await ChangeAsync(exchange, state => token.AndOlder == true
+            ? UserChanges.RevokeTokenAndOlder(state, token.Id, Now)
+            : UserChanges.RevokeToken(state, token.Id)).ConfigureAwait(false);
     }
 
     /// <typeparam name="T">A document without secrets, which goes into the audit log.</typeparam>

@@ -24,9 +24,10 @@ internal static class ApiTokens
             : null;
         var id = Secrets.NewId();
         var secret = $"{Prefix}{id}_{Secrets.NewSecret()}";
-        var expires = DateTimeOffset.FromUnixTimeMilliseconds(
-            now.ToUnixTimeMilliseconds() + (request.ExpiresAfterMs ?? LifetimeMsDefault));
-        return (new ApiToken(id, request.User, Secrets.HashOf(secret), expires, description), secret);
+        var lifetimeMs = request.ExpiresAfterMs ?? LifetimeMsDefault;
+        var expires = DateTimeOffset.FromUnixTimeMilliseconds(now.ToUnixTimeMilliseconds() + lifetimeMs);
+        var token = new ApiToken(id, request.User, Secrets.HashOf(secret), expires, description);
+        return (token with { Lifetime = TimeSpan.FromMilliseconds(lifetimeMs) }, secret);
     }
 
     /// <returns>Null if the cluster has no such token.</returns>

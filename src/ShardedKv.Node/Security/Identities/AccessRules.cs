@@ -1,25 +1,18 @@
+using System.Globalization;
+
 namespace ShardedKv.Node.Security;
 
 /// <summary>What must hold after every change of users, roles and tokens.</summary>
-/// <remarks>A wrong clock can be put right, but a deleted token is lost, and a deleted logout revives its session. So
-/// expiry alone deletes neither. They go only when their room is needed, in the order of their expiry, and only if
-/// the wall clock and the <see cref="SteadyClock"/> agree that they have expired.</remarks>
 internal static class AccessRules
 {
     /// <summary>The meta group sends the whole state to every node with each change.</summary>
     public const int BytesMax = 512 * 1024;
 
-    /// <summary>A logout is kept at least so long after its session has expired, for nodes whose clocks are behind.
-    /// </summary>
-    private static readonly TimeSpan ClockDifferenceMax = TimeSpan.FromHours(1);
-
-    /// <param name="steadyNow">The time by the node's <see cref="SteadyClock"/>.</param>
+    /// <returns>The next state, which may still be too large.</returns>
     /// <exception cref="RefusalException">The change is refused.</exception>
-    public static AccessState Apply(
-        AccessState state, Func<AccessState, AccessState> change, DateTimeOffset now, DateTimeOffset steadyNow)
+    public static AccessState Apply(AccessState state, Func<AccessState, AccessState> change, DateTimeOffset now)
     {
-        var agreed = now < steadyNow ? now : steadyNow;
-        var next = change(WithRoomForLogout(state, agreed));
+        var next = change(state);
         if (LocksEveryoneOut(next, now) && !LocksEveryoneOut(state, now))
         {
             throw RefusalException.Conflict(
@@ -27,45 +20,53 @@ internal static class AccessRules
                 + "Add one first, for example with 'skv user add NAME --role admin'.");
         }
 
+        return next;
+    }
+
+    /// <returns>As few expired tokens as must go for <paramref name="next"/> to fit, in the order of their expiry.
+    /// </returns>
+    /// <exception cref="RefusalException">The expired tokens take too little room.</exception>
+    public static List<ApiToken> TokensInTheWay(AccessState state, AccessState next, DateTimeOffset now)
+    {
         // Taking rights away must always be possible, and "false" is one byte longer than "true".
         var size = SizeOf(next);
         if (size <= BytesMax || size <= SizeOf(state) + 1)
         {
-            return next;
+            return [];
         }
 
-        return WithoutExpiredTokens(next, size - BytesMax, agreed) ?? throw RefusalException.Conflict(
-            $"Users, roles and tokens can take at most {BytesMax / 1024} KiB together. "
-            + (WithoutExpiredTokens(next, size - BytesMax, now) is null
-                ? "Delete some first."
-                : "Expired tokens would make room, but this node's clock was set forward after the node started. "
-                    + "If the clock is right, restart the node or use another one."));
-    }
-
-    private static AccessState WithRoomForLogout(AccessState state, DateTimeOffset now) =>
-        state.Logouts.Length >= UserChanges.LogoutsMax
-        && state.Logouts.MinBy(logout => logout.Expires) is { } oldest
-        && oldest.Expires + ClockDifferenceMax <= now
-            ? state with { Logouts = state.Logouts.Remove(oldest) }
-            : state;
-
-    /// <param name="bytes">How much room is needed. No more tokens are deleted than that takes.</param>
-    /// <returns>Null if the expired tokens take less room.</returns>
-    private static AccessState? WithoutExpiredTokens(AccessState state, int bytes, DateTimeOffset now)
-    {
-        var deleted = new HashSet<ApiToken>();
-        foreach (var token in state.Tokens.Where(token => token.Expires <= now).OrderBy(token => token.Expires))
+        var tokens = new List<ApiToken>();
+        foreach (var token in next.Tokens.Where(token => token.Expires <= now).OrderBy(token => token.Expires))
         {
-            deleted.Add(token);
-            bytes -= SizeOf(token);
-            if (bytes <= 0)
+            tokens.Add(token);
+            size -= SizeOf(token);
+            if (size <= BytesMax)
             {
-                return state with { Tokens = state.Tokens.RemoveAll(deleted.Contains) };
+                return tokens;
             }
         }
 
-        return null;
+        throw Full("Delete some first.");
     }
+
+    /// <summary>The refusal for a state whose expired tokens would make room, if the clock could be trusted.</summary>
+    public static RefusalException ExpiryUnconfirmed(AccessState state, DateTimeOffset now)
+    {
+        var last = state.Tokens.Where(token => token.Expires <= now).MaxBy(token => token.Expires)!;
+        return Full(
+            "Expired tokens would make room, but too few clocks confirm that they have expired. If "
+            + last.Expires.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture)
+            + $" UTC is in the past, delete them with 'skv token revoke {last.Id} --and-older'. "
+            + "Otherwise correct this node's clock.");
+    }
+
+    /// <param name="clocks">One for each node of the cluster; null for a node that did not answer.</param>
+    /// <returns>The latest time that a majority of the nodes, and at least two, have reached.</returns>
+    public static DateTimeOffset AgreedTime(IReadOnlyCollection<DateTimeOffset?> clocks) =>
+        clocks.OrderDescending().ElementAtOrDefault(Math.Max(1, clocks.Count / 2)) ?? DateTimeOffset.MinValue;
+
+    private static RefusalException Full(string remedy) => RefusalException.Conflict(
+        $"Users, roles and tokens can take at most {BytesMax / 1024} KiB together. {remedy}");
 
     /// <summary>Logouts have a limit of their own.</summary>
     private static int SizeOf(AccessState state) => (state with { Logouts = [] }).Encode().Length;

@@ -53,7 +53,12 @@ internal sealed record User(
 
 /// <param name="Hash">The SHA-256 of the token. A fast hash is enough, because the token has 256 random bits.</param>
 internal sealed record ApiToken(
-    string Id, string User, byte[] Hash, DateTimeOffset Expires, string? Description = null);
+    string Id, string User, byte[] Hash, DateTimeOffset Expires, string? Description = null)
+{
+    /// <summary>It is not stored, so it is null except in the change that issues the token.</summary>
+    [JsonIgnore]
+    public TimeSpan? Lifetime { get; init; }
+}
 
 internal sealed record Logout(string Session, DateTimeOffset Expires);
 

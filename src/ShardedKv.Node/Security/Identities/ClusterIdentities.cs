@@ -6,7 +6,7 @@ namespace ShardedKv.Node.Security;
 
 /// <summary>This node's copy of the users and roles, and the way to change them in the meta group.</summary>
 /// <param name="deadline">How long a change waits for the meta group.</param>
-internal sealed class ClusterIdentities(ReplicatedAccess access, bool alwaysRequiresLogin, TimeSpan deadline)
+internal sealed class ClusterIdentities(ReplicatedAccess access, SecuritySettings settings, TimeSpan deadline)
 {
     private const int SigningKeyBytes = 32;
 
@@ -23,9 +23,9 @@ internal sealed class ClusterIdentities(ReplicatedAccess access, bool alwaysRequ
         ProblemTypes.OutcomeUnknown,
         "The meta group did not confirm the change in time. It may still take effect; check before you repeat it.");
 
-    private readonly SteadyClock _clock = new(TimeProvider.System);
+    private readonly AccessKeeper _keeper = new(TimeProvider.System, settings.SessionLifetime, access.ReadClocksAsync);
     private readonly Lock _decoding = new();
-    private volatile AccessDirectory _current = new(0, AccessState.Empty, alwaysRequiresLogin);
+    private volatile AccessDirectory _current = new(0, AccessState.Empty, settings.RequiresLogin);
     private Task _lastChange = Task.CompletedTask;
     private int _waiting;
 
@@ -84,7 +84,7 @@ internal sealed class ClusterIdentities(ReplicatedAccess access, bool alwaysRequ
                 state = state with { SigningKey = RandomNumberGenerator.GetBytes(SigningKeyBytes) };
             }
 
-            var next = AccessRules.Apply(state, change, TimeProvider.System.GetUtcNow(), _clock.Now);
+            var next = await _keeper.ApplyAsync(state, change).ConfigureAwait(false);
             var outcome = await access.ReplaceAsync(newest.Version, next.Encode(), deadline).ConfigureAwait(false);
             if (outcome != ReplaceOutcome.Conflict)
             {
@@ -101,7 +101,7 @@ internal sealed class ClusterIdentities(ReplicatedAccess access, bool alwaysRequ
         {
             if (access.Current is { } stored && stored.Version != _current.Version)
             {
-                _current = new(stored.Version, AccessState.Decode(stored.Content), alwaysRequiresLogin);
+                _current = new(stored.Version, AccessState.Decode(stored.Content), settings.RequiresLogin);
             }
         }
     }

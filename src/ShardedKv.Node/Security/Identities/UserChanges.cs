@@ -60,9 +60,19 @@ internal static class UserChanges
     public static AccessState AddToken(AccessState state, ApiToken token) =>
         state with { Tokens = state.Tokens.Add(token with { User = Existing(state, token.User).Name }) };
 
-    public static AccessState RevokeToken(AccessState state, string id) => state.Tokens.Any(token => token.Id == id)
-        ? state with { Tokens = state.Tokens.RemoveAll(token => token.Id == id) }
-        : throw RefusalException.Conflict("No token has this id. It may have expired, or may be revoked already.");
+    public static AccessState RevokeToken(AccessState state, string id) =>
+        state with { Tokens = state.Tokens.Remove(ExistingToken(state, id)) };
+
+    /// <summary>Deletes an expired token and all that expired no later. The administrator chooses the token, so a clock
+    /// that is ahead cannot add to them.</summary>
+    public static AccessState RevokeTokenAndOlder(AccessState state, string id, DateTimeOffset now)
+    {
+        var last = ExistingToken(state, id).Expires;
+        return last <= now
+            ? state with { Tokens = state.Tokens.RemoveAll(token => token.Expires <= last) }
+            : throw RefusalException.Conflict(
+                "Nothing was revoked. Older tokens can be revoked only together with a token that has expired.");
+    }
 
     /// <param name="stamp">A new random text.</param>
     public static AccessState LogOut(AccessState state, string name, Logout logout, string stamp)
@@ -72,6 +82,10 @@ internal static class UserChanges
             ? state with { Logouts = state.Logouts.Add(logout) }
             : state with { Users = state.Users.Replace(user, user with { Stamp = stamp }) };
     }
+
+    private static ApiToken ExistingToken(AccessState state, string id) =>
+        state.Tokens.FirstOrDefault(token => token.Id == id)
+        ?? throw RefusalException.Conflict("No token has this id. It may have expired, or may be revoked already.");
 
     private static User Existing(AccessState state, string name) =>
         state.FindUser(name) ?? throw RefusalException.Conflict($"There is no user '{QuotedText.Excerpt(name)}'.");
