@@ -59,6 +59,7 @@ public sealed class ShardedKvExtension : IExtension
         }
 
         Settings = ShardedKvSettings.From(DecidedSettings.Of(system));
+        OrderlyEnd.CheckTimeFor(system, Settings);
         Preloading.Run(Settings.Journal);
         var directory = DataDirectory.Open(Settings.DataDirectory, Settings.Node);
         NodeMeter? made = null;
@@ -296,7 +297,7 @@ public sealed class ShardedKvExtension : IExtension
     /// <summary>
     /// Stops the node gracefully: it hands its leaderships to other nodes, answers the waiting requests, and closes its
     /// replicas and data directory. Later requests are refused, and <see cref="Ended"/> completes. You can call it more
-    /// than once.
+    /// than once. With <c>sharded-kv.node.temporary</c>, the node first hands over its replicas too.
     /// </summary>
     /// <remarks>
     /// CoordinatedShutdown does this automatically. It hands over the leaderships in the phase
@@ -315,6 +316,10 @@ public sealed class ShardedKvExtension : IExtension
 
         return end.Reason;
     }
+
+    /// <summary>Tells the other nodes that this one is about to stop, before its actor system begins to shut down.
+    /// </summary>
+    internal void AnnounceStop() => _node.Tell(HandOverLeaderships.Instance, ActorRefs.Nobody);
 
     /// <summary>A node that has ended leads nothing.</summary>
     private async Task HandOverAsync() =>

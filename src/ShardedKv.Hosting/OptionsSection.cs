@@ -23,6 +23,11 @@ internal static class OptionsSection
                 case "ZONE":
                     options.Zone = entry.Value;
                     break;
+                case "TEMPORARY":
+                    options.Temporary = bool.TryParse(entry.Value, out var isTemporary)
+                        ? isTemporary
+                        : throw new SettingsException(entry.Path, $"must be true or false, but is '{entry.Value}'");
+                    break;
                 case "GROUPS":
                     options.Groups = Number(entry);
                     break;

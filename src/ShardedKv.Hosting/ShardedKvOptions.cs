@@ -33,6 +33,12 @@ public sealed class ShardedKvOptions
     public string? Zone { get; set; }
 
     /// <summary>
+    /// True if this host and its disk never come back after a stop, like a container without a volume. The node then
+    /// hands all its replicas to other nodes while it shuts down, and leaves the cluster. The default is false.
+    /// </summary>
+    public bool? Temporary { get; set; }
+
+    /// <summary>
     /// The number of Raft groups that a new cluster starts with. By default there is one for each node, and more are
     /// added as nodes join.
     /// </summary>

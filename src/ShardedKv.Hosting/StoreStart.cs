@@ -29,7 +29,11 @@ internal sealed class StoreStart(KvBootstrap? bootstrap, DecidedSettings decided
             log.Warning("{0}", advice);
         }
 
-        registry.Register<ShardedKvRegion>(ShardedKvExtension.Get(system).Region);
+        var node = ShardedKvExtension.Get(system);
+        registry.Register<ShardedKvRegion>(node.Region);
+
+        // The host stops its web server and other services first. Meanwhile a rollout must not count on this node.
+        services.GetService<IHostApplicationLifetime>()?.ApplicationStopping.Register(node.AnnounceStop);
     }
 
     private static Surroundings Around(ActorSystem system, IHostEnvironment? host)

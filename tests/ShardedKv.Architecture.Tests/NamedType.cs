@@ -11,8 +11,8 @@ internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol 
     /// <summary>The folders of the engine that each hold one feature, through all layers.</summary>
     public static readonly string[] Features =
     [
-        "Balancing", "Batches", "Cuts", "Expiry", "Failover", "Locks", "RangeDeletes", "Recoveries", "Scans",
-        "Transactions", "Watches",
+        "Balancing", "Batches", "Cuts", "Deployments", "Expiry", "Failover", "Locks", "RangeDeletes", "Recoveries",
+        "Scans", "Transactions", "Watches",
     ];
 
     public static IEnumerable<NamedType> Of(string project) =>

@@ -11,6 +11,7 @@ using ShardedKv.Core.Controller;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Deployments;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 
@@ -22,6 +23,10 @@ internal sealed class ClusterWork
     /// <summary>So many of the balancer's moves are kept for the status.</summary>
     public const int BalanceMovesMax = 20;
 
+    /// <summary>Among temporary hosts, one that comes usually succeeds another within this time. It then takes over
+    /// that node's replicas, and no shard has to move.</summary>
+    private static readonly TimeSpan TemporaryGrowsAfter = TimeSpan.FromMinutes(1);
+
     private readonly ClusterNode<IActorRef> _node;
     private readonly DataDirectory _directory;
     private readonly PeerTable _peers;
@@ -29,9 +34,11 @@ internal sealed class ClusterWork
     private readonly ILoggingAdapter _log;
     private readonly LeaderMoves _moves;
     private readonly Action<MetaState, ReadOnlyMemory<byte>> _adopt;
+    private readonly Func<IReadOnlySet<NodeName>> _stopping;
 
     /// <param name="find">What runs this node's replica of a group.</param>
     /// <param name="adopt">A state that another node told, with its bytes.</param>
+    /// <param name="stopping">As <see cref="ClusterView.Stopping"/>.</param>
     public ClusterWork(
         NodeRecord self,
         ShardedKvSettings settings,
@@ -40,16 +47,32 @@ internal sealed class ClusterWork
         NodeClock clock,
         ILoggingAdapter log,
         Func<GroupId, IActorRef?> find,
-        Action<MetaState, ReadOnlyMemory<byte>> adopt)
+        Action<MetaState, ReadOnlyMemory<byte>> adopt,
+        Func<IReadOnlySet<NodeName>> stopping)
     {
-        (_directory, _peers, _clock, _log, _adopt) = (directory, peers, clock, log, adopt);
+        (_directory, _peers, _clock, _log, _adopt, _stopping) = (directory, peers, clock, log, adopt, stopping);
+        if (directory.Bootstrap is null)
+        {
+            SetNewMark(true);
+        }
+
+        var host = new HostTraits
+        {
+            IsNew = directory.Bootstrap is null || NewNodeMark.IsSet(directory.Path),
+            IsRestarted = directory.Bootstrap is not null,
+            IsTemporary = settings.IsTemporary,
+            HandOverMax = settings.HandOverMax,
+        };
         _moves = new LeaderMoves(settings.Node, peers, find);
         _node = new ClusterNode<IActorRef>(
-            self, DirectorSettingsOf(settings), settings.SpreadLeaders, () => new RequestId(Guid.NewGuid()), Random.Shared.NextInt64(long.MaxValue / 2));
+            self, DirectorSettingsOf(settings), settings.SpreadLeaders, () => new RequestId(Guid.NewGuid()), Random.Shared.NextInt64(long.MaxValue / 2), host);
     }
 
     /// <inheritdoc cref="ClusterNode{TAsker}.BalanceState"/>
     public string? BalanceState => _node.BalanceState;
+
+    /// <inheritdoc cref="ClusterNode{TAsker}.MayHaveBeenReplaced"/>
+    public bool MayHaveBeenReplaced => _node.MayHaveBeenReplaced;
 
     /// <summary>The newest first.</summary>
     public IReadOnlyList<BalanceMoveRow> BalanceMoves { get; private set; } = [];
@@ -175,12 +198,33 @@ internal sealed class ClusterWork
         return _node.IsBusy;
     }
 
+    /// <summary>What the node's first readiness waits for, and which groups one more loss would stop.</summary>
+    public (string? WaitingFor, string? Fragility) Rollout(LocalReplica<IActorRef>? local)
+    {
+        See(local);
+        return (_node.WaitingFor, _node.Fragility);
+    }
+
+    /// <summary>Whether this stopping node may close its replicas now. If so, it logs what it leaves undone.</summary>
+    public bool MayClose(LocalReplica<IActorRef>? local)
+    {
+        See(local);
+        var verdict = _node.Departure;
+        if (verdict is { MustWait: false, Problem: { } problem })
+        {
+            _log.Error("{0} Its data directory is {1}", problem, _directory.Path);
+        }
+
+        return !verdict.MustWait;
+    }
+
     public static DirectorSettings DirectorSettingsOf(ShardedKvSettings settings) => new(
         new BootstrapRecord(default, []), "", settings.Shards, settings.Groups, settings.ReplicationFactor, settings.Limits)
     {
         PlanTimeLimit = settings.PlanTimeLimit,
         GroupsAuto = settings.GroupsAuto,
         ReplaceAfter = settings.ReplaceAfter,
+        GrowsAfter = settings.IsTemporary ? TemporaryGrowsAfter : TimeSpan.Zero,
         Balance = settings.Balance,
     };
 
@@ -190,7 +234,22 @@ internal sealed class ClusterWork
         [.. _peers.AllNodes],
         _peers.Clients,
         local?.AsMetaReplica(),
-        _directory.Bootstrap));
+        _directory.Bootstrap)
+    {
+        Stopping = _stopping(),
+    });
+
+    private void SetNewMark(bool isNew)
+    {
+        try
+        {
+            NewNodeMark.Set(_directory.Path, isNew);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            _log.Warning("Cannot record whether this node is new to the cluster: {0}", failure.Message);
+        }
+    }
 
     private void CarryOut(LocalReplica<IActorRef>? local)
     {
@@ -222,6 +281,9 @@ internal sealed class ClusterWork
                     break;
                 case ClusterEffect.HandOver handOver:
                     _moves.Begin(handOver.Move, handOver.From);
+                    break;
+                case ClusterEffect.Arrived:
+                    SetNewMark(false);
                     break;
                 case ClusterEffect.Explain explain:
                     _log.Info("{0}", explain.Text);

@@ -45,15 +45,26 @@ internal sealed class Availability(IActorRef region, SharedFence fence, ClusterE
     }
 
     /// <param name="isMember">As in <see cref="NodeHealth"/>.</param>
-    public void Answer(IActorRef asker, MetaState? meta, bool isMember, Func<NodeReport> own, Func<StatusCollector.Picture> picture)
+    public void Answer(
+        IActorRef asker,
+        MetaState? meta,
+        bool isMember,
+        (string? WaitingFor, string? Fragility) rollout,
+        Func<NodeReport> own,
+        Func<StatusCollector.Picture> picture)
     {
         var known = _isLeaving
             ? new NodeHealth.NotServing(Stopping)
-            : HealthRules.Of(meta, isMember, entry.WaitingFor, replicas.Leaderless, replicas.Behind, entry.IsOver);
+            : HealthRules.Of(meta, isMember, entry.WaitingFor, replicas.Leaderless, replicas.Behind, entry.IsOver)
+                .ForRollouts(rollout.WaitingFor, rollout.Fragility);
         var health = known.Behind(fence.Now);
         if (health is NodeHealth.Serving && !replicas.KnowsLeader)
         {
-            status.Ask(seen => asker.Tell(HealthRules.Of(seen).Behind(fence.Now)), StatusWait, own, picture);
+            status.Ask(
+                seen => asker.Tell(HealthRules.Of(seen).ForRollouts(null, rollout.Fragility).Behind(fence.Now)),
+                StatusWait,
+                own,
+                picture);
         }
         else
         {

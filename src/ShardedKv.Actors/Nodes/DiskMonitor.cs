@@ -36,6 +36,10 @@ internal sealed class DiskMonitor(
 
     public DiskReport Own => Known.Reports[settings.Node];
 
+    /// <summary>The nodes that are about to stop, which may include this one.</summary>
+    public IReadOnlySet<NodeName> Stopping =>
+        Known.Reports.Where(report => report.Value.IsStopping).Select(report => report.Key).ToHashSet();
+
     /// <summary>The bytes of this node's disk at the last look; null if they are unknown.</summary>
     public (long Free, long Total)? Space { get; private set; }
 

@@ -26,6 +26,9 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
 
     private static readonly TimeSpan LookInterval = TimeSpan.FromSeconds(1);
 
+    /// <summary>How often a stopping node checks whether its replicas have been replaced.</summary>
+    private static readonly TimeSpan DepartureInterval = TimeSpan.FromMilliseconds(50);
+
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private NodeParts _node = null!;
 
@@ -148,7 +151,9 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 Sender.Tell(new MetaAnswer(_node.Meta));
                 break;
             case HealthQuery:
-                _node.Availability.Answer(Sender, _node.Meta, _node.Self.Cluster is not null, _node.OwnReport, _node.Picture);
+                var rollout = _node.Cluster.Rollout(_node.MetaReplica);
+                _node.Availability.Answer(
+                    Sender, _node.Meta, _node.Self.Cluster is not null, rollout, _node.OwnReport, _node.Picture);
                 break;
             case ReplicaStopped stopped:
                 _node.Replicas.Take(stopped);
@@ -170,9 +175,17 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 break;
             case HandOverLeaderships:
                 _node.Stop.HandOver(Sender);
+                if (_node.IsOpen)
+                {
+                    _node.Direct();
+                }
+
                 break;
             case HandOverIsOver:
                 _node.Stop.Answer();
+                break;
+            case StopNode when _node.IsOpen && !_node.Cluster.MayClose(_node.MetaReplica):
+                Timers.StartSingleTimer(message, message, DepartureInterval);
                 break;
             case StopNode:
                 _node.Stop.Close();

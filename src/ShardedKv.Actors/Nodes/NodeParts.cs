@@ -33,6 +33,9 @@ internal sealed class NodeParts : IDisposable
     private readonly NodeReporter _reporter;
     private bool _hasComparedSettings;
 
+    /// <summary>The region knows the shard map, and so answers requests.</summary>
+    private bool _isRouting;
+
     public NodeParts(IActorContext context, ITimerScheduler timers, NodeSpec spec)
     {
         (_spec, _timers, _log) = (spec, timers, context.GetLogger());
@@ -51,7 +54,9 @@ internal sealed class NodeParts : IDisposable
         };
         _placements = new PlacementFeed((ExtendedActorSystem)context.System, spec.Placement, region, clock);
         _leaders = new OwnLeaders(settings.Node, Peers, _placements);
-        Cluster = new ClusterWork(record, settings, directory, Peers, clock, _log, group => Replicas!.Replicas.Find(group)?.Actor, Keep);
+        Cluster = new ClusterWork(
+            record, settings, directory, Peers, clock, _log, group => Replicas!.Replicas.Find(group)?.Actor, Keep, () => Replicas!.Disks.Stopping);
+        _isRouting = !Cluster.MayHaveBeenReplaced;
         Status = new StatusCollector(settings.Node, Peers, timers, _log);
         Replicas = new ReplicaHost(context, settings, directory, clock, region, Peers, timers, _log, spec.Meter, spec.Condition);
         Availability = new Availability(region, spec.Fence, Entry.Entry, Peers, Replicas.Replicas, Status);
@@ -188,6 +193,11 @@ internal sealed class NodeParts : IDisposable
         Entry.Tick();
         Cluster.Tick(MetaReplica);
         Direct();
+        if (!_isRouting)
+        {
+            Route();
+        }
+
         Replicas.LookAround();
         LookAtNodes();
         Availability.Look();
@@ -209,7 +219,7 @@ internal sealed class NodeParts : IDisposable
         _pace.Changed(_spec.Clock.Now);
         CompareSettingsOnce(meta);
         Replicas.Take(meta);
-        _spec.Region.Tell(meta);
+        Route();
         _placements.Take(meta);
         _rehearsal.Look(meta);
         Availability.Look();
@@ -279,11 +289,7 @@ internal sealed class NodeParts : IDisposable
     {
         _spec.Region.Tell(new PeerLinks(Peers.Links));
         _spec.Region.Tell(Replicas.Hosted());
-        if (Meta is { } meta)
-        {
-            _spec.Region.Tell(meta);
-        }
-
+        Route();
         Availability.TellAgain();
     }
 
@@ -308,6 +314,17 @@ internal sealed class NodeParts : IDisposable
     {
         Replicas.Dispose();
         _spec.Directory.Dispose();
+    }
+
+    /// <summary>A node whose replicas may have been replaced could answer eventual reads from them. So its requests wait
+    /// until it knows, and has stopped those replicas.</summary>
+    private void Route()
+    {
+        _isRouting |= !Cluster.MayHaveBeenReplaced && !Replicas.Replicas.All.Any(replica => replica.IsLeaving);
+        if (_isRouting && Meta is { } meta)
+        {
+            _spec.Region.Tell(meta);
+        }
     }
 
     private void Greet(PeerIdentity peer, string? detour)

@@ -19,6 +19,7 @@ internal sealed class NodeReporter(NodeSpec spec)
             IsStopping = disks.Own.IsStopping,
             JournalWriteMilliseconds = (long)disks.Own.WriteTime.TotalMilliseconds,
             FeatureLevel = FeatureLevels.Known,
+            ReplicasWanted = spec.Settings.GroupsAuto ? spec.Settings.ReplicationFactor : 0,
             Heard = node.Peers.Heard,
             Fault = spec.Fence.Now.Fault,
             Detour = node.Peers.Detour,

@@ -1,5 +1,6 @@
 using Akka;
 using Akka.Actor;
+using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Nodes;
 
@@ -22,6 +23,21 @@ internal static class OrderlyEnd
             return DoneAfter(first.Run());
         });
         shutdown.AddTask(CoordinatedShutdown.PhaseBeforeActorSystemTerminate, last.Name, () => DoneAfter(last.Run()));
+    }
+
+    /// <exception cref="SettingsException">The shutdown would cut a temporary node's hand-over short.</exception>
+    public static void CheckTimeFor(ActorSystem system, ShardedKvSettings settings)
+    {
+        const string phase = CoordinatedShutdown.PhaseBeforeActorSystemTerminate;
+        if (settings.IsTemporary && CoordinatedShutdown.Get(system).Timeout(phase) is var timeout
+            && timeout <= settings.HandOverMax)
+        {
+            throw new SettingsException(
+                $"akka.coordinated-shutdown.phases.{phase}.timeout",
+                $"is {timeout.TotalSeconds:0.#} s, which would end the shutdown before this temporary node has handed "
+                + $"over its replicas; set it to {settings.HandOverMax.TotalSeconds + 10:0.#}s, which is 10 s more than "
+                + "sharded-kv.node.hand-over-max");
+        }
     }
 
     private static async Task<Done> DoneAfter(Task task)

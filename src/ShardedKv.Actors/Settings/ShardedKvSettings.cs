@@ -33,6 +33,12 @@ internal sealed record ShardedKvSettings
     /// <summary>Empty: the node is a zone by itself.</summary>
     public required string Zone { get; init; }
 
+    /// <summary>The host and its disk do not come back after a stop.</summary>
+    public bool IsTemporary { get; init; }
+
+    /// <summary>How long after the start of its shutdown the node stays for the sake of its replicas.</summary>
+    public TimeSpan HandOverMax { get; init; }
+
     public required ImmutableArray<BootstrapNode> BootstrapNodes { get; init; }
 
     public required int Shards { get; init; }
@@ -130,6 +136,8 @@ internal sealed record ShardedKvSettings
             DataDirectory = Required(read, "node.data-directory"),
             HttpAddress = read.Text("node.http-address"),
             Zone = SettingsReader.Zone(read.Path("node.zone"), read.Text("node.zone")),
+            IsTemporary = read.Switch("node.temporary"),
+            HandOverMax = read.Duration("node.hand-over-max"),
             BootstrapNodes = nodes,
             Shards = read.Int("shards", 1, ConfigurationRules.ShardsMax),
             Groups = read.Text("groups") == "auto" ? Math.Max(1, nodes.Length) : read.Int("groups", 1, 4_096),

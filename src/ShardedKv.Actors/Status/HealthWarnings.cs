@@ -13,7 +13,8 @@ internal static class HealthWarnings
     public static NodeHealth WarningOf(this NodeHealth health, string? concern) =>
         (health, concern) switch
         {
-            (NodeHealth.Serving serving, { } warning) => serving with { Warning = warning },
+            (NodeHealth.Serving serving, { } warning) =>
+                serving with { Warning = serving.Warning is { } first ? $"{first}; {warning}" : warning },
             (NodeHealth.NotServing not, { } warning) => new NodeHealth.NotServing($"{not.Reason}; {warning}"),
             _ => health,
         };

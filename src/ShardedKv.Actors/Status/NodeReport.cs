@@ -16,6 +16,9 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>The highest feature level that its program knows; 0 in reports of programs that do not say so.</summary>
     public int FeatureLevel { get; init; }
 
+    /// <inheritdoc cref="Core.Controller.NodeFacts.ReplicasWanted"/>
+    public int ReplicasWanted { get; init; }
+
     /// <summary>The other nodes that it speaks with. None in reports of programs that do not say so.</summary>
     public ImmutableArray<HeardRow> Heard
     {

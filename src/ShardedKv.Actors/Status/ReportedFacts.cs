@@ -13,6 +13,7 @@ internal static class ReportedFacts
     {
         Disk = new DiskReport(!report.RefusesWrites, TimeSpan.FromMilliseconds(report.JournalWriteMilliseconds)) { IsStopping = report.IsStopping },
         FeatureLevel = report.FeatureLevel,
+        ReplicasWanted = report.ReplicasWanted,
         Heard = [.. report.Heard.Select(heard => KeyValuePair.Create(new NodeName(heard.Node), heard.Address))],
         Replicas = [.. report.Replicas.Select(ReplicaRows.FactsOf)],
         ShardRates = [.. report.Loads().SelectMany(load => load.Shards)

@@ -20,7 +20,7 @@ public sealed record Operation(RequestId Id, OperationBody Body, ImmutableArray<
 
 /// <summary>
 /// The base type of the administrative operations: <see cref="Join"/>, <see cref="JoinAuto"/>, <see cref="Leave"/>,
-/// <see cref="Move"/> and <see cref="Drain"/>.
+/// <see cref="Move"/>, <see cref="Drain"/> and <see cref="Cancel"/>.
 /// </summary>
 public abstract record OperationBody
 {
@@ -48,7 +48,7 @@ public abstract record OperationBody
     {
         (Join one, Join two) => one.Groups.Length == two.Groups.Length && one.Groups.Zip(two.Groups).All(nodes => nodes.First.SequenceEqual(nodes.Second)),
         (Leave one, Leave two) => one.Groups.SequenceEqual(two.Groups),
-        (Drain one, Drain two) => one.Nodes.SequenceEqual(two.Nodes),
+        (Drain one, Drain two) => one.Nodes.SequenceEqual(two.Nodes) && one.Retirement == two.Retirement,
         _ => Equals(other),
     };
 
@@ -92,7 +92,31 @@ public sealed record Move(ShardId Shard, GroupId To) : OperationBody
 /// Moves all replicas from these nodes to other nodes. Each node leaves the cluster once it is empty, and can then be
 /// stopped for good.
 /// </summary>
-public sealed record Drain(ImmutableArray<NodeName> Nodes) : OperationBody;
+public sealed record Drain(ImmutableArray<NodeName> Nodes) : OperationBody
+{
+    /// <summary>Why the cluster has begun this drain by itself, or null if an operator has asked for it.</summary>
+    internal Retirement? Retirement { get; init; }
+}
+
+/// <summary>
+/// Why the cluster drains a node by itself. Such a drain ends when the node turns out to be running, and the node can
+/// join again with the data directory that it has. The numbers are stored.
+/// </summary>
+internal enum Retirement
+{
+    /// <summary>The node is stopping, and its host never comes back.</summary>
+    HandsOver = 1,
+
+    /// <summary>The node is away or stopping, and others take its place.</summary>
+    IsReplaced = 2,
+}
+
+/// <summary>
+/// Ends a pending operation at once, with the outcome <see cref="OperationRefused"/>. No shard moves for it, and a node
+/// that was being drained stays in the cluster. Replicas that have moved already, or are being copied, do not move back.
+/// </summary>
+/// <param name="Operation">The id with which the operation was submitted.</param>
+public sealed record Cancel(RequestId Operation) : OperationBody;
 
 /// <summary>
 /// The state of an <see cref="Operation"/>: <see cref="OperationPending"/>, <see cref="OperationDone"/> or

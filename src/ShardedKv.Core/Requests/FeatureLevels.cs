@@ -154,7 +154,11 @@ public static class FeatureLevels
     /// The meta group records which shards were moved by hand, and why the balancer has moved others.</summary>
     internal const int Operators = 45;
 
+    /// <summary>The meta group retires nodes that have left for good, cancels operations, and lets a replica go without
+    /// a successor.</summary>
+    internal const int Deployments = 46;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = Operators;
+    public const int Known = Deployments;
 #pragma warning restore RS0016
 }

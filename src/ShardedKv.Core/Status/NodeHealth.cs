@@ -14,7 +14,8 @@ public abstract record NodeHealth
     public sealed record Serving : NodeHealth
     {
         /// <summary>
-        /// A problem that an operator should fix soon, such as an expiring certificate, or null if there is none.
+        /// A problem that an operator should fix soon, such as an expiring certificate or a group that cannot lose
+        /// another node. It is null if there is none.
         /// </summary>
         public string? Warning { get; init; }
     }

@@ -4,6 +4,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Balancing;
+using ShardedKv.Engine.Deployments;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
@@ -27,7 +28,10 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     private readonly GroupReports reports = new();
     private readonly IdlePace pace = new();
     private NodeAbsences absences = new();
+    private DrainAdmission drains = new(null);
     private HashSet<NodeName> there = [];
+    private HashSet<NodeName> stopping = [];
+    private MonotonicTime steadySince;
     private Term? term;
     private long? recovery;
     private BalanceDirector? balance;
@@ -62,17 +66,22 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     /// <summary>Time has passed, or g0's state has changed.</summary>
     /// <param name="leadership">The term in which g0 is led here.</param>
     /// <param name="others">That can be heard now.</param>
+    /// <param name="aboutToStop">As <see cref="ClusterView.Stopping"/>.</param>
     /// <returns>True: all nodes are to be asked what they say of themselves. This one's own <see cref="NodeFacts"/> are wanted before <see cref="Next"/>.</returns>
-    public bool Look(MonotonicTime at, Term leadership, MetaState? meta, IEnumerable<NodeName> others)
+    public bool Look(MonotonicTime at, Term leadership, MetaState? meta, IEnumerable<NodeName> others, IEnumerable<NodeName>? aboutToStop = null)
     {
+        var before = there;
         now = at;
         there = [.. others, self];
+        stopping = [.. aboutToStop ?? []];
+        steadySince = term == leadership && there.SetEquals(before) && stopping.Count == 0 ? steadySince : now;
 
         // A recovery founds a new meta group, whose terms begin again.
         if (term != leadership || recovery != meta?.Recovery?.Number)
         {
             (term, recovery, hadEpoch, askedAt, plan) = (leadership, meta?.Recovery?.Number, false, null, null);
             absences = new NodeAbsences();
+            drains = new DrainAdmission(meta);
             reports.Clear();
             balance = settings.Balance is { } rules ? new BalanceDirector(rules, spreadsLeaders) : null;
             pace.Changed(now);
@@ -85,6 +94,8 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
 
         // Each leadership counts from its own beginning: nobody here saw what was before.
         absences.Look(now, meta.Nodes.Keys.Where(node => !there.Contains(node)));
+        drains.Look(meta, absences.GoneFor.Keys);
+        reports.Keep(node => there.Contains(node) || meta.Nodes.ContainsKey(node));
         if (version != meta.Version || IsBusy(meta) || !absences.GoneFor.IsEmpty || balance?.IsWatching == true)
         {
             version = meta.Version;
@@ -142,6 +153,9 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         Members = reports.Members(there),
         GoneFor = absences.GoneFor,
         BackFor = absences.BackFor,
+        Stopping = stopping,
+        SteadyFor = Since(steadySince)!.Value,
+        ImpossibleDrains = drains.Impossible,
         FeatureLevels = reports.FeatureLevels(there),
     };
 

@@ -36,6 +36,9 @@ internal abstract record ClusterEffect
     /// <summary>Tell operators what the balancer is moving, and why.</summary>
     public sealed record Explain(string Text) : ClusterEffect;
 
+    /// <summary>This node has become ready for the first time, and must not count as new after a restart.</summary>
+    public sealed record Arrived : ClusterEffect;
+
     public sealed record AnswerOperation<TAsker>(TAsker Asker, OperationAnswer Answer) : ClusterEffect;
 
     public sealed record AnswerState<TAsker>(TAsker Asker, MetaConfirmation Answer) : ClusterEffect;

@@ -3,6 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Deployments;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
@@ -19,25 +20,51 @@ internal sealed class ClusterNode<TAsker>
     private readonly MetaConfirmations confirmations;
     private readonly OperationAskers<TAsker> operations;
     private readonly MetaTurns accessTurns = new();
+    private readonly NodeName name;
+    private readonly Arrival arrival;
+    private readonly Departure departure;
     private ClusterView view = new(default, [], [], [], null, null);
 
     /// <param name="settings">As for a <see cref="ClusterController"/>.</param>
     /// <param name="newRequest">The id of a registration; another one each time.</param>
     /// <param name="firstQuestion">As for <see cref="MetaConfirmations"/>.</param>
-    public ClusterNode(NodeRecord self, DirectorSettings settings, bool spreadsLeaders, Func<RequestId> newRequest, long firstQuestion)
+    public ClusterNode(
+        NodeRecord self,
+        DirectorSettings settings,
+        bool spreadsLeaders,
+        Func<RequestId> newRequest,
+        long firstQuestion,
+        HostTraits? host = null)
     {
+        (name, host) = (self.Name, host ?? new HostTraits());
         controller = new ClusterController(self.Name, settings, spreadsLeaders);
         proposals = new MetaProposals(effects, node => controller.IsElsewhere(node, view.There));
         follower = new MetaFollower(self, effects, proposals, newRequest);
         confirmations = new MetaConfirmations(effects, firstQuestion);
         operations = new OperationAskers<TAsker>(effects, proposals, confirmations);
+        var retirements = new Retirements(proposals, newRequest);
+        arrival = new Arrival(self, settings, host, effects, retirements, confirmations);
+        departure = new Departure(self, host, retirements);
     }
 
     /// <summary>The newest state of g0 that the node follows; null: none.</summary>
     public MetaState? Meta { get; private set; }
 
     /// <summary>Somebody waits, or something is under way: <see cref="Direct"/> is to be called soon, before the node's own tick.</summary>
-    public bool IsBusy => operations.IsWaitedFor || confirmations.IsWaitedFor || (view.Local is { Leads: not null } && ClusterController.IsBusy(Meta));
+    public bool IsBusy => operations.IsWaitedFor || confirmations.IsWaitedFor || (view.Local is { Leads: not null } && ClusterController.IsBusy(Meta))
+        || (Meta is not null && (arrival.WaitingFor is not null || view.Stopping.Contains(name)));
+
+    /// <inheritdoc cref="Arrival.WaitingFor"/>
+    public string? WaitingFor => arrival.WaitingFor;
+
+    /// <inheritdoc cref="Arrival.MayHaveBeenReplaced"/>
+    public bool MayHaveBeenReplaced => arrival.MayHaveBeenReplaced;
+
+    /// <summary>Which groups one more loss would stop, in words. Null if there is none.</summary>
+    public string? Fragility => Meta is null ? null : Redundancy.Warning(Meta, name, view);
+
+    /// <summary>Whether this node, which is stopping, may close its replicas now.</summary>
+    public DepartureVerdict Departure => departure.Judge(Meta, view);
 
     /// <summary>What the balancer is doing; null unless g0 is led here.</summary>
     public string? BalanceState => view.Local is { Leads: not null } ? controller.BalanceState : null;
@@ -161,7 +188,11 @@ internal sealed class ClusterNode<TAsker>
     }
 
     /// <summary>What a node says of itself, this one included.</summary>
-    public void Heard(NodeFacts report) => controller.Heard(report);
+    public void Heard(NodeFacts report)
+    {
+        controller.Heard(report);
+        arrival.Heard(report);
+    }
 
     /// <summary>Does what is next; on a timer too, for a proposal that was lost with its leader is made again by the next one.</summary>
     /// <param name="own">What this node says of itself; only called where it is needed.</param>
@@ -169,7 +200,7 @@ internal sealed class ClusterNode<TAsker>
     {
         if (view is { Local.Leads: { } term, Bootstrap: { } bootstrap })
         {
-            if (controller.Look(view.Now, term, Meta, view.There))
+            if (controller.Look(view.Now, term, Meta, view.There, view.Stopping))
             {
                 controller.Heard(own());
                 effects.Enqueue(new ClusterEffect.AskReports());
@@ -194,6 +225,8 @@ internal sealed class ClusterNode<TAsker>
             }
         }
 
+        arrival.Look(Meta, view, own);
+        departure.Look(Meta, view);
         LookAtAskers();
     }
 

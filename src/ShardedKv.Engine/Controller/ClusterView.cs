@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
@@ -11,4 +12,8 @@ namespace ShardedKv.Core.Controller;
 /// <param name="Local">This node's replica of g0; null: it has none.</param>
 /// <param name="Bootstrap">The record that this node keeps; null: it belongs to no cluster yet.</param>
 internal sealed record ClusterView(
-    MonotonicTime Now, IReadOnlyList<NodeName> There, IReadOnlyCollection<NodeName> Known, IReadOnlyList<NodeName> Clients, MetaReplica? Local, BootstrapRecord? Bootstrap);
+    MonotonicTime Now, IReadOnlyList<NodeName> There, IReadOnlyCollection<NodeName> Known, IReadOnlyList<NodeName> Clients, MetaReplica? Local, BootstrapRecord? Bootstrap)
+{
+    /// <summary>The nodes that have said that they are about to stop. This node may be among them.</summary>
+    public IReadOnlySet<NodeName> Stopping { get; init; } = ImmutableHashSet<NodeName>.Empty;
+}

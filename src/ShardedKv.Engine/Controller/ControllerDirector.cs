@@ -1,5 +1,6 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Core.Controller;
@@ -48,8 +49,9 @@ public static class ControllerDirector
         }
 
         return (MetaCommand?)Raise(state, settings, facts)
+            ?? DrainDirector.Refusal(state, settings, facts)
             ?? MemberDirector.Next(state, settings, facts)
-            ?? Drained(state, settings)
+            ?? DrainDirector.Next(state, settings, facts)
             ?? (state.OldestPending() is { } operation
                 ? OperationDirector.Next(state, operation, settings, facts)
                 : GroupPlanner.Next(state, settings, facts))
@@ -57,19 +59,14 @@ public static class ControllerDirector
             ?? DropAbandonedCopies(state, settings, facts);
     }
 
-    /// <summary>A node that is away may come back with the program that it had: nothing rises without its word.</summary>
+    /// <summary>A node that is away may come back with the program that it had: nothing rises without its word, unless it
+    /// has left for good.</summary>
     private static RaiseLevel? Raise(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
-        var level = state.Nodes.Keys.Min(node => facts.FeatureLevels.GetValueOrDefault(node));
+        var level = state.Nodes.Keys.Min(node => DrainDirector.HasLeftForGood(state, settings, facts, node)
+            ? int.MaxValue
+            : facts.FeatureLevels.GetValueOrDefault(node));
         return level > state.FeatureLevel ? new RaiseLevel(StepId.Of(state, settings, "level", level), state.Epoch, level) : null;
-    }
-
-    /// <summary>A drain ends by itself, whatever waits before it.</summary>
-    private static FinishOperation? Drained(MetaState state, DirectorSettings settings)
-    {
-        var done = state.Operations.FirstOrDefault(
-            operation => operation is { IsPending: true, Body: Drain drain } && DrainRules.IsDone(state, drain));
-        return done is null ? null : OperationDirector.Finish(state, done, settings, new OperationDone(state.LastConfiguration().Number));
     }
 
     /// <summary>

@@ -3,6 +3,7 @@ using System.ComponentModel;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
+using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
@@ -32,6 +33,16 @@ public sealed record ControllerFacts
 
     /// <summary>For how long nodes are back that were away; one that is not named was there all the time. Counted as <see cref="GoneFor"/> is.</summary>
     public IReadOnlyDictionary<NodeName, TimeSpan> BackFor { get; init; } = ImmutableDictionary<NodeName, TimeSpan>.Empty;
+
+    /// <summary>The nodes that are about to stop.</summary>
+    internal IReadOnlySet<NodeName> Stopping { get; init; } = ImmutableHashSet<NodeName>.Empty;
+
+    /// <summary>For how long no node has come or gone. Counted as <see cref="GoneFor"/> is.</summary>
+    internal TimeSpan SteadyFor { get; init; } = TimeSpan.MaxValue;
+
+    /// <summary>Drains that were submitted while too few nodes were running, each with the reason.</summary>
+    internal IReadOnlyDictionary<RequestId, string> ImpossibleDrains { get; init; } =
+        ImmutableDictionary<RequestId, string>.Empty;
 
     /// <summary>What nodes say of their disks; one that is not named counts as fine. A node whose disk is full gets no replica and no leadership, one whose disk is slow
     /// no leadership that it would hand over again.</summary>
@@ -66,4 +77,7 @@ public sealed record ControllerFacts
     /// <summary>This holder has had the epoch. When another has it now, this one is deposed and directs nothing more under its name: two that took
     /// the epoch from each other in turn would both get nothing done. Who is still meant to direct takes a new name.</summary>
     public bool HadEpoch { get; init; }
+
+    /// <summary>The node can be heard now, and is not about to stop.</summary>
+    internal bool IsRunning(NodeName node) => !GoneFor.ContainsKey(node) && !Stopping.Contains(node);
 }

@@ -26,6 +26,10 @@ public sealed record DirectorSettings(
     /// <summary>Groups are formed for nodes that come (<see cref="GroupPlanner"/>), without anybody's Join.</summary>
     public bool GroupsAuto { get; init; }
 
+    /// <summary>New groups are formed, and replicas are evened out, only when no node has come or gone for so long.
+    /// </summary>
+    internal TimeSpan GrowsAfter { get; init; }
+
     /// <summary>Null if nothing is moved for the sake of load or size.</summary>
     internal BalanceSettings? Balance { get; init; }
 }

@@ -32,10 +32,16 @@ public static class GroupPlanner
     /// <summary>With groups = auto: as many groups as nodes, so that each node can lead one. What was ever formed counts, so that a group that somebody let
     /// leave is not formed again.</summary>
     /// <returns>Null when there are, or were, as many.</returns>
-    public static JoinAuto? Missing(MetaState state, int replicationFactor)
+    public static JoinAuto? Missing(MetaState state, int replicationFactor) =>
+        Missing(state, replicationFactor, ControllerFacts.None);
+
+    /// <summary>A node that is away or stopping gets no group, because the node that has come may be its successor.
+    /// </summary>
+    private static JoinAuto? Missing(MetaState state, int replicationFactor, ControllerFacts facts)
     {
-        var nodes = state.Nodes.Count - state.Draining().Count;
-        var missing = nodes - (state.NextGroup - 1);
+        var remaining = state.Nodes.Keys.Except(state.Draining()).ToList();
+        var nodes = remaining.Count;
+        var missing = remaining.Count(facts.IsRunning) - (state.NextGroup - 1);
         return missing > 0
             ? new JoinAuto(Math.Min(missing, OperationRules.GroupsMax), Math.Min(replicationFactor, nodes))
             : null;
@@ -46,7 +52,8 @@ public static class GroupPlanner
     /// <remarks>It waits for nodes that are away. A group that was formed on them could be given shards and have no majority to serve them.</remarks>
     internal static SubmitOperation? Next(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
-        if (!settings.GroupsAuto || Missing(state, settings.ReplicationFactor) is not { } join
+        if (!settings.GroupsAuto || facts.SteadyFor < settings.GrowsAfter
+            || Missing(state, settings.ReplicationFactor, facts) is not { } join
             || new NodeLoads(state, settings, facts).Usable.Length < join.Replicas
             || OperationRules.FaultOnSubmission(state, join) is not null)
         {

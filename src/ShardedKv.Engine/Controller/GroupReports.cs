@@ -17,6 +17,10 @@ internal sealed class GroupReports
 
     public void Clear() => reports.Clear();
 
+    /// <summary>Forgets the reports of all other nodes.</summary>
+    public void Keep(Func<NodeName, bool> isKept) =>
+        reports.Keys.Where(node => !isKept(node)).ToList().ForEach(node => reports.Remove(node));
+
     public IEnumerable<NodeFacts> Of(IReadOnlySet<NodeName> nodes) =>
         reports.Values.Where(report => nodes.Contains(report.Node));
 

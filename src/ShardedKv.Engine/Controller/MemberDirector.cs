@@ -1,5 +1,6 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Deployments;
 
 namespace ShardedKv.Core.Controller;
 
@@ -28,8 +29,9 @@ public static class MemberDirector
         return (MetaCommand?)Removal(state, settings, groups)
             ?? changes.Instead(loads.IsLost)
             ?? changes.Instead(replica => loads.IsDraining(replica.Node))
-            ?? changes.Missing()
-            ?? (settings.GroupsAuto ? changes.Evening() : null);
+            ?? new ReplicaDrops(state, settings, facts, loads).Next(groups)
+            ?? (MetaCommand?)changes.Missing()
+            ?? (settings.GroupsAuto && facts.SteadyFor >= settings.GrowsAfter ? changes.Evening() : null);
     }
 
     private static RemoveReplica? Removal(MetaState state, DirectorSettings settings, PlacedGroup[] groups)

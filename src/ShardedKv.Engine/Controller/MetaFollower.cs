@@ -50,6 +50,12 @@ internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects
             effects.Enqueue(new ClusterEffect.Tell(other, ClusterMessageKind.AskState, question));
         }
 
+        // A node that has been retired while it stops must not come back.
+        if (view.Stopping.Contains(self.Name))
+        {
+            return;
+        }
+
         if (known is null ? view.Local is null : Registration.IsDue(known, self) && !Registration.IsDrained(known, self))
         {
             proposals.Propose(new RegisterNode(newRequest(), self), view.Local, next);

@@ -13,6 +13,10 @@ internal sealed record NodeFacts(NodeName Node)
     /// <summary>The highest that its program knows; 0: it does not say.</summary>
     public int FeatureLevel { get; init; }
 
+    /// <summary>As the controller, it adds replicas to every group that has fewer. 0: it adds none, or does not say.
+    /// </summary>
+    public int ReplicasWanted { get; init; }
+
     /// <summary>The other nodes that it speaks with, and where each says that it is.</summary>
     public ImmutableArray<KeyValuePair<NodeName, string>> Heard { get; init; } = [];
 

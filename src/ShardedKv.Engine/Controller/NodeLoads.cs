@@ -28,7 +28,8 @@ internal sealed class NodeLoads
         Usable =
         [
             .. state.Nodes.Values.Where(node =>
-                !draining.Contains(node.Name) && !IsAway(node.Name) && node.Incarnation != RecoveryRecord.NoDirectory),
+                !draining.Contains(node.Name) && !IsAway(node.Name) && node.Incarnation != RecoveryRecord.NoDirectory
+                && !facts.Stopping.Contains(node.Name)),
         ];
         areFine = facts.Disks.Values.All(disk => !disk.IsWorseThan(DiskReport.Fine));
         usable = [.. Usable.Select(node => (node.Name, node.Incarnation))];
@@ -37,12 +38,15 @@ internal sealed class NodeLoads
     /// <summary>The placements that are spread evenly.</summary>
     public ImmutableArray<Placement> Balanced { get; }
 
-    /// <summary>Neither drained nor away nor full, in the order of their names.</summary>
+    /// <summary>Neither drained nor away nor full nor stopping, in the order of their names.</summary>
     public ImmutableArray<NodeRecord> Usable { get; }
 
     public int HeldBy(NodeName node) => held.GetValueOrDefault(node);
 
     public bool IsDraining(NodeName node) => draining.Contains(node);
+
+    /// <inheritdoc cref="ControllerFacts.IsRunning"/>
+    public bool IsRunning(NodeName node) => facts.IsRunning(node);
 
     /// <summary>The replica will not come back: its node is gone for too long, or lost the data directory that had it.</summary>
     public bool IsLost(ReplicaPlacement replica) =>
@@ -72,11 +76,12 @@ internal sealed class NodeLoads
     }
 
     /// <summary>Where a replica beside <paramref name="others"/> goes: to as many zones as can be, then where the fewest replicas are, then by name. A node that
-    /// names no zone is one by itself.</summary>
+    /// names no zone is one by itself. A node that has only just gone away comes last.</summary>
     /// <returns>Null when there is no such node.</returns>
     public NodeRecord? Best(IReadOnlyCollection<NodeRecord> others, Func<NodeRecord, bool> may) => Usable
         .Where(may)
-        .OrderBy(node => InZoneOf(node, others))
+        .OrderBy(node => !IsRunning(node.Name))
+        .ThenBy(node => InZoneOf(node, others))
         .ThenBy(node => HeldBy(node.Name))
         .FirstOrDefault();
 

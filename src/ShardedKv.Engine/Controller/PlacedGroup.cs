@@ -14,7 +14,7 @@ internal sealed record PlacedGroup(Placement Placement, GroupMembersFact? Fact)
     /// and it is none.</summary>
     public bool IsWithout(ReplicaPlacement leaving) =>
         Fact is not null && Fact.PlacementVersion >= Placement.Version && !Fact.Members.HasMember(leaving.Replica)
-        && Fact.Members.HasMember(Placement.Replicas.Max(replica => replica.Replica));
+        && Fact.Members.HasMember(Placement.Staying.Max(replica => replica.Replica));
 
     /// <summary>The replica is on its way in, by a change that is under way. Without a leader that tells, the one that came last is taken for it.</summary>
     public bool IsComing(ReplicaPlacement replica) => Fact is null

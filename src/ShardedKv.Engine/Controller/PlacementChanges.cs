@@ -40,7 +40,8 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
         var on = groups.Where(group => MayChange(group) && NodeLoads.IsBalanced(state, group.Placement.Group))
             .SelectMany(group => group.Placement.Staying.Select(replica => (group.Placement, Replica: replica)))
             .ToLookup(placed => placed.Replica.Node);
-        var emptiestFirst = loads.Usable.OrderBy(node => loads.HeldBy(node.Name)).ToArray();
+        var emptiestFirst = loads.Usable.Where(node => loads.IsRunning(node.Name))
+            .OrderBy(node => loads.HeldBy(node.Name)).ToArray();
         foreach (var from in loads.Usable.OrderByDescending(node => loads.HeldBy(node.Name)))
         {
             foreach (var to in emptiestFirst.TakeWhile(node => loads.HeldBy(from.Name) - loads.HeldBy(node.Name) >= 2))

@@ -11,6 +11,9 @@ internal sealed record ReplicaFacts(GroupId Group, ReplicaId Replica, Term Term,
     /// <summary>Null: it does not lead, or a change is half-way.</summary>
     public Membership? Members { get; init; }
 
+    /// <summary>The replica is down, or has not caught up since its start, so its group cannot count on it.</summary>
+    public bool IsBehind { get; init; }
+
     /// <summary>Of the placement that a leader follows.</summary>
     public long PlacementVersion { get; init; }
 

@@ -51,6 +51,8 @@ public static class GroupMembers
 
     /// <summary>The group follows a newer placement already, under another leader: a replica leaves a placement only as one with a greater number comes, and who
     /// comes is a member before anybody is out. By the older one, who was removed would come back.</summary>
+    /// <remarks>A replica that is dropped has no successor, so a leader with an older placement may take it back. That
+    /// is safe, and the leader lets it go again when it learns of the newer placement.</remarks>
     private static bool IsOlder(Placement placement, Membership current) =>
-        current.Members[^1] > placement.Replicas.Max(replica => replica.Replica);
+        current.Members[^1] > placement.Newest;
 }

@@ -26,9 +26,49 @@ internal static class DrainRules
         }
 
         var draining = state.Draining();
+        if (drain.Retirement is not null)
+        {
+            // The node is gone either way, so its drain waits for enough nodes instead of being refused.
+            return state.FeatureLevel < FeatureLevels.Deployments
+                ? $"nodes are retired from feature level {FeatureLevels.Deployments} on"
+                : drain.Nodes.Select(node => Fault(state, draining, node)).FirstOrDefault(fault => fault is not null);
+        }
+
+        // An operator may drain a node that the cluster is retiring already.
+        ImmutableSortedSet<NodeName> asked =
+            [.. Pending(state).Where(other => other.Drain.Retirement is null).SelectMany(other => other.Drain.Nodes)];
         return OperationRules.Twice(drain.Nodes)
-            ?? drain.Nodes.Select(node => Fault(state, draining, node)).FirstOrDefault(fault => fault is not null)
+            ?? drain.Nodes.Select(node => Fault(state, asked, node)).FirstOrDefault(fault => fault is not null)
             ?? TooFew(state, [.. state.Nodes.Keys.Except(draining).Except(drain.Nodes)]);
+    }
+
+    public static IEnumerable<(Operation Operation, Drain Drain)> Pending(MetaState state) => state.Operations
+        .Where(operation => operation is { IsPending: true, Body: Drain })
+        .Select(operation => (operation, (Drain)operation.Body));
+
+    /// <summary>Why the drains cannot end without the nodes that are down. Null if they can.</summary>
+    public static string? TooFewRunning(MetaState state, IEnumerable<NodeName> down)
+    {
+        var remaining = state.Nodes.Keys.Except(state.Draining()).ToList();
+        var missing = remaining.Intersect(down).ToList();
+        return missing.Count > 0 && TooFew(state, [.. remaining.Except(missing)]) is { } fault
+            ? $"{fault}; {string.Join(", ", missing)} cannot be reached, so start or replace "
+                + $"{(missing.Count == 1 ? "that node" : "those nodes")} first"
+            : null;
+    }
+
+    /// <summary>The meta group begins with a replica on every founder, and may shrink to the size of a data group.
+    /// </summary>
+    public static int ReplicasNeeded(MetaState state, Placement placement)
+    {
+        var replicas = placement.Staying.Count();
+        if (placement.Group != MetaState.MetaGroup || state.FeatureLevel < FeatureLevels.Deployments)
+        {
+            return replicas;
+        }
+
+        var sizes = state.DataGroups().Select(group => state.Placements[group].Staying.Count());
+        return Math.Min(replicas, sizes.DefaultIfEmpty(replicas).Max());
     }
 
     /// <summary>No placement names any of them, not even by a replica that is lost.</summary>
@@ -37,12 +77,17 @@ internal static class DrainRules
 
     /// <summary>All of it was done by an earlier drain, so that asking again changes nothing. Not for the log: it is judged at a node's door alone.</summary>
     public static bool WasDone(MetaState state, Drain drain) =>
-        !drain.Nodes.IsEmpty && drain.Nodes.All(node => !state.Nodes.ContainsKey(node) && state.Drained.Any(drained => drained.Name == node));
+        !drain.Nodes.IsEmpty && drain.Nodes.All(node => !state.Nodes.ContainsKey(node)
+            && (state.Drained.Any(drained => drained.Name == node) || state.Operations.Any(operation =>
+                operation is { Outcome: OperationDone, Body: Drain { Retirement: not null } retired }
+                && retired.Nodes.Contains(node))));
 
-    /// <summary>The nodes are of the cluster no more.</summary>
+    /// <summary>The nodes are of the cluster no more. A retired node is not remembered, so it may join again.</summary>
     public static MetaState Done(MetaState state, Drain drain)
     {
-        var drained = state.Drained.AddRange(drain.Nodes.Select(node => new DrainedNode(node, state.Nodes[node].Incarnation)));
+        var drained = state.Drained.AddRange(drain.Nodes
+            .Where(node => drain.Retirement is null && state.Nodes.ContainsKey(node))
+            .Select(node => new DrainedNode(node, state.Nodes[node].Incarnation)));
         return state with
         {
             Nodes = state.Nodes.RemoveRange(drain.Nodes),
@@ -71,7 +116,7 @@ internal static class DrainRules
     {
         foreach (var (group, placement) in state.Placements)
         {
-            var replicas = placement.Staying.Count();
+            var replicas = ReplicasNeeded(state, placement);
             if (replicas > left.Length)
             {
                 var named = left.IsEmpty ? "none would be left" : $"only {left.Length} would be left: {string.Join(", ", left)}";

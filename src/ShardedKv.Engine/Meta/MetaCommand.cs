@@ -85,11 +85,18 @@ public sealed record FinishOperation(RequestId Request, long Epoch, RequestId Op
 
 /// <summary>Adds a replica to a group's placement, on a node that is registered, is not being drained and has none of it.</summary>
 /// <param name="Version">Of the placement that it is added to; any other conflicts.</param>
-/// <param name="Instead">The replica that leaves as this one comes; null: none. No replica leaves in any other way, so the greatest number that a
-/// placement names only grows, and with it the greatest among the group's members.</param>
+/// <param name="Instead">The replica that leaves as this one comes; null: none.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record PlaceReplica(
     RequestId Request, long Epoch, GroupId Group, long Version, NodeName Node, ReplicaId? Instead) : MetaCommand(Request);
+
+/// <summary>Makes a replica leave its group without a new one, for which no node is free.</summary>
+/// <param name="Version">Of the placement that is changed; any other conflicts.</param>
+/// <param name="Kept">A leaving replica that stays after all, because the dropped one was to succeed it. Null if the
+/// group shrinks.</param>
+internal sealed record DropReplica(
+    RequestId Request, long Epoch, GroupId Group, long Version, ReplicaId Replica, ReplicaId? Kept)
+    : MetaCommand(Request);
 
 /// <summary>Takes a leaving replica out of the placement; its node then forgets it. Only once the group's members are without it.</summary>
 /// <param name="Version">Of the placement that it is taken from; any other conflicts.</param>

@@ -19,6 +19,7 @@ public static class MetaCommandCodec
     {
         InitializeMeta initialize => initialize.FeatureLevel,
         RestoreMeta restore => restore.State.FeatureLevel,
+        DropReplica or SubmitOperation { Body: Cancel or Drain { Retirement: not null } } => FeatureLevels.Deployments,
         ReplaceAccess => FeatureLevels.Logins,
         ReplaceVerdicts => FeatureLevels.Failover,
         SubmitOperation { Body: Move { Reason: not null } } => FeatureLevels.Operators,
@@ -99,6 +100,9 @@ public static class MetaCommandCodec
                     Replica = remove.Replica.Value,
                 };
                 break;
+            case DropReplica drop:
+                message.DropReplica = Write(drop);
+                break;
             case RaiseLevel raise:
                 message.RaiseLevel = new RaiseLevelMessage { Epoch = raise.Epoch, FeatureLevel = Messages.WriteLevel(raise.FeatureLevel) };
                 break;
@@ -137,6 +141,7 @@ public static class MetaCommandCodec
                 new DissolveGroup(request, message.DissolveGroup.Epoch, new GroupId(message.DissolveGroup.Group)),
             MetaCommandMessage.CommandOneofCase.PlaceReplica => Read(request, message.PlaceReplica),
             MetaCommandMessage.CommandOneofCase.RemoveReplica => Read(request, message.RemoveReplica),
+            MetaCommandMessage.CommandOneofCase.DropReplica => Read(request, message.DropReplica),
             MetaCommandMessage.CommandOneofCase.RaiseLevel =>
                 new RaiseLevel(request, message.RaiseLevel.Epoch, Messages.ReadLevel(message.RaiseLevel.FeatureLevel)),
             _ => throw new CoreFormatException("a meta command of no known kind"),
@@ -225,6 +230,31 @@ public static class MetaCommandCodec
         message.Version,
         new NodeName(message.Node),
         message.HasInstead ? new ReplicaId(message.Instead) : null);
+
+    private static DropReplicaMessage Write(DropReplica drop)
+    {
+        var message = new DropReplicaMessage
+        {
+            Epoch = drop.Epoch,
+            Group = drop.Group.Value,
+            Version = drop.Version,
+            Replica = drop.Replica.Value,
+        };
+        if (drop.Kept is { } kept)
+        {
+            message.Kept = kept.Value;
+        }
+
+        return message;
+    }
+
+    private static DropReplica Read(RequestId request, DropReplicaMessage message) => new(
+        request,
+        message.Epoch,
+        new GroupId(message.Group),
+        message.Version,
+        new ReplicaId(message.Replica),
+        message.HasKept ? new ReplicaId(message.Kept) : null);
 
     private static RemoveReplica Read(RequestId request, RemoveReplicaMessage message) =>
         new(request, message.Epoch, new GroupId(message.Group), message.Version, new ReplicaId(message.Replica));

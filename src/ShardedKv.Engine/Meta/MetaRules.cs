@@ -44,6 +44,7 @@ internal static class MetaRules
             DissolveGroup dissolve => OperationSteps.Dissolve(state, dissolve),
             PlaceReplica place => PlacementSteps.Place(state, place),
             RemoveReplica remove => PlacementSteps.Remove(state, remove),
+            DropReplica drop => PlacementSteps.Drop(state, drop),
             RaiseLevel raise => Raise(state, raise),
             ReplaceAccess change => Replace(state, change),
             ReplaceVerdicts change => Replace(state, change.Next),

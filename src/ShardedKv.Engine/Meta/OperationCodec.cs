@@ -44,6 +44,12 @@ internal static class OperationCodec
                 message.Move.Reason = move.Reason ?? "";
                 message.Move.Others.AddRange(move.Others?.Select(shard => shard.Value) ?? []);
                 break;
+            case Cancel cancel:
+                message.Cancel = Ids.Write(cancel.Operation.Value);
+                break;
+            case Drain { Retirement: { } cause } drain:
+                message.Retire = new RetireMessage { Nodes = Write(drain.Nodes), Cause = (uint)cause };
+                break;
             case Drain drain:
                 message.Drain = Write(drain.Nodes);
                 break;
@@ -62,6 +68,10 @@ internal static class OperationCodec
         OperationBodyMessage.BodyOneofCase.Leave => new Leave([.. message.Leave.Groups.Select(group => new GroupId(group))]),
         OperationBodyMessage.BodyOneofCase.Move => Read(message.Move),
         OperationBodyMessage.BodyOneofCase.Drain => new Drain(Read(message.Drain)),
+        OperationBodyMessage.BodyOneofCase.Retire
+            when message.Retire is { Nodes: { } nodes, Cause: var cause } && Enum.IsDefined((Retirement)cause) =>
+            new Drain(Read(nodes)) { Retirement = (Retirement)cause },
+        OperationBodyMessage.BodyOneofCase.Cancel => new Cancel(new RequestId(Ids.Read(message.Cancel))),
         _ => throw new CoreFormatException("an operation of no known kind"),
     };
 

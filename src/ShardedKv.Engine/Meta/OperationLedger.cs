@@ -7,10 +7,22 @@ namespace ShardedKv.Core.Meta;
 /// <summary>The operations of g0's state, from one state to the next.</summary>
 internal static class OperationLedger
 {
-    public static MetaState Submit(MetaState state, SubmitOperation command) => state with
+    /// <summary>So many nodes that were replaced in their absence are remembered, so that an operator who goes on to
+    /// drain one hears that this is done. Other retirements leave no trace, however many hosts come and go.</summary>
+    public const int ReplacementsMax = 4;
+
+    public static MetaState Submit(MetaState state, SubmitOperation command)
     {
-        Operations = state.Operations.Add(new Operation(command.Request, command.Body, [], OperationPending.Instance)),
-    };
+        var operation = new Operation(command.Request, command.Body, [], OperationPending.Instance);
+        var next = state with { Operations = state.Operations.Add(operation) };
+        if (command.Body is not Cancel cancel)
+        {
+            return next;
+        }
+
+        next = Finish(next, next.OperationOf(cancel.Operation)!, new OperationRefused("it was cancelled"));
+        return Finish(next, operation, new OperationDone(state.LastConfiguration().Number));
+    }
 
     public static MetaState Formed(MetaState state, Operation operation, GroupId group) => state with
     {
@@ -23,15 +35,12 @@ internal static class OperationLedger
     {
         var finished = operation with { Outcome = outcome };
         var others = state.Operations.Remove(operation);
-        var oldest = others.Count(other => !other.IsPending) >= OperationRules.FinishedMax
-            ? others.First(other => !other.IsPending)
-            : null;
         var number = state.LastConfiguration().Number;
         var leaving = outcome is OperationDone ? Leaving(operation.Body) : operation.Formed;
         var next = outcome is OperationDone && operation.Body is Drain drain ? DrainRules.Done(state, drain) : state;
         return next with
         {
-            Operations = (oldest is null ? others : others.Remove(oldest)).Add(finished),
+            Operations = Remembering(others, finished),
             Left = state.Left.AddRange(leaving.Select(group => KeyValuePair.Create(group, number))),
             Pinned = state.FeatureLevel < FeatureLevels.Operators
                 ? state.Pinned
@@ -40,6 +49,24 @@ internal static class OperationLedger
             PlannedFor = state.PlannedFor == operation.Id ? null : state.PlannedFor,
         };
     }
+
+    private static ImmutableArray<Operation> Remembering(ImmutableArray<Operation> others, Operation finished)
+    {
+        if (finished.Body is Drain { Retirement: not null } && !IsReplacement(finished))
+        {
+            return others;
+        }
+
+        var oldest = IsReplacement(finished) && others.Count(IsReplacement) >= ReplacementsMax
+            ? others.First(IsReplacement)
+            : others.Count(other => !other.IsPending) >= OperationRules.FinishedMax
+                ? others.First(other => !other.IsPending)
+                : null;
+        return (oldest is null ? others : others.Remove(oldest)).Add(finished);
+    }
+
+    private static bool IsReplacement(Operation operation) =>
+        operation is { Outcome: OperationDone, Body: Drain { Retirement: Retirement.IsReplaced } };
 
     private static ImmutableArray<GroupId> Leaving(OperationBody body) => body is Leave leave ? leave.Groups : [];
 }

@@ -36,6 +36,12 @@ public static class OperationRules
             return "the cluster has no configuration yet";
         }
 
+        if (body is Cancel cancel)
+        {
+            // It never waits, so it is possible even when the queue is full.
+            return CancelFault(state, cancel);
+        }
+
         var pending = state.Operations.Count(operation => operation.IsPending);
         if (pending >= PendingMax)
         {
@@ -58,6 +64,7 @@ public static class OperationRules
             ?? Twice(leave.Groups)
             ?? leave.Groups.Select(group => Unknown(state, group)).FirstOrDefault(fault => fault is not null),
         Drain drain => DrainRules.Fault(state, drain),
+        Cancel cancel => CancelFault(state, cancel),
         Move move => Unknown(state, move.To)
             ?? (state.LastConfiguration().Shards.Any(shard => shard.Shard == move.Shard) ? null : $"there is no shard {move.Shard}"),
         _ => throw new InvariantException("every type of operation is handled"),
@@ -65,11 +72,24 @@ public static class OperationRules
 
     private static string? FaultInTurn(MetaState state, OperationBody body) => body switch
     {
-        Join or JoinAuto or Drain => null,
+        Join or JoinAuto or Drain or Cancel => null,
         Leave leave => leave.Groups.Select(group => NoMember(state, group)).FirstOrDefault(fault => fault is not null)
             ?? (state.Members().All(leave.Groups.Contains) ? "the last group may not leave: its shards would be nowhere" : null),
         Move move => NoMember(state, move.To),
         _ => throw new InvariantException("every type of operation is handled"),
+    };
+
+    private static string? CancelFault(MetaState state, Cancel cancel) => state.OperationOf(cancel.Operation) switch
+    {
+        _ when state.FeatureLevel < FeatureLevels.Deployments =>
+            $"the cluster is at feature level {state.FeatureLevel}, and operations can be cancelled from level "
+            + $"{FeatureLevels.Deployments} on: upgrade all nodes first",
+        null => $"there is no operation {cancel.Operation}",
+        { IsPending: false } => $"operation {cancel.Operation} has ended already",
+        { Body: Drain { Retirement: not null } drain } =>
+            $"the cluster is replacing {string.Join(", ", drain.Nodes)}, which has stopped or cannot be reached; "
+            + "that ends by itself if the node comes back",
+        _ => null,
     };
 
     private static string? NumberFault(string operation, int groups) => groups switch

@@ -9,6 +9,7 @@ namespace ShardedKv.Core.Configurations;
 public sealed record Placement(GroupId Group, long Version, ImmutableArray<ReplicaPlacement> Replicas)
 {
     private readonly ImmutableArray<ReplicaId> founders;
+    private readonly ReplicaId newest;
 
     /// <summary>The replicas that the group was formed with, whatever became of them: where a replica's recovery begins, also of one that was added
     /// later (Life.Recovery). They stay when the placement changes; a placement that names none is the first.</summary>
@@ -16,6 +17,13 @@ public sealed record Placement(GroupId Group, long Version, ImmutableArray<Repli
     {
         get => founders.IsDefaultOrEmpty ? [.. Replicas.Select(replica => replica.Replica)] : founders;
         init => founders = value;
+    }
+
+    /// <summary>The greatest number that any replica of the group has had, even if that replica was dropped.</summary>
+    internal ReplicaId Newest
+    {
+        get => Replicas.Select(replica => replica.Replica).Append(newest).Max();
+        init => newest = value;
     }
 
     /// <summary>The replicas that are not leaving: the members that the group is to have.</summary>
@@ -26,11 +34,11 @@ public sealed record Placement(GroupId Group, long Version, ImmutableArray<Repli
 
     /// <summary>The next version.</summary>
     public Placement Next(ImmutableArray<ReplicaPlacement> replicas) =>
-        this with { Version = Version + 1, Replicas = replicas, Founders = Founders };
+        this with { Version = Version + 1, Replicas = replicas, Founders = Founders, Newest = Newest };
 
     public bool Equals(Placement? other) =>
         other is not null && Group == other.Group && Version == other.Version && Replicas.SequenceEqual(other.Replicas)
-        && Founders.SequenceEqual(other.Founders);
+        && Founders.SequenceEqual(other.Founders) && Newest == other.Newest;
 
     public override int GetHashCode() => HashCode.Combine(Group, Version, Replicas.Length);
 }

@@ -24,6 +24,11 @@ internal static class PlacementCodec
             message.Founders.AddRange(placement.Founders.Select(founder => founder.Value));
         }
 
+        if (placement.Replicas.All(replica => replica.Replica < placement.Newest))
+        {
+            message.Newest = placement.Newest.Value;
+        }
+
         return message;
     }
 
@@ -43,5 +48,6 @@ internal static class PlacementCodec
             ])
         {
             Founders = [.. message.Founders.Select(founder => new ReplicaId(founder))],
+            Newest = message.Newest == 0 ? default : new ReplicaId(message.Newest),
         };
 }

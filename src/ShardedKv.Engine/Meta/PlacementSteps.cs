@@ -46,6 +46,31 @@ internal static class PlacementSteps
         return (With(state, changed), new PlacementChanged(changed));
     }
 
+    public static (MetaState Next, MetaReply Reply) Drop(MetaState state, DropReplica command)
+    {
+        if (AnswerBefore(state, command.Epoch, command.Group, command.Version) is { } answer)
+        {
+            return (state, answer);
+        }
+
+        var placement = state.Placements[command.Group];
+        var isPossible = placement.Find(command.Replica) is { IsLeaving: false } && (command.Kept is { } kept
+            ? placement.Find(kept) is { IsLeaving: true }
+            : placement.Staying.Count() > DrainRules.ReplicasNeeded(state, placement));
+        if (!isPossible)
+        {
+            return (state, new MetaRefused($"{command.Group} cannot go on without {command.Replica}"));
+        }
+
+        var changed = placement.Next(
+        [
+            .. placement.Replicas.Select(replica => replica.Replica == command.Replica || replica.Replica == command.Kept
+                ? replica with { IsLeaving = !replica.IsLeaving }
+                : replica),
+        ]);
+        return (With(state, changed), new PlacementChanged(changed));
+    }
+
     private static MetaReply? AnswerBefore(MetaState state, long epoch, GroupId group, long version)
     {
         if (state.FeatureLevel < FeatureLevels.Members)

@@ -41,6 +41,14 @@ internal static class HealthRules
             : new NodeHealth.NotServing("no group has a leader that this node can reach");
     }
 
+    /// <summary>Adds what a rollout needs to know before it stops the next node.</summary>
+    /// <param name="waitingFor">As <see cref="Controller.ClusterNode{TAsker}.WaitingFor"/>.</param>
+    /// <param name="fragility">As <see cref="Controller.ClusterNode{TAsker}.Fragility"/>.</param>
+    public static NodeHealth ForRollouts(this NodeHealth health, string? waitingFor, string? fragility) =>
+        health is not NodeHealth.Serving serving ? health
+        : waitingFor is not null ? new NodeHealth.NotServing($"waiting for {waitingFor}")
+        : serving with { Warning = fragility };
+
     /// <summary>A node that refuses its application serves nothing, whatever else it could. Where a quarantine refuses nothing it still is the likely cause of what is missing.</summary>
     public static NodeHealth Behind(this NodeHealth health, ApplicationFence fence) =>
         fence.Refusal is { } refusal ? new NodeHealth.NotServing(refusal)

@@ -18,6 +18,10 @@ internal sealed record ReplicaReportRow(
     /// <summary>The group fetches no shard, has none of another group's yet, and owes no group a word.</summary>
     public bool IsClear { get; init; }
 
+    /// <summary>The replica has not caught up since its start. False in reports of programs that do not say so.
+    /// </summary>
+    public bool IsBehind { get; init; }
+
     /// <summary>A recovery has halted the group.</summary>
     public bool IsHalted { get; init; }
 

@@ -20,6 +20,7 @@ internal static class ReplicaRows
         return new ReplicaFacts(group, new ReplicaId(row.Replica), new Term(row.Term), leads)
         {
             Members = leads && row.Members is { IsSettled: true } members ? members.Membership() : null,
+            IsBehind = row.IsBehind || row.Role is "stopped" or "fetching",
             PlacementVersion = row.Members?.PlacementVersion ?? 0,
             EmptyAt = row.IsClear && row.Serving.IsEmpty ? new ConfigNumber(row.Configuration) : null,
             CopiesFor = new ConfigNumber(row.Copies.Select(copy => copy.Number).DefaultIfEmpty().Max()),
@@ -57,6 +58,7 @@ internal static class ReplicaRows
         {
             Members = replica.Leads ? MembersRow.Of(report.Status, report.PlacementVersion) : null,
             Sizes = [.. report.Sizes.Select(size => new SizeRow(size.Key.Value, size.Value.Bytes, size.Value.Rows))],
+            IsBehind = !report.IsLevel,
             IsClear = report.HandOffs is { IsClear: true },
             IsHalted = report.HandOffs is { Recovery.IsHalted: true },
             Frozen = report.HandOffs is { } handOffs ? [.. handOffs.Frozen.Select(frozen => frozen.Shard.Value)] : [],

@@ -19,10 +19,10 @@ internal sealed class Fleet
 
     /// <param name="groups">Of three replicas, round the nodes.</param>
     /// <param name="zones">By node; null: none is named.</param>
-    public Fleet(int nodes, int groups, bool auto = false, string[]? zones = null, int level = FeatureLevels.Known)
+    public Fleet(int nodes, int groups, bool auto = false, string[]? zones = null, int level = FeatureLevels.Known, int founders = 3)
     {
         this.auto = auto;
-        Meta = MetaUnderTest.Initialized(Math.Min(3, nodes), level, shards: groups);
+        Meta = MetaUnderTest.Initialized(Math.Min(founders, nodes), level, shards: groups);
         for (var node = 1; node <= nodes; node++)
         {
             Add(node, zones?[node - 1] ?? "");

@@ -28,7 +28,7 @@ public sealed class MemberDirectorTests
 
         fleet.Follow();
         Assert.Equal("r4,r5,r8", fleet.MembersOf(1));
-        Assert.Equal(["RemoveReplica", "RemoveReplica"], fleet.Run().Select(command => command.GetType().Name));
+        Assert.Equal(["RemoveReplica", "RemoveReplica", "SubmitOperation", "FinishOperation"], fleet.Run().Select(command => command.GetType().Name));
         Assert.Equal("r1@n1 r2@n2 r7@n4", fleet.Text(0));
         Assert.Equal("r4@n1 r5@n2 r8@n4", fleet.Text(1));
     }

@@ -295,6 +295,8 @@ internal sealed class ClusterShell
             case ClusterEffect.HandOver order:
                 Links.Send(order.From, new NodePacket.HandOver(_node.Name, order.Move));
                 break;
+            case ClusterEffect.Arrived:
+                break;
             case ClusterEffect.Explain explain:
                 _world.Trace.Line($"{_node.Name}", explain.Text);
                 _world.Skew?.Moves.Add((_world.Time.Now, explain.Text));

@@ -1,0 +1,171 @@
+using ShardedKv.Actors.Controller;
+using ShardedKv.Core.Bootstrap;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Recoveries;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Deployments;
+
+/// <summary>
+/// Decides when a starting node is first ready, and which nodes a new one succeeds. The store cannot tell a restart
+/// from a departure, but it can see a successor: a node that joins while another is away takes that node's place.
+/// </summary>
+/// <remarks>A rollout stops the next host as soon as the new one is ready. So a new node is not ready until the cluster
+/// can lose another. A node that has been ready stays so, because the cluster would otherwise leave its load balancer
+/// just when it is weak.</remarks>
+internal sealed class Arrival(
+    NodeRecord self,
+    DirectorSettings settings,
+    HostTraits host,
+    Queue<ClusterEffect> effects,
+    Retirements retirements,
+    MetaConfirmations confirmations)
+{
+    /// <summary>How often the nodes are asked for their reports until this one is ready.</summary>
+    private const int AskMilliseconds = 250;
+
+    /// <summary>An older report is ignored.</summary>
+    private const int ReportMilliseconds = 3_000;
+
+    private readonly Dictionary<NodeName, (NodeFacts Facts, MonotonicTime At)> reports = [];
+    private readonly NodeAbsences absences = new();
+    private string? shortfall = host.IsNew ? "the cluster to admit this node" : null;
+    private MonotonicTime? readyAt;
+    private MonotonicTime? askedAt;
+    private MonotonicTime now;
+    private bool isConfirming;
+
+    /// <summary>The node has come back although its host was not meant to, and does not know yet whether its replicas
+    /// still count.</summary>
+    public bool MayHaveBeenReplaced { get; private set; } = host is { IsTemporary: true, IsRestarted: true };
+
+    /// <summary>What the node's first readiness waits for. Null once it waits for nothing.</summary>
+    public string? WaitingFor =>
+        MayHaveBeenReplaced ? "the meta group (g0) to confirm that this node's data is still current" : shortfall;
+
+    /// <summary>The node is new, or has joined so lately that a rollout may not have stopped its predecessor yet.
+    /// </summary>
+    private bool IsSuccessor => shortfall is not null
+        || now.Milliseconds - readyAt?.Milliseconds < settings.ReplaceAfter?.TotalMilliseconds;
+
+    public void Heard(NodeFacts report)
+    {
+        if (IsSuccessor)
+        {
+            reports[report.Node] = (report, now);
+        }
+    }
+
+    /// <param name="own">What this node says of itself.</param>
+    public void Look(MetaState? meta, ClusterView view, Func<NodeFacts> own)
+    {
+        now = view.Now;
+        Confirm();
+        if (shortfall is not null && view.Bootstrap?.Find(self.Name)?.Incarnation == self.Incarnation)
+        {
+            // A founder succeeds nobody.
+            Arrive();
+        }
+
+        if (!IsSuccessor || view.Stopping.Contains(self.Name))
+        {
+            reports.Clear();
+        }
+        else if (meta is { Configurations.IsEmpty: false } && !Registration.IsDue(meta, self))
+        {
+            Succeed(meta, view, own);
+        }
+    }
+
+    private void Confirm()
+    {
+        if (MayHaveBeenReplaced && !isConfirming)
+        {
+            isConfirming = true;
+            confirmations.Ask(new MonotonicTime(long.MaxValue), answer =>
+                (isConfirming, MayHaveBeenReplaced) = (false, answer is not MetaConfirmation.Confirmed));
+        }
+    }
+
+    private void Succeed(MetaState meta, ClusterView view, Func<NodeFacts> own)
+    {
+        // The nodes that a recovery has given up stay, so that the operator sees what is missing.
+        var others = meta.Nodes.Values
+            .Where(node => node.Name != self.Name && node.Incarnation != RecoveryRecord.NoDirectory)
+            .Select(node => node.Name).Except(meta.Draining()).ToList();
+        absences.Look(now, others.Except(view.There));
+
+        // An older version drains for good, which is too harsh for a node that may only be slow to restart.
+        var suspects = shortfall is not null ? others
+            : meta.FeatureLevel < FeatureLevels.Deployments ? []
+            : others.FindAll(node => absences.GoneFor.GetValueOrDefault(node) >= host.RestartMax);
+        if ((shortfall is null && suspects.Count == 0) || now.Milliseconds - askedAt?.Milliseconds < AskMilliseconds)
+        {
+            return;
+        }
+
+        askedAt = now;
+        effects.Enqueue(new ClusterEffect.AskReports());
+        var fresh = FreshReports(view);
+        fresh.Add(own());
+        if (fresh.Find(report => report.Replicas.Any(one => one.Leads && one.Group == MetaState.MetaGroup))
+            is not { } controller)
+        {
+            shortfall = shortfall is null ? null : "a report from the leader of the meta group (g0)";
+            return;
+        }
+
+        if (settings.ReplaceAfter is not null)
+        {
+            retirements.Propose(suspects.Where(node => HasLeft(node, fresh, view)), Retirement.IsReplaced, meta, view);
+        }
+
+        if (shortfall is null)
+        {
+            return;
+        }
+
+        if (Redundancy.Shortfall(meta, fresh, controller.ReplicasWanted) is { } missing)
+        {
+            shortfall = $"the cluster to regain its redundancy: {missing}";
+        }
+        else
+        {
+            readyAt = now;
+            Arrive();
+        }
+    }
+
+    private List<NodeFacts> FreshReports(ClusterView view)
+    {
+        foreach (var (node, (_, at)) in reports)
+        {
+            if (now.Milliseconds - at.Milliseconds > ReportMilliseconds || !view.There.Contains(node))
+            {
+                reports.Remove(node);
+            }
+        }
+
+        // A hello is newer than a report.
+        return
+        [
+            .. reports.Values.Select(report => view.Stopping.Contains(report.Facts.Node)
+                ? report.Facts with { Disk = report.Facts.Disk with { IsStopping = true } }
+                : report.Facts),
+        ];
+    }
+
+    /// <summary>This node's own links may not be up yet, so a node is away only if nobody hears it.</summary>
+    private static bool HasLeft(NodeName node, List<NodeFacts> reports, ClusterView view) =>
+        view.Stopping.Contains(node)
+        || !reports.Any(report => report.Node == node || report.Heard.Any(heard => heard.Key == node));
+
+    private void Arrive()
+    {
+        shortfall = null;
+        effects.Enqueue(new ClusterEffect.Arrived());
+    }
+}

@@ -1,0 +1,120 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
+using ShardedKv.Core.Meta;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Deployments;
+
+/// <summary>
+/// Decides how long a stopping node stays. A temporary node drains itself. Any other node stays only while its stop
+/// would cost a group its majority and a replacement is under way. Neither waits for what cannot happen, so a whole
+/// cluster stops at once.
+/// </summary>
+internal sealed class Departure(NodeRecord self, HostTraits host, Retirements retirements)
+{
+    private MonotonicTime? since;
+
+    public void Look(MetaState? meta, ClusterView view)
+    {
+        if (!view.Stopping.Contains(self.Name))
+        {
+            return;
+        }
+
+        since ??= view.Now;
+        if (host.IsTemporary && meta is not null && IsRegistered(meta))
+        {
+            retirements.Propose([self.Name], Retirement.HandsOver, meta, view);
+        }
+    }
+
+    public DepartureVerdict Judge(MetaState? meta, ClusterView view)
+    {
+        if (meta is not { Configurations.IsEmpty: false } || !IsRegistered(meta))
+        {
+            return new DepartureVerdict(MustWait: false);
+        }
+
+        var around = new Surroundings(meta, self.Name, view);
+        var held = meta.Placements.Values.Where(placement => placement.Replicas.Any(IsOwn)).ToList();
+        var hasTime = !(view.Now.Milliseconds - since?.Milliseconds >= host.HandOverMax.TotalMilliseconds);
+        if (!host.IsTemporary)
+        {
+            var needed = held.FindAll(group => around.IsBeingRepaired(group) && !around.KeepsMajority(group));
+            return needed.Count == 0 ? new DepartureVerdict(MustWait: false) : new DepartureVerdict(
+                hasTime,
+                $"This node stops before its successor has caught up, which may stop {Named(needed)}. "
+                + "In that case, start it again.");
+        }
+
+        // Where the meta group refuses the drain, as older versions do if too few nodes remain, waiting is in vain.
+        var isDrained = meta.Draining().Contains(self.Name);
+        var isPossible = isDrained || Retirements.DrainOf(self.Name, Retirement.HandsOver, meta) is not null;
+        if (held.Count == 0)
+        {
+            return new DepartureVerdict(hasTime && !isDrained && isPossible && around.CanDecide);
+        }
+
+        var isMoving = isPossible && held.Any(around.CanMove);
+        var cause = isMoving
+            ? $"sharded-kv.node.hand-over-max ({host.HandOverMax.TotalSeconds:0.#} s) was too short"
+            : "no running node can take them, or too many other nodes are down";
+        return new DepartureVerdict(
+            hasTime && isMoving,
+            $"This temporary node stops without having handed over its replicas of {Named(held)}: {cause}. "
+            + "It keeps its data, which these groups need if their other nodes are down too.");
+    }
+
+    private static string Named(List<Placement> placements) =>
+        Redundancy.Named([.. placements.Select(placement => placement.Group)]);
+
+    private bool IsOwn(ReplicaPlacement replica) => replica.Node == self.Name && replica.Incarnation == self.Incarnation;
+
+    private bool IsRegistered(MetaState meta) => meta.Nodes.GetValueOrDefault(self.Name)?.Incarnation == self.Incarnation;
+
+    /// <summary>The other nodes as the stopping one sees them.</summary>
+    private sealed class Surroundings
+    {
+        private readonly MetaState meta;
+        private readonly HashSet<NodeName> draining;
+        private readonly HashSet<NodeName> reached;
+        private readonly HashSet<NodeName> running;
+
+        /// <summary>The nodes that can take a replica.</summary>
+        private readonly HashSet<NodeName> open;
+
+        public Surroundings(MetaState meta, NodeName self, ClusterView view)
+        {
+            this.meta = meta;
+            draining = [.. meta.Draining()];
+            reached = [.. view.There, self];
+            running = [.. view.There.Except(view.Stopping)];
+            open = [.. running.Where(node => meta.Nodes.ContainsKey(node) && !draining.Contains(node))];
+        }
+
+        public bool CanDecide => open.Count > 0 && HasMajority(meta.Placements[MetaState.MetaGroup], reached);
+
+        /// <summary>The group would have a majority without the nodes that are stopping.</summary>
+        public bool KeepsMajority(Placement placement) => HasMajority(placement, running);
+
+        public bool IsBeingRepaired(Placement placement) =>
+            placement.Replicas.Any(replica => replica.IsLeaving || draining.Contains(replica.Node)) && CanMove(placement);
+
+        public bool CanMove(Placement placement)
+        {
+            var staying = placement.Staying.ToList();
+            var isChanging = staying.Count < placement.Replicas.Length
+                && Redundancy.IsOn(open, meta, staying.MaxBy(replica => replica.Replica)!);
+            return CanDecide && HasMajority(placement, reached)
+                && (isChanging || staying.Count > DrainRules.ReplicasNeeded(meta, placement)
+                    || open.Count > placement.Replicas.Count(replica => Redundancy.IsOn(open, meta, replica)));
+        }
+
+        /// <summary>A successor does not count before its predecessor is gone, because it may not vote yet.</summary>
+        private bool HasMajority(Placement placement, HashSet<NodeName> nodes)
+        {
+            var voters = placement.Replicas.OrderBy(replica => replica.Replica).Take(placement.Staying.Count()).ToList();
+            return voters.Count(replica => Redundancy.IsOn(nodes, meta, replica)) > voters.Count / 2;
+        }
+    }
+}

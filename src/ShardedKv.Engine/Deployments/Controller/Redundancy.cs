@@ -1,0 +1,90 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
+using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Recoveries;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Deployments;
+
+/// <summary>Whether every group would keep its majority if one more node were lost. A stopping node counts as lost.
+/// </summary>
+internal static class Redundancy
+{
+    /// <summary>A smaller group or cluster can never lose a node, so nothing is expected of it.</summary>
+    private const int SizeMin = 3;
+
+    /// <summary>A message names so many groups, and counts the others.</summary>
+    private const int GroupsNamedMax = 8;
+
+    /// <summary>Judges by the node's own links, so it is cheap enough for every health check.</summary>
+    /// <returns>Null if the cluster can lose another node, or is too small for that.</returns>
+    public static string? Warning(MetaState meta, NodeName self, ClusterView view)
+    {
+        var running = view.There.Append(self).Where(node => !view.Stopping.Contains(node)).ToHashSet();
+        return Describe(meta, running, placement =>
+        {
+            // Until a leaving replica is out of the placement, the group may depend on it as well as on its successor.
+            var size = placement.Staying.Count();
+            return size >= SizeMin
+                && !HasSpare(size - placement.Replicas.Count(replica => !IsOn(running, meta, replica)), size);
+        });
+    }
+
+    /// <summary>Judges by the nodes' reports, which also tell who votes and who has caught up.</summary>
+    /// <param name="wanted">The controller's <see cref="NodeFacts.ReplicasWanted"/>.</param>
+    /// <returns>Null if the cluster can lose another node, or is too small for that.</returns>
+    public static string? Shortfall(MetaState meta, IReadOnlyCollection<NodeFacts> reports, int wanted)
+    {
+        var running = reports.Where(report => !report.Disk.IsStopping).Select(report => report.Node).ToHashSet();
+        var sound = reports.SelectMany(report => report.Replicas).Where(replica => !replica.IsBehind)
+            .Select(replica => replica.Replica).ToHashSet();
+        var leaders = new GroupReports();
+        reports.ToList().ForEach(leaders.Add);
+        var members = leaders.Members(reports.Select(report => report.Node).ToHashSet());
+        return Describe(meta, running, placement =>
+        {
+            var size = placement.Staying.Count();
+            if (Math.Max(size, wanted) < SizeMin)
+            {
+                return false;
+            }
+
+            var voters = members.GetValueOrDefault(placement.Group)?.Members.Voters ?? [];
+            var fit = voters.Count(voter =>
+                sound.Contains(voter) && placement.Find(voter) is { } replica && IsOn(running, meta, replica));
+            return !HasSpare(fit, voters.Length)
+                || !HasSpare(placement.Staying.Count(replica => IsOn(running, meta, replica)), size);
+        });
+    }
+
+    public static string Named(IReadOnlyCollection<GroupId> groups) => string.Join(", ", groups.Take(GroupsNamedMax))
+        + (groups.Count > GroupsNamedMax ? $" and {groups.Count - GroupsNamedMax} more" : "");
+
+    /// <summary>The replica is on one of these nodes, which still has the data directory with it.</summary>
+    public static bool IsOn(IReadOnlySet<NodeName> nodes, MetaState meta, ReplicaPlacement replica) =>
+        nodes.Contains(replica.Node) && meta.Nodes.GetValueOrDefault(replica.Node)?.Incarnation == replica.Incarnation;
+
+    private static bool HasSpare(int fit, int size) => fit - 1 > size / 2;
+
+    private static string? Describe(MetaState meta, HashSet<NodeName> running, Func<Placement, bool> isFragile)
+    {
+        if (meta.Nodes.Values.Count(node => node.Incarnation != RecoveryRecord.NoDirectory) < SizeMin)
+        {
+            return null;
+        }
+
+        var fragile = meta.Placements.Values.Where(isFragile).ToList();
+        if (fragile.Count == 0)
+        {
+            return null;
+        }
+
+        var lost = fragile.SelectMany(placement => placement.Replicas).Select(replica => replica.Node)
+            .Where(node => !running.Contains(node)).Distinct().Order().ToList();
+        var cause = lost.Count == 0
+            ? "replicas are still being copied"
+            : $"{string.Join(", ", lost)} {(lost.Count == 1 ? "is" : "are")} stopping or cannot be reached";
+        return $"the loss of one more node would stop {Named([.. fragile.Select(placement => placement.Group)])}, "
+            + $"because {cause}";
+    }
+}

@@ -1,0 +1,50 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
+
+namespace ShardedKv.Engine.Deployments;
+
+/// <summary>What the controller does about a replica that has to go when no node is free for its successor.</summary>
+internal sealed class ReplicaDrops(MetaState state, DirectorSettings settings, ControllerFacts facts, NodeLoads loads)
+{
+    public DropReplica? Next(PlacedGroup[] groups) => state.FeatureLevel < FeatureLevels.Deployments ? null : groups
+        .Where(group => group.Fact is not null)
+        .Select(group => group.IsUnderWay ? TakeBack(group) : Shrink(group.Placement))
+        .FirstOrDefault(drop => drop is not null);
+
+    /// <summary>The successor's node has gone before the successor could vote, so the replica before it stays.</summary>
+    private DropReplica? TakeBack(PlacedGroup group)
+    {
+        var coming = group.Placement.Staying.FirstOrDefault(replica => group.IsComing(replica)
+            && (loads.IsLost(replica) || (loads.IsDraining(replica.Node) && !IsUp(replica))));
+        var kept = group.Placement.Replicas.FirstOrDefault(replica =>
+            replica.IsLeaving && !group.IsComing(replica) && IsUp(replica));
+        return coming is null || kept is null ? null : Drop(group.Placement, coming, kept);
+    }
+
+    /// <summary>A replica that is down goes first, so that the smaller group is no weaker than it must be.</summary>
+    private DropReplica? Shrink(Placement placement)
+    {
+        var replicas = placement.Replicas;
+        if (placement.Group != MetaState.MetaGroup
+            || replicas.FirstOrDefault(replica => loads.IsDraining(replica.Node)) is not { } drained
+            || replicas.Length <= DrainRules.ReplicasNeeded(state, placement))
+        {
+            return null;
+        }
+
+        var dropped = IsUp(drained) ? replicas.FirstOrDefault(replica => !IsUp(replica)) ?? drained : drained;
+        return Drop(placement, dropped, kept: null);
+    }
+
+    private bool IsUp(ReplicaPlacement replica) => !loads.IsLost(replica) && !facts.GoneFor.ContainsKey(replica.Node);
+
+    private DropReplica Drop(Placement placement, ReplicaPlacement dropped, ReplicaPlacement? kept) => new(
+        StepId.Of(state, settings, $"drop {dropped.Replica} {kept?.Replica}", placement.Version),
+        state.Epoch,
+        placement.Group,
+        placement.Version,
+        dropped.Replica,
+        kept?.Replica);
+}

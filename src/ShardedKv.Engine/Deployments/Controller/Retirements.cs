@@ -1,0 +1,42 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Deployments;
+
+/// <summary>Asks the meta group to drain nodes that are leaving, until its state shows the drain.</summary>
+/// <remarks>The nodes decide this, and not the controller, because the controller may still run an older version during
+/// a rollout. Such a controller knows only an operator's drain, which is then used instead.</remarks>
+internal sealed class Retirements(MetaProposals proposals, Func<RequestId> newRequest)
+{
+    private const int RepeatMilliseconds = 250;
+
+    private readonly MetaTurns turns = new();
+    private MonotonicTime? proposedAt;
+
+    /// <returns>Null if the meta group would refuse it.</returns>
+    public static Drain? DrainOf(NodeName node, Retirement cause, MetaState meta)
+    {
+        var drain = new Drain([node]) { Retirement = meta.FeatureLevel < FeatureLevels.Deployments ? null : cause };
+        return OperationRules.FaultOnSubmission(meta, drain) is null ? drain : null;
+    }
+
+    public void Propose(IEnumerable<NodeName> nodes, Retirement cause, MetaState meta, ClusterView view)
+    {
+        if (view.Now.Milliseconds - proposedAt?.Milliseconds < RepeatMilliseconds)
+        {
+            return;
+        }
+
+        foreach (var node in nodes)
+        {
+            if (DrainOf(node, cause, meta) is { } drain)
+            {
+                proposedAt = view.Now;
+                proposals.Propose(new SubmitOperation(newRequest(), drain), view.Local, turns.Next(meta, view.There));
+            }
+        }
+    }
+}
