@@ -6,8 +6,8 @@ x-node: &node
   # The service n1 builds the image. Never pull it: an image of this name in a registry would be someone else's.
   pull_policy: never
   restart: unless-stopped
-  # The node needs up to 15 s to transfer its leaderships, flush its data and release its locks.
-  stop_grace_period: 20s
+  # The node needs up to 40 s: sharded-kv.node.hand-over-max for its replicas, and 15 s to close.
+  stop_grace_period: 45s
   # The container is healthy once the node is ready to serve. The image's own health check only tests liveness.
   healthcheck:
     test: ["CMD", "skv", "probe", "--ready"]

@@ -42,8 +42,8 @@ spec:
     metadata:
       labels: { app.kubernetes.io/name: skv }
     spec:
-      # The preStop hook takes 5 s, and the node needs up to 15 s to stop.
-      terminationGracePeriodSeconds: 30
+      # The preStop hook takes 5 s. The node needs up to 40 s: sharded-kv.node.hand-over-max, and 15 s to close.
+      terminationGracePeriodSeconds: 50
       affinity:
         podAntiAffinity:
           # Run each pod on its own machine, so that one machine failure cannot take two of a group's three replicas.

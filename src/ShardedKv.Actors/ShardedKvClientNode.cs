@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
 using ShardedKv.Actors.Clients;
+using ShardedKv.Actors.Discovery;
 using ShardedKv.Actors.Gatherings;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Metrics;
@@ -60,6 +61,7 @@ public sealed class ShardedKvClientNode : IExtension
         IEnumerable<string>? named = options.Search is not null ? [] : options.Nodes.Count == 0 ? null : options.Nodes.Where(node => node.Contains('@', StringComparison.Ordinal));
         var settings = Settings =
             ShardedKvSettings.OfClient(system.Settings.Config, new NodeName($"client-{Guid.NewGuid():N}"), named);
+        var search = named is null ? DnsContacts.ForClient(system, settings.Dns) : options.Search;
         var unnamed = options.Nodes.Where(node => !node.Contains('@', StringComparison.Ordinal)).Select(node => AddressOf(system, node)).ToList();
         var clock = new NodeClock(WakingTime.Best);
         var fence = new SharedFence(new ApplicationFence(system.Name, settings.Region.RefuseWhenQuarantined ?? system.Settings.HasCluster));
@@ -75,7 +77,7 @@ public sealed class ShardedKvClientNode : IExtension
         _client = system.SystemActorOf(
             Props.Create(() => new ClientActor(settings, unnamed, links, partitions, clock, fence, placement, requests)),
             NodeActor.ActorName);
-        if (options.Search is { } search)
+        if (search is not null)
         {
             var client = _client;
             system.SystemActorOf(Props.Create(() => new ClientSearch(search, settings.Node, client)), GatheringActor.ActorName);

@@ -10,7 +10,8 @@ public sealed record ShardedKvClientOptions
 {
     /// <summary>
     /// The Akka.Remote addresses of some of the store's nodes, as <c>host:port</c> or <c>name@host:port</c>. The client
-    /// discovers the other nodes through them. If the list is empty, it uses <c>sharded-kv.bootstrap.nodes</c>.
+    /// discovers the other nodes through them. If the list is empty, it uses <c>sharded-kv.bootstrap.nodes</c> or
+    /// <c>sharded-kv.bootstrap.dns-name</c>.
     /// </summary>
     public IReadOnlyList<string> Nodes { get; init; } = [];
 

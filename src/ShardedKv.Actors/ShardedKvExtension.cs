@@ -1,9 +1,11 @@
+using System.Collections.Immutable;
 using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Discovery;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Gatherings;
 using ShardedKv.Actors.Journals;
@@ -20,6 +22,7 @@ using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Threads;
+using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
@@ -60,6 +63,7 @@ public sealed class ShardedKvExtension : IExtension
 
         Settings = ShardedKvSettings.From(DecidedSettings.Of(system));
         OrderlyEnd.CheckTimeFor(system, Settings);
+        var search = DecidedSettings.GatheringOf(system) ?? DnsContacts.ForNode(system, Settings.Dns);
         Preloading.Run(Settings.Journal);
         var directory = DataDirectory.Open(Settings.DataDirectory, Settings.Node);
         NodeMeter? made = null;
@@ -92,8 +96,10 @@ public sealed class ShardedKvExtension : IExtension
             Store = new RegionStore(Partitions, system, settings.Region.Deadline);
             Operator = new NodeOperator(
                 this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))));
-            _node = DecidedSettings.GatheringOf(system) is { } gathering
-                ? system.SystemActorOf(GatheringActor.Of(gathering, settings.Node, directory, clock, region, end, first => Start(settings.With(first))), GatheringActor.ActorName)
+            var found = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+            NodesFound = search is null ? Task.CompletedTask : found.Task;
+            _node = search is { } gathering
+                ? system.SystemActorOf(GatheringActor.Of(gathering, settings.Node, directory, clock, region, end, StartWith), GatheringActor.ActorName)
                 : Start(settings);
             Access = new ReplicatedAccess(this, _node, condition.Access, calls);
             Inspector = new NodeInspector(this, DecidedSettings.Of(system), calls, clients);
@@ -101,6 +107,12 @@ public sealed class ShardedKvExtension : IExtension
             Ended = EndAsync(_node, end, door);
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
             ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
+
+            IActorRef StartWith(ImmutableArray<FirstNode> first)
+            {
+                found.SetResult();
+                return Start(settings.With(first));
+            }
 
             IActorRef Start(ShardedKvSettings with) => system.SystemActorOf(
                 Props.Create(() => new NodeActor(new NodeSpec(with, directory, clock, region, fence, meter, end, opened,
@@ -174,6 +186,9 @@ public sealed class ShardedKvExtension : IExtension
     internal Task<string> EndedOrGaveUp => Task.WhenAny(Ended, _condition.GaveUp).Unwrap();
 
     internal ShardedKvSettings Settings { get; }
+
+    /// <summary>Completes when the node knows its bootstrap nodes. Until then it cannot ask the meta group.</summary>
+    internal Task NodesFound { get; }
 
     internal RequestInstruments Requests { get; }
 

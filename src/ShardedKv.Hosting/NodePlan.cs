@@ -16,8 +16,6 @@ internal sealed record Surroundings(
 /// <param name="Search">How the others are found; null: <paramref name="Nodes"/> names them.</param>
 internal sealed record NodePlan(string Node, string DataDirectory, ImmutableArray<string> Nodes, KvBootstrap.OfSearch? Search = null)
 {
-    private const int NameMax = 64;
-
     /// <param name="settings">All of the actor system's.</param>
     /// <exception cref="SettingsException">Something has to be said that no default can know.</exception>
     public static NodePlan Of(Config settings, KvBootstrap? bootstrap, Surroundings around)
@@ -25,7 +23,14 @@ internal sealed record NodePlan(string Node, string DataDirectory, ImmutableArra
         var directory = Text(settings, "node.data-directory") ?? DefaultDirectory(around);
         ImmutableArray<string> named = settings.HasPath("sharded-kv.bootstrap.nodes") ? [.. settings.GetStringList("sharded-kv.bootstrap.nodes")] : [];
         var node = Text(settings, "node.name") ?? around.NameIn(directory) ?? NameAt(around.Address, named) ?? DefaultName(around);
-        return !named.IsEmpty ? new NodePlan(node, directory, named)
+        var hasDnsName = Text(settings, "bootstrap.dns-name") is not null;
+        if (hasDnsName && bootstrap is not null)
+        {
+            throw new SettingsException(
+                DnsBootstrap.NamePath, "cannot be combined with ShardedKvOptions.Bootstrap; remove one of them");
+        }
+
+        return !named.IsEmpty || hasDnsName ? new NodePlan(node, directory, named)
             : new NodePlan(node, directory, Unnamed(node, bootstrap, around), bootstrap as KvBootstrap.OfSearch);
     }
 
@@ -49,12 +54,8 @@ internal sealed record NodePlan(string Node, string DataDirectory, ImmutableArra
     private static string? NameAt(string address, ImmutableArray<string> named) =>
         named.FirstOrDefault(node => node.EndsWith($"@{address}", StringComparison.OrdinalIgnoreCase)) is { } self ? self[..self.IndexOf('@', StringComparison.Ordinal)] : null;
 
-    private static string DefaultName(Surroundings around)
-    {
-        var port = around.Address[around.Address.LastIndexOf(':')..].Replace(':', '-');
-        var machine = string.Concat(around.Machine.Select(character => char.IsAsciiLetterOrDigit(character) ? character : '-'));
-        return machine[..Math.Min(machine.Length, NameMax - port.Length)] + port;
-    }
+    private static string DefaultName(Surroundings around) =>
+        DefaultNodeName.Of(around.Machine, around.Address[(around.Address.LastIndexOf(':') + 1)..]);
 
     private static string DefaultDirectory(Surroundings around) => around.LocalData.Length > 0
         ? Path.Combine(around.LocalData, string.Concat(around.Application.Split(Path.GetInvalidFileNameChars())), "sharded-kv")

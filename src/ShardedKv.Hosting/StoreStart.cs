@@ -21,7 +21,7 @@ internal sealed class StoreStart(KvBootstrap? bootstrap, DecidedSettings decided
         var log = Logging.GetLogger(system, typeof(StoreStart));
         log.Info(
             "The store's node {0} keeps its data in {1}; bootstrap nodes: {2}",
-            plan.Node, Path.GetFullPath(plan.DataDirectory), plan.Search is null
+            plan.Node, Path.GetFullPath(plan.DataDirectory), plan.Search is null && !plan.Nodes.IsEmpty
                 ? string.Join(", ", plan.Nodes)
                 : "to be discovered");
         if (system.Settings.HasCluster && DowningAdvice.Of(system.Settings.Config, plan.Search?.Role, Akka.Cluster.Cluster.Get(system).SelfRoles) is { } advice)

@@ -39,6 +39,17 @@ public sealed class NodePlanTests
     }
 
     [Fact]
+    public void A_node_with_a_dns_name_does_not_found_a_cluster_alone()
+    {
+        var settings = ConfigurationFactory.ParseString("sharded-kv.bootstrap.dns-name = skv");
+
+        var both = Assert.Throws<SettingsException>(() => NodePlan.Of(settings, KvBootstrap.Alone, Machine));
+
+        Assert.Equal("sharded-kv.bootstrap.dns-name", both.Path);
+        Assert.Empty(NodePlan.Of(settings, null, Machine).Nodes);
+    }
+
+    [Fact]
     public void A_machines_name_is_cut_to_a_nodes()
     {
         var name = NodePlan.Of(Config.Empty, null, Machine with { Machine = new string('m', 200) }).Node;

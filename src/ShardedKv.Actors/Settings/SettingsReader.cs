@@ -26,7 +26,8 @@ internal sealed class SettingsReader(Config config, string section, bool isSecti
             Path(key), $"must be more than 0, but is {value}");
     }
 
-    public string Text(string key) => Read(key, c => c.GetString(Place(key), string.Empty)).Trim();
+    public string Text(string key) => Read(key, c => c.GetString(Place(key), string.Empty))?.Trim()
+        ?? throw new SettingsException(Path(key), "must be a single value, not a list, a section or null");
 
     /// <summary>Reads a setting that also takes words, which an error then has to name.</summary>
     /// <param name="allowed">All that the setting takes, such as "auto, or a number".</param>

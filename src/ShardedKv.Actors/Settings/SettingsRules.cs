@@ -8,10 +8,17 @@ internal static class SettingsRules
     /// <exception cref="SettingsException">A value does not fit with another; names the full path.</exception>
     public static void Check(ShardedKvSettings settings, Config config, SettingsReader read, bool mayNameNoNode)
     {
-        if (settings.BootstrapNodes.IsEmpty && !mayNameNoNode)
+        if (settings.BootstrapNodes.IsEmpty && settings.Dns is null && !mayNameNoNode)
         {
             throw new SettingsException(
-                read.Path("bootstrap.nodes"), "is empty; list each bootstrap node as \"name@host:port\"");
+                read.Path("bootstrap.nodes"),
+                $"is empty; list each bootstrap node as \"name@host:port\", or set {DnsBootstrap.NamePath}");
+        }
+
+        if (!settings.BootstrapNodes.IsEmpty && settings.Dns is not null && !mayNameNoNode)
+        {
+            throw new SettingsException(
+                DnsBootstrap.NamePath, $"cannot be combined with {read.Path("bootstrap.nodes")}; remove one of them");
         }
 
         if (settings.BootstrapNodes.Select(n => n.Name).Distinct().Count() != settings.BootstrapNodes.Length)
@@ -43,7 +50,8 @@ internal static class SettingsRules
 
         // Genuine Akka.Remote drops a payload over its frame size with a log line only.
         const string frame = "akka.remote.dot-netty.tcp.maximum-frame-size";
-        if (settings.BootstrapNodes.Length > 1 && config.HasPath(frame) && config.GetByteSize(frame) is { } size
+        if ((settings.BootstrapNodes.Length > 1 || settings.Dns is not null)
+            && config.HasPath(frame) && config.GetByteSize(frame) is { } size
             && size < settings.Peer.FragmentBytesMax + 4_096)
         {
             throw new SettingsException(

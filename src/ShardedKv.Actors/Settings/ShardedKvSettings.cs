@@ -41,6 +41,9 @@ internal sealed record ShardedKvSettings
 
     public required ImmutableArray<BootstrapNode> BootstrapNodes { get; init; }
 
+    /// <summary>Null if the nodes do not find each other by a DNS name.</summary>
+    public DnsBootstrap? Dns { get; init; }
+
     public required int Shards { get; init; }
 
     public required int Groups { get; init; }
@@ -139,6 +142,7 @@ internal sealed record ShardedKvSettings
             IsTemporary = read.Switch("node.temporary"),
             HandOverMax = read.Duration("node.hand-over-max"),
             BootstrapNodes = nodes,
+            Dns = DnsBootstrap.Read(read),
             Shards = read.Int("shards", 1, ConfigurationRules.ShardsMax),
             Groups = read.Text("groups") == "auto" ? Math.Max(1, nodes.Length) : read.Int("groups", 1, 4_096),
             GroupsAuto = read.Text("groups") == "auto",

@@ -4,17 +4,15 @@ namespace ShardedKv.Cli.Hosting;
 
 /// <summary>Kills this process when an orderly stop takes too long: a node that hangs must not outlive who started it.
 /// What was acknowledged is on disk already.</summary>
-internal sealed class StopWatchdog : IDisposable
+internal sealed class StopWatchdog(TimeSpan stopTimeMax) : IDisposable
 {
-    private static readonly TimeSpan StopTimeMax = TimeSpan.FromSeconds(15);
-
     private readonly Timer _timer = new(
-        static _ =>
+        _ =>
         {
-            Console.Error.WriteLine($"skv: the node did not stop within {StopTimeMax.TotalSeconds} s; killing it.");
+            Console.Error.WriteLine($"skv: the node did not stop within {stopTimeMax.TotalSeconds} s; killing it.");
             Process.GetCurrentProcess().Kill();
         },
-        null, StopTimeMax, Timeout.InfiniteTimeSpan);
+        null, stopTimeMax, Timeout.InfiniteTimeSpan);
 
     /// <inheritdoc />
     public void Dispose() => _timer.Dispose();

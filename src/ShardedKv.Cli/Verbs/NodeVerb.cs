@@ -91,7 +91,7 @@ internal static class NodeVerb
         _ = IdleMemory.RunAsync(running.Token);
         var first = await Task.WhenAny(stop.Stopped, host.Ended).ConfigureAwait(false);
         await running.CancelAsync().ConfigureAwait(false);
-        using var watchdog = new StopWatchdog();
+        using var watchdog = new StopWatchdog(host.StopTimeMax);
         await host.StopAsync().ConfigureAwait(false);
         if (first == stop.Stopped)
         {

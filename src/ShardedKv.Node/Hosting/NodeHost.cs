@@ -26,6 +26,9 @@ public sealed class NodeHost
     /// <summary>How long requests under way may take to finish once the node stops.</summary>
     private static readonly TimeSpan DrainTime = TimeSpan.FromSeconds(3);
 
+    /// <summary>How long it may take to transfer the leaderships, flush the data and release the locks.</summary>
+    private static readonly TimeSpan ClosingTimeMax = TimeSpan.FromSeconds(15);
+
     private readonly ActorSystem _system;
     private readonly ShardedKvExtension _extension;
     private readonly ExtensionDoor _door;
@@ -63,6 +66,9 @@ public sealed class NodeHost
     /// </remarks>
     public Task<string> Ended => field ??= _extension.EndedOrGaveUp;
 
+    /// <summary>How long <see cref="StopAsync"/> may take at most, with the hand-over of the node's replicas.</summary>
+    internal TimeSpan StopTimeMax => _extension.Settings.HandOverMax + ClosingTimeMax;
+
     /// <summary>Why <c>/healthz/live</c> fails; null if it passes.</summary>
     internal string? RestartReason => _door.RestartReason;
 
@@ -74,7 +80,7 @@ public sealed class NodeHost
     public static async Task<NodeHost> StartAsync(NodeSettings settings, CancellationToken cancellation = default)
     {
         await CheckPortsAsync(settings, cancellation).ConfigureAwait(false);
-        var system = CreateSystem(RemotingTls.SetupFor(settings.Akka));
+        var system = CreateSystem(RemotingTls.SetupFor(settings.Akka).And(settings.Resolver));
         ExtensionDoor? door = null;
         NodeSecurity? security = null;
         var telemetry = OtlpExport.Start(settings.Name, system);

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Configuration;
+using ShardedKv.Actors.Discovery;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Node.Settings;
@@ -15,4 +16,7 @@ public sealed record NodeSettings(
 {
     /// <summary>What in the file contradicts itself or is read by nobody, each with its path and the remedy. The node runs with it all the same.</summary>
     public ImmutableArray<string> Warnings { get; init; } = [];
+
+    /// <summary>Looks up <c>sharded-kv.bootstrap.dns-name</c>.</summary>
+    internal NameResolver Resolver { get; init; } = NameResolver.Machine;
 }

@@ -2,6 +2,7 @@ using System.Net;
 using Akka.Configuration;
 using Hocon;
 using ShardedKv.Actors;
+using ShardedKv.Actors.Discovery;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Node.Http;
@@ -15,34 +16,58 @@ public static class NodeSettingsReader
 {
     private const string Section = "sharded-kv";
     private const string Remoting = "akka.remote.dot-netty.tcp.";
+    private const string ClosingTimeout = "akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout";
+
+    /// <summary>The time that a node gets to close its stores after it has handed over its replicas.</summary>
+    private static readonly TimeSpan ClosingTime = TimeSpan.FromSeconds(10);
 
     /// <exception cref="NodeSettingsException">A value is missing, unknown or out of range; names its full path.</exception>
     /// <exception cref="SettingsException">The same, in a section that the extension reads.</exception>
-    public static NodeSettings Read(HoconRoot file)
+    public static NodeSettings Read(HoconRoot file) => Read(file, NameResolver.Machine);
+
+    internal static NodeSettings Read(HoconRoot file, NameResolver resolver)
     {
         var defaults = Standalone().WithFallback(ShardedKvExtension.DefaultConfig());
         RefuseUnknown(file, defaults);
 
         var config = AkkaConfig.From(file.Value.GetObject()).WithFallback(defaults);
-        var name = Text(config, Section + ".node.name", "Give each node a unique name, such as n1.");
         var directory = Path.GetFullPath(Text(config, Section + ".node.data-directory",
             "Choose a directory that only this node uses."));
         var http = Http(config);
         var remotingHost = Text(config, Remoting + "hostname",
             "Use the address at which the other nodes can reach this node.");
         var remotingPort = Number(config, Remoting + "port", 1, IPEndPoint.MaxPort);
+        var shownHost = SettingsWarnings.Shown(config, "hostname");
+        if (DnsBootstrap.Read(new SettingsReader(config, Section)) is { } dns)
+        {
+            dns.RequireNodeCount();
+            config = DnsIdentity.WithAddress(DnsIdentity.WithName(config, directory), resolver);
+            remotingHost = config.GetString(Remoting + "hostname");
+
+            // Clients keep a host name, which an HTTPS certificate is more likely to have than an address.
+            shownHost = IPAddress.TryParse(shownHost, out _) ? SettingsWarnings.Shown(config, "hostname") : shownHost;
+        }
+
+        var name = Text(config, Section + ".node.name", "Give each node a unique name, such as n1.");
         RefuseSharedPort(http.EndPoint, remotingHost, remotingPort);
         if (config.GetString(Section + ".node.http-address", "").Length == 0)
         {
             // Nobody reaches a node by the address that stands for all of its own.
-            var isAny = http.EndPoint.Address.Equals(IPAddress.Any) || http.EndPoint.Address.Equals(IPAddress.IPv6Any);
-            config = config.WithText(Section + ".node.http-address", isAny ? $"{SettingsWarnings.Shown(config, "hostname")}:{http.EndPoint.Port}" : $"{http.EndPoint}");
+            config = config.WithText(Section + ".node.http-address", DnsContacts.IsWildcard(http.EndPoint.Address)
+                ? $"{new LinkAddress(shownHost, http.EndPoint.Port)}"
+                : $"{http.EndPoint}");
         }
 
         if (http.Tls is { AllowsPlaintext: false })
         {
             const string announced = Section + ".node.http-address";
             config = config.WithText(announced, HttpsAddress.Of(config.GetString(announced)));
+        }
+
+        if (!file.TryGetValue(ClosingTimeout, out _))
+        {
+            var timeout = new SettingsReader(config, Section).Duration("node.hand-over-max") + ClosingTime;
+            config = config.WithText(ClosingTimeout, $"{(long)timeout.TotalMilliseconds}ms");
         }
 
         _ = Security.SecuritySettings.Read(config);
@@ -57,6 +82,7 @@ public static class NodeSettingsReader
         return new NodeSettings(name, directory, http, remotingHost, remotingPort, config)
         {
             Warnings = SettingsWarnings.Of(file.Value.GetObject(), config, Get(config, Section + ".bootstrap.nodes", path => config.GetStringList(path)), name),
+            Resolver = resolver,
         };
     }
 

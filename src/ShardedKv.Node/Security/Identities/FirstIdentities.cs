@@ -56,6 +56,7 @@ internal sealed class FirstIdentities
 
     private async Task ConfirmAsync()
     {
+        await Task.WhenAny(_node.NodesFound, _node.Ended).ConfigureAwait(false);
         if (await _node.Access.ConfirmAsync(ConfirmationTimeMax).ConfigureAwait(false) is { } newest)
         {
             await _node.Access.Known.WaitForAsync(newest.Version, ConfirmationTimeMax).ConfigureAwait(false);

@@ -1,0 +1,182 @@
+using System.Collections.Concurrent;
+using Akka.Actor;
+using Akka.Actor.Setup;
+using Akka.Configuration;
+using Akka.Event;
+using Hocon;
+using ShardedKv.Actors;
+using ShardedKv.Client;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Hosting;
+using ShardedKv.Node.Security;
+using ShardedKv.Node.Settings;
+using ShardedKv.Node.Tests.Security;
+using ShardedKv.Testing.Processes;
+
+namespace ShardedKv.Node.Tests.Discovery;
+
+/// <summary>Stand-alone nodes in this process, each at a loopback address of its own.</summary>
+public sealed class DnsClusterTests : IAsyncLifetime
+{
+    private static readonly Key Owner = Key.FromText("owner");
+
+    private readonly TestFolder _folder = new();
+    private readonly FakeDns _dns = new();
+    private readonly List<NodeHost> _hosts = [];
+    private readonly int _port = FreePorts.Blocks(2).Remote;
+
+    public Task InitializeAsync() => Task.CompletedTask;
+
+    public async Task DisposeAsync()
+    {
+        await Task.WhenAll(_hosts.Select(host => host.StopAsync()));
+        _dns.Dispose();
+        _folder.Dispose();
+    }
+
+    [Fact]
+    public async Task Nodes_wait_for_the_name_and_form_a_cluster_that_others_join_past_stale_addresses()
+    {
+        NodeHost[] first = [await StartAsync("n1", "127.0.0.1", 2), await StartAsync("n2", "127.0.0.2", 2)];
+        await UnreadyAsync(first[0], "skv does not resolve (no such host)");
+
+        _dns.Enter("skv", "127.0.0.1 127.0.0.2 ::1");
+        await ReadyAsync(first);
+        await WriteAsync(first[0]);
+        _dns.Enter("skv", "127.0.0.9 127.0.0.2");
+        var later = await StartAsync("n3", "127.0.0.3", 2);
+
+        await AssertWrittenAsync(later);
+    }
+
+    [Fact]
+    public async Task A_node_returns_at_a_new_address_under_the_name_in_its_data_directory()
+    {
+        _dns.Enter("skv", "127.0.0.1 127.0.0.2");
+        NodeHost[] first = [await StartAsync("n1", "127.0.0.1", 2), await StartAsync("n2", "127.0.0.2", 2)];
+        await ReadyAsync(first);
+        await WriteAsync(first[0]);
+        await first[1].StopAsync();
+
+        _dns.Enter("skv", "127.0.0.1 127.0.0.2 127.0.0.4");
+        var moved = await StartAsync("n2", "127.0.0.4", 2, "sharded-kv.node.name = \"\"");
+
+        await AssertWrittenAsync(moved);
+    }
+
+    [Fact]
+    public async Task Nodes_and_a_client_find_different_ports_in_srv_records()
+    {
+        const string service = "sharded-kv.bootstrap.dns-name = \"_skv._tcp.service.test\"\n";
+        NodeHost[] nodes =
+        [
+            await StartAsync("n1", "127.0.0.1", 2, service),
+            await StartAsync("n2", "127.0.0.1", 2, $"{service}akka.remote.dot-netty.tcp.port = {_port + 1}"),
+        ];
+        await UnreadyAsync(nodes[0], "_skv._tcp.service.test does not resolve");
+
+        _dns.Enter("a.node.test", "127.0.0.1");
+        _dns.Services = [("gone.node.test", _port), ("a.node.test", _port), ("a.node.test", _port + 1)];
+        await ReadyAsync(nodes);
+        await WriteAsync(nodes[0]);
+
+        using var system = SystemWith(service);
+        var client = ShardedKvClientNode.Get(system, new ShardedKvClientOptions());
+        Assert.IsType<Found>(await client.Store.AskAsync(new Get(Owner)));
+    }
+
+    /// <summary>HTTP requests would be held back until that question has timed out.</summary>
+    [Fact]
+    public async Task The_question_for_the_newest_logins_is_not_lost_while_the_node_waits_for_the_name()
+    {
+        using var system = SystemWith($$"""
+            sharded-kv {
+              node { name = n1, data-directory = "{{_folder.Sub("n1")}}" }
+              bootstrap { dns-name = skv, node-count = 1 }
+              shards = 4
+            }
+            """);
+        var lost = new ConcurrentQueue<object>();
+        system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new Collector(lost))), typeof(UnhandledMessage));
+        var identities = new FirstIdentities(ShardedKvExtension.Get(system));
+
+        _dns.Enter("skv", "127.0.0.1");
+        await SecuredNodes.UntilAsync(() => Task.FromResult(identities.AreKnown));
+
+        Assert.Empty(lost);
+    }
+
+    [Theory, InlineData("10.0.0.1"), InlineData("fd00::1")]
+    public async Task A_node_that_the_listed_nodes_could_not_reach_says_so(string listed)
+    {
+        _dns.Enter("skv", listed);
+
+        var node = await StartAsync("n1", "127.0.0.1", 3);
+
+        await UnreadyAsync(node, $"such as {listed}, which cannot reach this node at 127.0.0.1");
+    }
+
+    [Fact]
+    public async Task A_temporary_node_gets_all_of_a_longer_time_for_its_hand_over()
+    {
+        var node = await StartAsync("n1", "127.0.0.1", 3, "sharded-kv.node { temporary = on, hand-over-max = 2m }");
+
+        Assert.Equal(TimeSpan.FromSeconds(135), node.StopTimeMax);
+    }
+
+    private static Task ReadyAsync(params NodeHost[] hosts) => Task.WhenAll(
+        hosts.Select(host => SecuredNodes.UntilAsync(async () => await host.UnreadyReasonAsync() is null)));
+
+    private static Task UnreadyAsync(NodeHost host, string reason) => SecuredNodes.UntilAsync(
+        async () => (await host.UnreadyReasonAsync())?.Contains(reason, StringComparison.Ordinal) == true);
+
+    private static async Task WriteAsync(NodeHost host)
+    {
+        using var client = new KvClient(new KvClientOptions([host.HttpAddress]));
+        Assert.IsType<Done>(await client.Store.AskAsync(new Put(Owner, "dave"u8.ToArray())));
+    }
+
+    private static async Task AssertWrittenAsync(NodeHost host)
+    {
+        await ReadyAsync(host);
+        using var client = new KvClient(new KvClientOptions([host.HttpAddress]));
+        var found = Assert.IsType<Found>(await client.Store.AskAsync(new Get(Owner)));
+        Assert.Equal("dave"u8.ToArray(), found.Value.ToArray());
+    }
+
+    private ActorSystem SystemWith(string settings)
+    {
+        var config = ConfigurationFactory.ParseString($$"""
+            akka { loglevel = OFF, actor.provider = remote, remote.dot-netty.tcp { hostname = "127.0.0.1", port = 0 } }
+            {{settings}}
+            """);
+        return ActorSystem.Create(
+            NodeHost.SystemName, ActorSystemSetup.Create(BootstrapSetup.Create().WithConfig(config), _dns.Resolver()));
+    }
+
+    private async Task<NodeHost> StartAsync(string name, string address, int count, string more = "")
+    {
+        var file = HoconParser.Parse($$"""
+            akka { loglevel = OFF, stdout-loglevel = OFF }
+            akka.remote.retry-gate-closed-for = 200ms
+            akka.remote.dot-netty.tcp { hostname = "{{address}}", port = {{_port}} }
+            sharded-kv {
+              node { name = {{name}}, data-directory = "{{_folder.Sub(name)}}" }
+              bootstrap { dns-name = skv, node-count = {{count}} }
+              http.port = 0
+              shards = 4
+              groups = 1
+            }
+            {{more}}
+            """);
+        var host = await NodeHost.StartAsync(NodeSettingsReader.Read(file, _dns.Resolver()));
+        _hosts.Add(host);
+        return host;
+    }
+
+    private sealed class Collector(ConcurrentQueue<object> messages) : UntypedActor
+    {
+        protected override void OnReceive(object message) => messages.Enqueue(message);
+    }
+}
