@@ -38,6 +38,7 @@ public sealed class ShardedKvClientNode : IExtension
     private readonly SharedPlacement _placement = new();
     private readonly ILinkTransport _links;
     private readonly IActorRef _client;
+    private readonly ReadinessWatch _readiness;
     private readonly Lazy<Task> _stopped;
 
     internal ShardedKvClientNode(ExtendedActorSystem system, ShardedKvClientOptions options)
@@ -83,7 +84,9 @@ public sealed class ShardedKvClientNode : IExtension
             system.SystemActorOf(Props.Create(() => new ClientSearch(search, settings.Node, client)), GatheringActor.ActorName);
         }
 
-        Store = new RegionStore(partitions, system, settings.Region.Deadline);
+        _readiness = new ReadinessWatch(_client, EndAsync(_client), gate);
+        _ = _readiness.RunAsync(Logging.GetLogger(system, typeof(ReadinessWatch)));
+        Store = new RegionStore(partitions, system, settings.Region.Deadline, _readiness);
         _stopped = new Lazy<Task>(StopClientAsync);
         OrderlyEnd.Register(system, region, ("sharded-kv-client-downed", () => Task.CompletedTask), ("sharded-kv-client-stop", StopAsync));
     }
@@ -131,8 +134,9 @@ public sealed class ShardedKvClientNode : IExtension
     }
 
     /// <summary>Reports whether the client can serve requests now.</summary>
-    public async Task<NodeHealth> HealthAsync() =>
-        _stopped.IsValueCreated ? new NodeHealth.NotServing(ClientActor.Stopped) : await _client.Ask<NodeHealth>(HealthQuery.Instance, AskSlack).ConfigureAwait(false);
+    public async Task<NodeHealth> HealthAsync() => _stopped.IsValueCreated
+        ? new NodeHealth.NotServing(ClientActor.Stopped)
+        : await _readiness.HealthAsync(HealthQuery.Instance).ConfigureAwait(false);
 
     /// <summary>
     /// Closes the client's connections. Waiting requests are answered, and later ones are refused. CoordinatedShutdown
@@ -142,6 +146,12 @@ public sealed class ShardedKvClientNode : IExtension
 
     private static Address AddressOf(ExtendedActorSystem system, string node) => NodeAddresses.Of(system, node)
         ?? throw new SettingsException($"{nameof(ShardedKvClientOptions)}.{nameof(ShardedKvClientOptions.Nodes)}", $"'{node}' is not of the form host:port or name@host:port");
+
+    private static async Task<string> EndAsync(IActorRef client)
+    {
+        await client.WatchAsync().ConfigureAwait(false);
+        return ClientActor.Stopped;
+    }
 
     private async Task StopClientAsync()
     {

@@ -48,6 +48,7 @@ public sealed class ShardedKvExtension : IExtension
 
     private readonly IActorRef _node;
     private readonly NodeGate _gate;
+    private readonly ReadinessWatch _readiness;
     private readonly SharedPlacement _placement = new();
     private readonly NodeCondition _condition = new();
     private readonly Lazy<Task> _stopped;
@@ -93,7 +94,6 @@ public sealed class ShardedKvExtension : IExtension
             var gate = _gate = new NodeGate(fence);
             var regions = Partitions = RegionPartitions.Start(system, settings, clock, meter.Requests, gate);
             var region = Region = regions.First;
-            Store = new RegionStore(Partitions, system, settings.Region.Deadline);
             Operator = new NodeOperator(
                 this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))));
             var found = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
@@ -105,6 +105,9 @@ public sealed class ShardedKvExtension : IExtension
             Inspector = new NodeInspector(this, DecidedSettings.Of(system), calls, clients);
             Backups = new BackupReport(this, calls);
             Ended = EndAsync(_node, end, door);
+            _readiness = new ReadinessWatch(_node, Ended, gate);
+            _ = _readiness.RunAsync(Logging.GetLogger(system, typeof(ReadinessWatch)));
+            Store = new RegionStore(Partitions, system, settings.Region.Deadline, _readiness);
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
             ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
 
@@ -205,6 +208,8 @@ public sealed class ShardedKvExtension : IExtension
     /// <summary>Why the node takes no requests for now; null if it takes them.</summary>
     internal string? Refusal => _gate.RefusalOf(CallKind.Request);
 
+    internal StartWait StartWait => _gate.Start;
+
     /// <summary>
     /// Returns the default <c>sharded-kv</c> settings and the registration of the store's serializer, as a fallback for
     /// the system's configuration. Using it is optional, because <see cref="Get"/> adds the same defaults.
@@ -213,7 +218,7 @@ public sealed class ShardedKvExtension : IExtension
 
     /// <summary>
     /// Returns this actor system's node, and starts it on the first call. The node may not be serving yet when this
-    /// returns: requests wait for it until their deadline, and <see cref="HealthAsync"/> reports its state.
+    /// returns: requests wait for it until their deadline, and <c>Store.WaitUntilReadyAsync()</c> waits longer.
     /// </summary>
     /// <exception cref="SettingsException">A setting is missing or invalid.</exception>
     /// <exception cref="DataDirectoryException">The data directory cannot be used.</exception>
@@ -251,10 +256,8 @@ public sealed class ShardedKvExtension : IExtension
     /// <summary>Reports whether this node can serve requests now.</summary>
     public async Task<NodeHealth> HealthAsync()
     {
-        var health = _node.Ask<NodeHealth>(HealthQuery.Instance, AskSlack);
-        return await Task.WhenAny(health, Ended).ConfigureAwait(false) == health
-            ? (await health.ConfigureAwait(false)).WarningOf(_condition.Certificates.Warning)
-            : new NodeHealth.NotServing(await Ended.ConfigureAwait(false));
+        var health = await _readiness.HealthAsync(HealthQuery.Instance).ConfigureAwait(false);
+        return Ended.IsCompleted ? health : health.WarningOf(_condition.Certificates.Warning);
     }
 
     /// <summary>What the cluster keeps of itself, as this node knows it now; null while it knows nothing. It may lag behind, for long on a node that is cut off:

@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using Akka.Actor;
 using Akka.Hosting;
 using Microsoft.Extensions.DependencyInjection;
 using ShardedKv.Actors;
@@ -7,12 +8,29 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Hosting;
 
 /// <summary>The store for services that are made before the actor system starts: requests wait for the region until their deadline.</summary>
-internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCalls, IHasDeadline
+internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCalls, IHasDeadline, IReportsReadiness
 {
+    private const string NotStarted =
+        "the application's actor system has not started the store yet. Use AddShardedKv, or "
+        + "call WithShardedKv or WithShardedKvClient in AddAkka, before you add services that use the store at "
+        + "their start. Configuration that is read from an embedded store needs optional: true";
+
     private IKvStore? _store;
 
     /// <summary>The store's own is known once it has started.</summary>
     public TimeSpan Deadline => IHasDeadline.Of(_store);
+
+    public bool IsStarting => Started is not { } store || KvReadiness.IsStarting(store);
+
+    /// <summary>Null until the actor system has started the store.</summary>
+    private IKvStore? Started => _store
+        ?? (services.GetRequiredService<IReadOnlyActorRegistry>().TryGet<ShardedKvRegion>(out _)
+            ? StoreOf(services.GetRequiredService<ActorSystem>())
+            : null);
+
+    public Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) => Started is { } store
+        ? KvReadiness.CheckAsync(store, wait, cancellation)
+        : Task.FromResult<Unready?>(new Unready(NotStarted));
 
     public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default) =>
         _store is { } store
@@ -25,17 +43,16 @@ internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCa
         var system = await StartedStore.WithinAsync(services, deadline ?? Deadline, cancellation).ConfigureAwait(false);
         if (system is null)
         {
-            return new Unavailable(
-                "the application's actor system has not started the store yet. Use AddShardedKv, or "
-                + "call WithShardedKv or WithShardedKvClient in AddAkka, before you add services that use the store at "
-                + "their start. Configuration that is read from an embedded store needs optional: true");
+            return new Unavailable(NotStarted);
         }
 
-        _store = system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(system).Store
-            : system.HasExtension<ShardedKvExtension>() ? ShardedKvExtension.Get(system).Store
-            : new ActorStore(services.GetRequiredService<IReadOnlyActorRegistry>().Get<ShardedKvRegion>());
         var left = deadline - Stopwatch.GetElapsedTime(began);
         left = left <= TimeSpan.Zero ? TimeSpan.FromMilliseconds(1) : left;
-        return await BlockingCall.AskAsync(_store, request, left, cancellation).ConfigureAwait(false);
+        return await BlockingCall.AskAsync(StoreOf(system), request, left, cancellation).ConfigureAwait(false);
     }
+
+    private IKvStore StoreOf(ActorSystem system) => _store ??=
+        system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(system).Store
+        : system.HasExtension<ShardedKvExtension>() ? ShardedKvExtension.Get(system).Store
+        : new ActorStore(services.GetRequiredService<IReadOnlyActorRegistry>().Get<ShardedKvRegion>());
 }

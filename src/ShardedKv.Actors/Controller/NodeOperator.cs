@@ -82,7 +82,7 @@ internal sealed class NodeOperator(ShardedKvExtension node, ClusterRecovery reco
         }
         catch (AskTimeoutException)
         {
-            return silence("the node's actor did not answer");
+            return silence(node.StartWait.Explain("the node's actor did not answer"));
         }
     }
 }

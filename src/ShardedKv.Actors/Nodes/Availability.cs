@@ -10,7 +10,8 @@ namespace ShardedKv.Actors.Nodes;
 /// <summary>Whether this node can serve: what its supervisors hear, and the region, which refuses at once what could only wait in vain.</summary>
 internal sealed class Availability(IActorRef region, SharedFence fence, ClusterEntry entry, PeerTable peers, LocalReplicas<IActorRef> replicas, StatusCollector status)
 {
-    private const string Stopping = "this node is stopping";
+    public const string Stopping = "this node is stopping";
+
     private const string Stopped = "this node has stopped";
 
     // Of other nodes, that are there: one that takes longer has nothing to offer to a client.

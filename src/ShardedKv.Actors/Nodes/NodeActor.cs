@@ -150,8 +150,13 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case MetaQuery:
                 Sender.Tell(new MetaAnswer(_node.Meta));
                 break;
-            case HealthQuery:
+            case HealthQuery health:
                 var rollout = _node.Cluster.Rollout(_node.MetaReplica);
+                if (health.IgnoresRedundancy && !_node.Cluster.MayHaveBeenReplaced)
+                {
+                    rollout.WaitingFor = null;
+                }
+
                 _node.Availability.Answer(
                     Sender, _node.Meta, _node.Self.Cluster is not null, rollout, _node.OwnReport, _node.Picture);
                 break;

@@ -56,9 +56,12 @@ internal sealed record StopNode
 internal sealed record StatusQuery(TimeSpan Wait);
 
 /// <summary>To the node actor: answered with a <see cref="Status.NodeHealth"/>.</summary>
-internal sealed record HealthQuery
+/// <param name="IgnoresRedundancy">Asks only whether requests are served, and not whether a node may be lost.</param>
+internal sealed record HealthQuery(bool IgnoresRedundancy) : IDeadLetterSuppression
 {
-    public static readonly HealthQuery Instance = new();
+    public static readonly HealthQuery Instance = new(IgnoresRedundancy: false);
+
+    public static readonly HealthQuery ForRequests = new(IgnoresRedundancy: true);
 }
 
 /// <summary>To the node actor: the events of a replica that is removed are gone.</summary>

@@ -31,6 +31,8 @@ internal sealed class NodeGate(SharedFence fence)
 
     public SharedFence Fence => fence;
 
+    public StartWait Start { get; } = new();
+
     /// <summary>Why the node takes no requests for now; null if it takes them.</summary>
     public string? Closed
     {

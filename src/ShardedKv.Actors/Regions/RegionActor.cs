@@ -346,7 +346,10 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         RequestSpan.End(client, reply, way);
         _admission.Answered(client, reply, _clock.Now);
         _hasAnsweredHttp |= client.Door == RequestDoor.Http;
-        client.Answer(reply);
+
+        // A refusal has its reason already.
+        var isStarting = _gate.Start.Reason is not null && _gate.RefusalOf(CallKind.Request) is null;
+        client.Answer(isStarting ? _gate.Start.Explain(reply, _partitions.Direct.Routes is not null) : reply);
     }
 
     private void Send(PendingRequest<RegionClient> pending, NodeName target)

@@ -6,12 +6,19 @@ namespace ShardedKv.Actors.Regions;
 
 /// <summary>A region as a typed door, for whoever uses the store in its process.</summary>
 /// <param name="usual">The deadline of requests that bring none.</param>
-internal sealed class RegionStore(RegionPartitions region, ActorSystem system, TimeSpan usual)
-    : IServesBlockingCalls, IHasDeadline
+/// <param name="readiness">Null for a region without a node, which is always ready.</param>
+internal sealed class RegionStore(
+    RegionPartitions region, ActorSystem system, TimeSpan usual, IReportsReadiness? readiness = null)
+    : IServesBlockingCalls, IHasDeadline, IReportsReadiness
 {
     private static readonly TimeSpan DeadlineMax = TimeSpan.FromDays(1);
 
     public TimeSpan Deadline => usual;
+
+    public bool IsStarting => readiness is { IsStarting: true };
+
+    public Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) =>
+        readiness?.CheckAsync(wait, cancellation) ?? Task.FromResult<Unready?>(null);
 
     public Task<KvReply> AskAsync(KvRequest request, TimeSpan? deadline = null, CancellationToken cancellation = default)
     {

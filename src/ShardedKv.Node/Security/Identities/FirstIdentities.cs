@@ -43,8 +43,9 @@ internal sealed class FirstIdentities
             var refusal = target.Route.Rule == RouteRule.Keys ? _node.Refusal : null;
             if (refusal is not null || TimeProvider.System.GetElapsedTime(began) >= deadline)
             {
+                var cause = _node.StartWait.Reason is { } reason ? $" ({reason})" : "";
                 throw new RefusalException(ReplyProblems.Of(new Unavailable(
-                    refusal ?? "The node has not heard from its cluster yet; this attempt did nothing.")));
+                    refusal ?? $"The node has not heard from its cluster yet{cause}; this attempt did nothing.")));
             }
 
             await Task.Delay(LookAgain).ConfigureAwait(false);

@@ -1,0 +1,109 @@
+using System.Diagnostics;
+using Akka.Actor;
+using Akka.Event;
+using ShardedKv.Actors.Regions;
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
+
+namespace ShardedKv.Actors.Nodes;
+
+/// <summary>Follows the health of a node or client node until it is first ready, and passes what it waits for to the
+/// log and to callers. A new kind of wait therefore only has to appear in the health answer. Thread-safe.</summary>
+/// <param name="node">Answers <see cref="HealthQuery"/>.</param>
+/// <param name="ended">Completes with the reason when that actor has ended.</param>
+internal sealed class ReadinessWatch(IActorRef node, Task<string> ended, NodeGate gate) : IReportsReadiness
+{
+    private const string Starting = "it is still starting";
+
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan AnswerWait = TimeSpan.FromSeconds(5);
+
+    public bool IsStarting => gate.Start.Reason is not null && FinalReason is null;
+
+    /// <summary>Why the node will not serve requests; null if it may.</summary>
+    private string? FinalReason => ended.IsCompletedSuccessfully ? ended.Result : gate.Death ?? gate.Closed;
+
+    /// <exception cref="AskTimeoutException">The node's actor did not answer.</exception>
+    public async Task<NodeHealth> HealthAsync(HealthQuery query)
+    {
+        if (!ended.IsCompleted)
+        {
+            var answer = node.Ask<NodeHealth>(query, AnswerWait);
+            if (await Task.WhenAny(answer, ended).ConfigureAwait(false) == answer)
+            {
+                var health = await answer.ConfigureAwait(false);
+                if (health is NodeHealth.NotServing waits)
+                {
+                    gate.Start.Reason = waits.Reason;
+                }
+                else
+                {
+                    gate.Start.End();
+                }
+
+                return health;
+            }
+        }
+
+        return new NodeHealth.NotServing(await ended.ConfigureAwait(false));
+    }
+
+    public async Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) =>
+        await ReasonAsync(HealthQuery.ForRequests, wait, cancellation).ConfigureAwait(false) is not { } reason ? null
+        : FinalReason is { } final ? new Unready(final, IsFinal: true)
+        : new Unready(reason);
+
+    /// <summary>Call once. It ends when the node is ready, or will never be.</summary>
+    public async Task RunAsync(ILoggingAdapter log)
+    {
+        var (began, lines) = (Stopwatch.GetTimestamp(), new WaitLog());
+        gate.Start.Reason = Starting;
+        while (FinalReason is null)
+        {
+            var serves = gate.Start.Reason is null;
+            var query = serves ? HealthQuery.Instance : HealthQuery.ForRequests;
+            var reason = await ReasonAsync(query, AnswerWait, CancellationToken.None).ConfigureAwait(false);
+            if (reason is null && serves)
+            {
+                Write(lines.IsReady(Stopwatch.GetElapsedTime(began)));
+                break;
+            }
+
+            if (reason == Availability.Stopping || FinalReason is not null)
+            {
+                break;
+            }
+
+            if (reason is not null)
+            {
+                Write(lines.Waits(reason, serves, Stopwatch.GetElapsedTime(began)));
+                await Task.Delay(LookInterval).ConfigureAwait(false);
+            }
+        }
+
+        gate.Start.End();
+
+        void Write(ClusterChanges.Line? line)
+        {
+            if (line is not null)
+            {
+                log.Log(line.IsWarning ? LogLevel.WarningLevel : LogLevel.InfoLevel, null, "{0}", line.Text);
+            }
+        }
+    }
+
+    /// <returns>Null if the node is serving.</returns>
+    private async Task<string?> ReasonAsync(HealthQuery query, TimeSpan wait, CancellationToken cancellation)
+    {
+        try
+        {
+            var health = await HealthAsync(query).WaitAsync(wait, cancellation).ConfigureAwait(false);
+            return (health as NodeHealth.NotServing)?.Reason;
+        }
+        catch (Exception silence) when (silence is TimeoutException or AskTimeoutException)
+        {
+            return gate.Start.Reason ?? "the node's actor does not answer";
+        }
+    }
+}

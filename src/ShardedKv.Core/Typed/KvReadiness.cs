@@ -1,0 +1,71 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv;
+
+/// <summary>Waits for a store that is starting.</summary>
+public static class KvReadiness
+{
+    private static readonly Key ProbeKey = Key.FromText("ready");
+
+    /// <summary>
+    /// Waits until the store serves requests. A new node may do so before its health check passes, because that check
+    /// also waits until the cluster can lose another node.
+    /// </summary>
+    /// <remarks>A node or client node is asked for its health. Any other store, such as the HTTP client, is ready when
+    /// it answers a read of the key <c>ready</c>.</remarks>
+    /// <param name="timeout">How long to wait. Null waits until <paramref name="cancellation"/> is cancelled.</param>
+    /// <exception cref="KvUnavailableException">
+    /// The time is over, or the node has ended. The message says what the store waits for, or why it has ended.
+    /// </exception>
+    /// <exception cref="KvRejectedException">The read was refused, for example for lack of rights.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The timeout is zero or negative, and not infinite.</exception>
+    /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
+    public static async Task WaitUntilReadyAsync(
+        this IKvStore store, TimeSpan? timeout = null, CancellationToken cancellation = default)
+    {
+        var view = KvStore.Of(store);
+        var limit = timeout is null || timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout.Value;
+        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero, nameof(timeout));
+        cancellation.ThrowIfCancellationRequested();
+        var backoff = new Backoff(limit);
+        while (await CheckAsync(view, Shorter(backoff.Left, view.Timeout), cancellation).ConfigureAwait(false)
+            is { } unready)
+        {
+            if (unready.IsFinal || backoff.NextPause() is not { } pause)
+            {
+                var message = unready.IsFinal
+                    ? $"The store will not become ready: {unready.Reason}"
+                    : $"The store is not ready after {limit.TotalSeconds:0.###} s: {unready.Reason}";
+                throw new KvUnavailableException(message, new Unavailable(unready.Reason));
+            }
+
+            await Task.Delay(pause, cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <inheritdoc cref="IReportsReadiness.IsStarting"/>
+    internal static bool IsStarting(IKvStore store) =>
+        KvStore.Of(store).Whole is IReportsReadiness { IsStarting: true };
+
+    /// <inheritdoc cref="IReportsReadiness.CheckAsync"/>
+    internal static async Task<Unready?> CheckAsync(IKvStore store, TimeSpan wait, CancellationToken cancellation)
+    {
+        if (KvStore.Of(store).Whole is IReportsReadiness node)
+        {
+            return await node.CheckAsync(wait, cancellation).ConfigureAwait(false);
+        }
+
+        var probe = new Get(ProbeKey);
+        var reply = await store.AskAsync(probe, wait, cancellation).ConfigureAwait(false);
+        if (KvFailures.IsResult(reply))
+        {
+            return null;
+        }
+
+        var failure = KvFailures.Of(KvFailures.Describe(probe), reply);
+        return reply.MaySendAgain ? new Unready((reply as Unavailable)?.Reason ?? failure.Message) : throw failure;
+    }
+
+    private static TimeSpan Shorter(TimeSpan one, TimeSpan other) => one < other ? one : other;
+}
