@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
@@ -17,6 +18,7 @@ internal sealed record OpenJournal(StoreCalls Store, EventWriter Writer, IndexIn
 internal sealed class JournalAccess
 {
     private static readonly TimeSpan HealthTimeout = TimeSpan.FromSeconds(2);
+    private static readonly TimeSpan StartProbeTimeout = TimeSpan.FromSeconds(1);
 
     private readonly ActorSystem _system;
     private readonly CancellationToken _terminated;
@@ -79,17 +81,35 @@ internal sealed class JournalAccess
         var replies = await Task.WhenAll(Keys.Partitions.Select(
             partition => store.AskAsync(new Get(partition.Tip), HealthTimeout, cancellation))).ConfigureAwait(false);
         var silent = replies.Count(reply => reply is not (Found or NotFound));
+        var cause = replies.OfType<Unavailable>().FirstOrDefault() is { } first ? $": {first.Reason}" : ".";
         return silent == 0
             ? new(PersistenceHealthStatus.Healthy, "All partitions of the journal are available.")
             : new(
                 silent < replies.Length ? PersistenceHealthStatus.Degraded : PersistenceHealthStatus.Unhealthy,
-                $"{silent} of the journal's {replies.Length} partitions are unavailable.");
+                $"{silent} of the journal's {replies.Length} partitions are unavailable{cause}");
+    }
+
+    /// <summary>Waits for a store that has never served, up to <see cref="JournalSettings.StartTimeout"/>. After that
+    /// the usual timeout runs, and its failure says what the store waits for.</summary>
+    /// <remarks>An answer ends the wait too, because a node that misses the leader of one group serves the others.
+    /// </remarks>
+    private async Task WaitForStartAsync(IKvStore store)
+    {
+        var (began, probe) = (Stopwatch.GetTimestamp(), new StoreCalls(store, StartProbeTimeout, _terminated));
+        while (KvReadiness.IsStarting(store) && Stopwatch.GetElapsedTime(began) < Settings.StartTimeout)
+        {
+            if (!StoreCalls.IsTemporary(await probe.AskAsync(new Get(Keys.Index.Layout)).ConfigureAwait(false)))
+            {
+                return;
+            }
+        }
     }
 
     private async Task<OpenJournal> PrepareAsync()
     {
         var found = _separate?.Store
             ?? await StoreSearch.WaitAsync(_system, Settings, _terminated).ConfigureAwait(false);
+        await WaitForStartAsync(found).ConfigureAwait(false);
         if (await SeparateJournalCheck.ProblemAsync(_system, Settings.Timeout, _terminated).ConfigureAwait(false)
             is { } problem)
         {

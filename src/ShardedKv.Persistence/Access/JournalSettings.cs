@@ -18,6 +18,7 @@ internal sealed partial record JournalSettings(
     StoreStart Start,
     int Partitions,
     TimeSpan Timeout,
+    TimeSpan StartTimeout,
     int InlineBytesMax,
     long PendingBytesMax,
     TimeSpan IndexInterval,
@@ -56,6 +57,11 @@ internal sealed partial record JournalSettings(
                 number => number is >= 1 and <= JournalKeys.PartitionsMax,
                 $"a number from 1 to {JournalKeys.PartitionsMax}"),
             Time("timeout", TimeSpan.FromMilliseconds(100), TimeSpan.FromHours(1), "100ms to 1h"),
+            Time(
+                "start-timeout",
+                TimeSpan.Zero,
+                StartTimeoutMax(root, path, known),
+                "0s to 5m, or to the journal plugin's recovery-event-timeout if that is longer"),
             (int)Size("inline-size-max", 32 << 10, 512 << 10, "32KiB to 512KiB"),
             Size("pending-size-max", 1 << 20, long.MaxValue, "at least 1MiB"),
             Time("index-interval", TimeSpan.Zero, TimeSpan.FromSeconds(5), "0s to 5s"),
@@ -81,6 +87,18 @@ internal sealed partial record JournalSettings(
     }
 
     public static bool IsName(string name) => NamePattern().IsMatch(name);
+
+    /// <summary>Akka would fail a recovery before a longer wait is over. The default is always accepted, because
+    /// applications may have lowered Akka's timeout.</summary>
+    private static TimeSpan StartTimeoutMax(Config root, string path, Config known)
+    {
+        const string Setting = "recovery-event-timeout";
+        var own = $"akka.persistence.journal.{path.Split('.')[^1]}.{Setting}";
+        var recovery = root.WithFallback(ShardedKvPersistence.DefaultConfiguration())
+            .GetTimeSpan(root.HasPath(own) ? own : $"{ShardedKvPersistence.JournalPluginId}.{Setting}");
+        var usual = known.GetTimeSpan("start-timeout");
+        return recovery > usual ? recovery : usual;
+    }
 
     [GeneratedRegex(@"\A[A-Za-z0-9_-]{1,64}\z")]
     private static partial Regex NamePattern();
