@@ -41,14 +41,14 @@ public sealed class StopTests
         Assert.Equal("the node was stopped", await cluster[0].Ended);
     }
 
-    /// <summary>Akka's own default is half of it, and what a phase does not finish in time the next one cuts off.</summary>
+    /// <summary>25 s are for a hand-over and 10 s for closing. What a phase does not finish in time the next one cuts off.</summary>
     [Fact]
     public async Task Stores_have_time_of_their_own_to_close()
     {
         await using var cluster = new TestCluster(1, groups: 1);
         cluster.Start(0);
 
-        Assert.Equal(TimeSpan.FromSeconds(10), CoordinatedShutdown.Get(cluster.System(0)).Timeout(CoordinatedShutdown.PhaseBeforeActorSystemTerminate));
+        Assert.Equal(TimeSpan.FromSeconds(35), CoordinatedShutdown.Get(cluster.System(0)).Timeout(CoordinatedShutdown.PhaseBeforeActorSystemTerminate));
     }
 
     private static void During(ActorSystem system, string phase, Func<Task> act) =>

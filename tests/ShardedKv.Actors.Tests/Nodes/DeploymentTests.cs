@@ -1,0 +1,202 @@
+using System.Diagnostics;
+using System.Text;
+using Akka.Actor;
+using Akka.Event;
+using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Actors.Tests.Nodes;
+
+/// <summary>Hosts come and go as they do when an application is deployed, and no operator does anything.</summary>
+public sealed class DeploymentTests
+{
+    private const string Temporary = "node.temporary = on";
+    private const int Keys = 16;
+
+    private static readonly TimeSpan StatusWait = TimeSpan.FromSeconds(1);
+
+    [Fact]
+    public async Task A_rollout_with_new_names_and_empty_disks_replaces_every_node_and_keeps_the_keys()
+    {
+        await using var cluster = await StartThreeOfAsync(6);
+        await WriteAsync(cluster, 0, "first");
+
+        for (var old = 0; old < 3; old++)
+        {
+            cluster.Start(old + 3);
+            await cluster.ServingAsync(old + 3);
+            var gone = Enumerable.Range(0, old).Select(NameOf).ToList();
+            var status = await cluster[old + 3].StatusAsync(StatusWait);
+            Assert.All(status.Groups, group => Assert.Equal(3, group.Replicas.Count(replica =>
+                !gone.Contains(replica.Node) && replica.Role is "leader" or "follower")));
+            await cluster.StopAsync(old);
+            Directory.Delete(cluster.DirectoryOf(old), recursive: true);
+        }
+
+        await ReadAsync(cluster, 5, "first");
+        await WriteAsync(cluster, 4, "second");
+        await ReadAsync(cluster, 3, "second");
+    }
+
+    [Fact]
+    public async Task While_a_node_is_missing_the_others_are_degraded_and_its_successor_is_not_ready()
+    {
+        await using var cluster = await StartThreeOfAsync(4);
+        await cluster.StopAsync(0);
+        await TestCluster.UntilAsync(async () => await cluster[1].HealthAsync() is NodeHealth.Serving
+        {
+            Warning: "the loss of one more node would stop g0, g1, because n1 is stopping or cannot be reached",
+        });
+
+        cluster.Start(3);
+        await cluster.ServingAsync(3);
+
+        var data = (await cluster[3].StatusAsync(StatusWait)).Groups.Single(group => group.Group == 1);
+        Assert.Contains(data.Replicas, replica => replica is { Node: "n4", Role: "leader" or "follower" });
+        await IsWholeAsync(cluster, 1, "n2", "n3", "n4");
+    }
+
+    [Fact]
+    public async Task A_restart_copies_nothing_although_another_node_has_room()
+    {
+        await using var cluster = await TestCluster.StartAsync(4, groups: 1, first: 3);
+        var before = await cluster.MetaAsync(1, meta => meta.Nodes.Count == 4);
+
+        await cluster.StopAsync(0);
+        await WriteAsync(cluster, 3, "meanwhile");
+        cluster.Start(0);
+
+        await IsWholeAsync(cluster, 0, "n1", "n2", "n3", "n4");
+        Assert.Equal(ReplicasOf(before), ReplicasOf(await cluster.MetaAsync(1, _ => true)));
+    }
+
+    [Fact]
+    public async Task A_temporary_node_hands_over_its_replicas_before_it_stops_and_is_no_longer_listed()
+    {
+        await using var cluster = await TestCluster.StartAsync(4, groups: 1, Temporary, first: 3);
+        await WriteAsync(cluster, 0, "kept");
+
+        await cluster.StopAsync(0);
+
+        var meta = Assert.IsType<MetaConfirmation.Confirmed>(await cluster[1].ConfirmedMetaAsync(TestCluster.Patience));
+        Assert.DoesNotContain(ReplicasOf(meta.State), replica => replica.Node.Value == "n1");
+        await IsWholeAsync(cluster, 1, "n2", "n3", "n4");
+        await ReadAsync(cluster, 3, "kept");
+    }
+
+    [Fact]
+    public async Task A_temporary_node_with_nowhere_to_go_says_so_stops_at_once_and_keeps_its_data()
+    {
+        await using var cluster = await TestCluster.StartAsync(
+            3, groups: 1, $"{Temporary}, node.hand-over-max = 30s", akka: "akka { stdout-loglevel = OFF, loggers = [] }");
+        await WriteAsync(cluster, 0, "kept");
+        var error = new TaskCompletionSource<string>(TaskCreationOptions.RunContinuationsAsynchronously);
+        var system = cluster.System(0);
+        system.EventStream.Subscribe(system.ActorOf(Props.Create(() => new FirstError(error))), typeof(Error));
+        var since = Stopwatch.StartNew();
+
+        await cluster[0].StopAsync();
+
+        Assert.InRange(since.Elapsed, TimeSpan.Zero, TimeSpan.FromSeconds(20));
+        Assert.StartsWith(
+            "This temporary node stops without having handed over its replicas of g0, g1: no running node can take them",
+            await error.Task.WaitAsync(TestCluster.Patience),
+            StringComparison.Ordinal);
+        await cluster.StopAsync(0);
+        await cluster.StopAsync(1);
+        cluster.Start(0);
+        await ReadAsync(cluster, 0, "kept");
+    }
+
+    [Fact]
+    public async Task A_temporary_node_that_returns_after_it_was_replaced_serves_no_old_value_and_joins_again()
+    {
+        await using var cluster = await StartThreeOfAsync(4, Temporary);
+        await WriteAsync(cluster, 0, "old");
+        await cluster.StopAsync(0);
+        cluster.Start(3);
+        await IsWholeAsync(cluster, 3, "n2", "n3", "n4");
+        await WriteAsync(cluster, 3, "new");
+        var read = new Get(KeyOf(0)) { Tier = ReadTier.Eventual };
+
+        cluster.CutOff(0);
+        cluster.Start(0);
+        var alone = await cluster.AskAsync(0, read, TimeSpan.FromSeconds(1));
+        cluster.Heal(0);
+
+        Assert.IsType<Unavailable>(alone);
+        Assert.Equal("new", TextOf(await cluster.AskUntilDoneAsync(0, read)));
+        await IsWholeAsync(cluster, 0, "n1", "n2", "n3", "n4");
+    }
+
+    [Fact]
+    public async Task A_temporary_node_does_not_start_if_the_shutdown_would_cut_its_hand_over_short()
+    {
+        const string timeout = "akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout";
+        var system = ActorSystem.Create("kv", $$"""
+            {{timeout}} = 10s
+            sharded-kv {
+              node { name = n1, data-directory = unused, temporary = on }
+              bootstrap.nodes = ["n1@127.0.0.1:1"]
+            }
+            """);
+
+        var refusal = Record.Exception(() => ShardedKvExtension.Get(system));
+        await system.Terminate();
+
+        Assert.Equal(
+            $"{timeout}: is 10 s, which would end the shutdown before this temporary node has handed over its "
+            + "replicas; set it to 35s, which is 10 s more than sharded-kv.node.hand-over-max",
+            Assert.IsType<SettingsException>(refusal).Message);
+    }
+
+    private static async Task<TestCluster> StartThreeOfAsync(int nodes, string settings = "")
+    {
+        var cluster = new TestCluster(nodes, groups: 1, settings, first: 3);
+        var founders = Enumerable.Range(0, 3).ToList();
+        founders.ForEach(cluster.Start);
+        await Task.WhenAll(founders.Select(cluster.ServingAsync));
+        return cluster;
+    }
+
+    /// <summary>Waits until the node is healthy without a warning, and its status lists exactly these nodes.</summary>
+    private static Task IsWholeAsync(TestCluster cluster, int node, params string[] names) =>
+        TestCluster.UntilAsync(async () => await cluster[node].HealthAsync() is NodeHealth.Serving { Warning: null }
+            && (await cluster[node].StatusAsync(StatusWait)).Nodes.Select(row => row.Name).SequenceEqual(names));
+
+    private static async Task WriteAsync(TestCluster cluster, int node, string value)
+    {
+        for (var key = 0; key < Keys; key++)
+        {
+            Assert.IsType<Done>(await cluster.AskUntilDoneAsync(node, new Put(KeyOf(key), Encoding.UTF8.GetBytes(value))));
+        }
+    }
+
+    private static async Task ReadAsync(TestCluster cluster, int node, string value)
+    {
+        for (var key = 0; key < Keys; key++)
+        {
+            Assert.Equal(value, TextOf(await cluster.AskUntilDoneAsync(node, new Get(KeyOf(key)))));
+        }
+    }
+
+    private static List<ReplicaPlacement> ReplicasOf(MetaState meta) =>
+        [.. meta.Placements.Values.SelectMany(placement => placement.Replicas)];
+
+    private static string NameOf(int node) => $"n{node + 1}";
+
+    private static Key KeyOf(int key) => Key.FromText($"k{key}");
+
+    private static string TextOf(KvReply reply) => Encoding.UTF8.GetString(Assert.IsType<Found>(reply).Value.Span);
+
+    private sealed class FirstError : ReceiveActor
+    {
+        public FirstError(TaskCompletionSource<string> first) =>
+            Receive<Error>(error => first.TrySetResult($"{error.Message}"));
+    }
+}
