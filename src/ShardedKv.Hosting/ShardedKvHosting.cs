@@ -16,6 +16,10 @@ public static class ShardedKvHosting
 {
     private const string StopTimeout = "akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout";
 
+    /// <summary>Akka's own handler of SIGTERM would end the store before the host has stopped its web server and other
+    /// services, whose requests would then wait in vain. The host shuts the actor system down in its turn.</summary>
+    private const string HostStopsFirst = "akka.coordinated-shutdown.run-by-clr-shutdown-hook = off";
+
     /// <summary>The name of the method that has added the store to each builder.</summary>
     private static readonly ConditionalWeakTable<AkkaConfigurationBuilder, string> Calls = [];
 
@@ -133,6 +137,7 @@ public static class ShardedKvHosting
         return builder
             .AddHocon(OptionsConfig.Of(options), HoconAddMode.Prepend)
             .AddHocon($"{StopTimeout} = {ShardedKvExtension.DefaultConfig().GetString(StopTimeout)}", HoconAddMode.Append)
+            .AddHocon(HostStopsFirst, HoconAddMode.Append)
             .AddHocon(SerializerBindings.Settings, HoconAddMode.Append)
             .AddSetup(decided)
             .WithActors(new StoreStart(options.Bootstrap, decided).Run)
@@ -167,6 +172,7 @@ public static class ShardedKvHosting
 
         RefuseSecondCall(builder, nameof(WithShardedKvClient));
         return builder
+            .AddHocon(HostStopsFirst, HoconAddMode.Append)
             .AddHocon(SerializerBindings.Settings, HoconAddMode.Append)
             .WithActors((system, registry) => registry.Register<ShardedKvRegion>(ShardedKvClientNode.Get(system, new ShardedKvClientOptions
             {
