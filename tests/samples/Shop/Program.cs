@@ -8,18 +8,19 @@ using Shop;
 using Shop.Carts;
 using Shop.Orders;
 
-if (args is [] or ["--ports", _])
+var builder = WebApplication.CreateBuilder(args);
+var settings = builder.Configuration;
+if (settings["Store:Bootstrap:Service"] is null && args is [] or ["--ports", _])
 {
     await ThreeShops.RunAsync(firstPort: args is [_, var port] ? int.Parse(port) : 5001);
     return;
 }
 
-var builder = WebApplication.CreateBuilder(args);
-var settings = builder.Configuration;
 builder.Services.AddAkka("shop", akka => akka
     .ConfigureLoggers(logs => logs.AddLoggerFactory())
     .WithRemoting(settings.GetSection("Remote").Bind)
     .WithClustering(settings.GetSection("Cluster").Get<ClusterOptions>())
+    .WithDnsSeeds(settings.GetSection("Store:Bootstrap"))
     .WithShardedKvFailover()
     .WithShardedKv(settings.GetSection("Store"))
     .WithShardRegionNearStore<CartActor>("carts", (_, _, services) => id => services.Props<CartActor>(id), AddProduct.ToCart)
@@ -34,4 +35,5 @@ var app = builder.Build();
 app.MapCarts();
 app.MapOrders();
 app.MapHealthChecks("/health");
+app.MapHealthChecks("/health/live", new() { Predicate = check => check.Tags.Contains("live") });
 await app.RunAsync();

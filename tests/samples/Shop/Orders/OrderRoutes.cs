@@ -8,7 +8,9 @@ namespace Shop.Orders;
 /// <summary>The HTTP routes for orders and for the projection of sales.</summary>
 internal static class OrderRoutes
 {
-    private static readonly TimeSpan AskMax = TimeSpan.FromSeconds(10);
+    private const int TriesMax = 10;
+
+    private static readonly TimeSpan Try = TimeSpan.FromSeconds(1);
 
     public static void MapOrders(this IEndpointRouteBuilder app)
     {
@@ -36,16 +38,21 @@ internal static class OrderRoutes
         await store.WithPrefix(SalesProjection.Counts).ScanAsync<int>("", gone)
             .ToDictionaryAsync(count => count.Key, count => count.Value, cancellationToken: gone);
 
+    // Akka.Cluster.Sharding can drop a message while an order moves to another host. Every command is safe to repeat.
     private static async Task<IResult> AskAsync(IRequiredActor<OrderActor> orders, OrderCommand command, Func<Order, IResult> answer)
     {
-        try
+        for (var tries = 0; tries < TriesMax; tries++)
         {
-            return answer(await orders.ActorRef.Ask<Order>(command, AskMax));
+            try
+            {
+                return answer(await orders.ActorRef.Ask<Order>(command, Try));
+            }
+            catch (AskTimeoutException)
+            {
+            }
         }
-        catch (AskTimeoutException)
-        {
-            return Results.Problem(
-                "The order did not answer. It is safe to send the request again.", statusCode: StatusCodes.Status503ServiceUnavailable);
-        }
+
+        return Results.Problem(
+            "The order did not answer. It is safe to send the request again.", statusCode: StatusCodes.Status503ServiceUnavailable);
     }
 }
