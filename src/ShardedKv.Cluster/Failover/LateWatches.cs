@@ -5,11 +5,12 @@ using Akka.Remote;
 
 namespace ShardedKv.Cluster.Failover;
 
-/// <summary>Tells whoever begins to watch a removed member's shard region that it has ended.</summary>
+/// <summary>Tells whoever begins to watch a removed member's shard region or coordinator that it has ended.</summary>
 /// <remarks>Members learn of a removal at different moments. A region that has learned of it asks the coordinator for
 /// the lost shards, and a coordinator that has not yet names their old home again. Akka.NET treats the watch that
 /// follows as one outside the cluster, so those shards stay unreachable for about 15 s if the lost member is
-/// paused or cut off.</remarks>
+/// paused or cut off. Likewise, a region can register with a coordinator on a member that has just left in order, and
+/// whose actor system lives on while its node hands over its replicas.</remarks>
 internal sealed class LateWatches(Akka.Cluster.Cluster cluster) : UntypedActor, IWithTimers
 {
     private static readonly TimeSpan CheckInterval = TimeSpan.FromMilliseconds(200);
@@ -35,7 +36,7 @@ internal sealed class LateWatches(Akka.Cluster.Cluster cluster) : UntypedActor, 
     {
         switch (message)
         {
-            case ClusterEvent.MemberRemoved { PreviousStatus: MemberStatus.Down, Member.Address: var address }:
+            case ClusterEvent.MemberRemoved { Member.Address: var address }:
                 _removed.Add(address);
                 Timers.StartSingleTimer(address, new Forget(address), CheckTime);
                 CheckSoon();
