@@ -11,6 +11,7 @@ using ShardedKv.EndToEnd.Benchmarks.Growth;
 using ShardedKv.EndToEnd.Benchmarks.Journals;
 using ShardedKv.EndToEnd.Benchmarks.Mixed;
 using ShardedKv.EndToEnd.Benchmarks.Peers;
+using ShardedKv.EndToEnd.Benchmarks.Rollouts;
 using ShardedKv.EndToEnd.Benchmarks.Shops;
 using ShardedKv.EndToEnd.Benchmarks.Starts;
 
@@ -193,6 +194,13 @@ switch (args)
     case ["orders", .. var rest] when BankOptions.Read(rest) is { } options:
         return await OrdersRun.RunAsync(options, Console.Out, Console.Error);
 
+    case ["rollouts", .. var rest] when RolloutOptions.Read(rest) is { } options:
+        return await RolloutsRun.RunAsync(options, Console.Out);
+
+    case [ShopInsider.Command]:
+        ShopProcess.Run([ShopInsider.Setting], ShopInsider.Obey);
+        return 0;
+
     case ["journal", .. var rest] when JournalComparison.Accepts(rest):
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
@@ -222,7 +230,7 @@ switch (args)
             LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, SteadyExpiryMeasurement.Usage,
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage, FailoverOptions.Usage,
-            IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, JournalComparison.Usage,
+            IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, RolloutOptions.Usage, JournalComparison.Usage,
             CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage,
             BalanceMeasurement.Usage, TopKeysMeasurement.Usage));
         return 1;

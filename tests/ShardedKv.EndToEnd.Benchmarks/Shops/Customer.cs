@@ -40,6 +40,15 @@ internal abstract class Customer(Uri[] shops, int number)
         }
     }
 
+    /// <summary>Repeats the request that the cancellation has cut off, so that it cannot take effect later.</summary>
+    public async Task FinishAsync()
+    {
+        if (await AskAsync(Answered, CancellationToken.None))
+        {
+            _answers.Add(Stopwatch.GetTimestamp());
+        }
+    }
+
     /// <summary>The longest time without an answer between the two timestamps.</summary>
     public TimeSpan LongestGap(long from, long to)
     {

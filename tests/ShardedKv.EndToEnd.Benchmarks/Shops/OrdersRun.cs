@@ -66,7 +66,8 @@ internal static class OrdersRun
         return Task.WhenAll(shops.Select(shop => shop.OpenAsync()));
     }
 
-    private static async Task<List<string>> CheckAsync(OrderingCustomer[] customers, Uri shop)
+    /// <returns>How the orders and the projection differ from what was acknowledged.</returns>
+    public static async Task<List<string>> CheckAsync(OrderingCustomer[] customers, Uri shop)
     {
         var faults = new System.Collections.Concurrent.ConcurrentQueue<string>();
         var orders = (await Task.WhenAll(customers.Select(customer => customer.CheckAsync(faults.Enqueue))))

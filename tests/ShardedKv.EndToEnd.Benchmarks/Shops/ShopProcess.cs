@@ -48,12 +48,14 @@ internal sealed class ShopProcess : IDisposable
     public string LastLines => string.Join(Environment.NewLine, _process.Lines.TakeLast(20));
 
     /// <summary>The sample's own program, in this process. It is killed once its standard input closes, which is when the measurement has ended, however that was.</summary>
-    public static void Run(string[] arguments)
+    /// <param name="obey">Is given each line of the standard input.</param>
+    public static void Run(string[] arguments, Action<string>? obey = null)
     {
         new Thread(() =>
         {
-            while (Console.In.Read() >= 0)
+            while (Console.In.ReadLine() is { } line)
             {
+                obey?.Invoke(line);
             }
 
             Process.GetCurrentProcess().Kill();
