@@ -87,6 +87,8 @@ public sealed class DeploymentTests
         Assert.DoesNotContain(ReplicasOf(meta.State), replica => replica.Node.Value == "n1");
         await IsWholeAsync(cluster, 1, "n2", "n3", "n4");
         await ReadAsync(cluster, 3, "kept");
+        await TestCluster.UntilAsync(async () =>
+            (await cluster[1].StatusAsync(StatusWait)).Nodes.All(node => node.Name != "n1"));
     }
 
     [Fact]
@@ -164,10 +166,10 @@ public sealed class DeploymentTests
         return cluster;
     }
 
-    /// <summary>Waits until the node is healthy without a warning, and its status lists exactly these nodes.</summary>
+    /// <summary>Waits until the node is healthy without a warning, and the cluster has exactly these nodes.</summary>
     private static Task IsWholeAsync(TestCluster cluster, int node, params string[] names) =>
         TestCluster.UntilAsync(async () => await cluster[node].HealthAsync() is NodeHealth.Serving { Warning: null }
-            && (await cluster[node].StatusAsync(StatusWait)).Nodes.Select(row => row.Name).SequenceEqual(names));
+            && (await cluster[node].MetaAsync())!.Nodes.Keys.Select(name => name.Value).SequenceEqual(names));
 
     private static async Task WriteAsync(TestCluster cluster, int node, string value)
     {
