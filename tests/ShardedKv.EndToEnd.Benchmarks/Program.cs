@@ -230,7 +230,8 @@ switch (args)
             LocksComparison.Usage, FirstMinute.Usage, BesideMeasurement.Usage, ExpiryMeasurement.Usage, SteadyExpiryMeasurement.Usage,
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage, FailoverOptions.Usage,
-            IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, RolloutOptions.Usage, JournalComparison.Usage,
+            IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, RolloutOptions.Usage,
+            JournalComparison.Usage,
             CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage,
             BalanceMeasurement.Usage, TopKeysMeasurement.Usage));
         return 1;

@@ -11,7 +11,8 @@ public class FirstRolloutTests(ITestOutputHelper output)
 {
     private const int Keys = 24;
 
-    private static readonly string Older = Environment.GetEnvironmentVariable("SKV_OLDER_PROGRAM") ?? SkvProcess.Program;
+    private static readonly string Older =
+        Environment.GetEnvironmentVariable("SKV_OLDER_PROGRAM") ?? SkvProcess.Program;
 
     [Fact]
     public async Task Nodes_with_new_names_and_empty_disks_replace_the_released_ones_and_keep_the_keys()
@@ -37,11 +38,14 @@ public class FirstRolloutTests(ITestOutputHelper output)
         var drain = await SkvProcess.RunAsync("drain", "n3", "--wait", "--address", last.Authority);
         Assert.True(drain.Code == 0, drain.Output + drain.Error);
 
-        await Eventually.HoldsAsync("the newest feature level", async () => await LevelAsync() == FeatureLevels.Known, Logs);
+        await Eventually.HoldsAsync(
+            "the newest feature level", async () => await LevelAsync() == FeatureLevels.Known, Logs);
         var status = await nodes.Status.WaitForAsync(last, "only the new nodes count", seen => StatusClient.Level(seen)
             && seen.Nodes.Where(node => !node.IsDrained).Select(node => node.Name).SequenceEqual(["n4", "n5", "n6"]));
-        output.WriteLine($"{since.Elapsed.TotalSeconds:f1} s: the status lists {string.Join(' ', status.Nodes.Select(node => node.Name))}");
-        Assert.All(status.Groups, group => Assert.Equal(["n4", "n5", "n6"], group.Replicas.Select(one => one.Node).Order()));
+        var listed = string.Join(' ', status.Nodes.Select(node => node.Name));
+        output.WriteLine($"{since.Elapsed.TotalSeconds:f1} s: the status lists {listed}");
+        Assert.All(
+            status.Groups, group => Assert.Equal(["n4", "n5", "n6"], group.Replicas.Select(one => one.Node).Order()));
         foreach (var key in nodes.All.Take(3).SelectMany(KeysOf))
         {
             Assert.Equal(key, await http.GetStringAsync(new Uri(last, $"/v1/kv/{key}")));

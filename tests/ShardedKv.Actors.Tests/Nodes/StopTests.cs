@@ -41,7 +41,7 @@ public sealed class StopTests
         Assert.Equal("the node was stopped", await cluster[0].Ended);
     }
 
-    /// <summary>25 s are for a hand-over and 10 s for closing. What a phase does not finish in time the next one cuts off.</summary>
+    /// <summary>25 s are for a hand-over and 10 s for closing. What is not finished by then is cut off.</summary>
     [Fact]
     public async Task Stores_have_time_of_their_own_to_close()
     {

@@ -17,16 +17,19 @@ internal sealed record RolloutOptions(int Rollouts, int Megabytes, int ScaleInBy
 
     /// <returns>Null if the arguments are not valid.</returns>
     public static RolloutOptions? Read(string[] arguments) =>
-        arguments.Chunk(2).Aggregate((RolloutOptions?)new RolloutOptions(10, 100, 3, null), (options, pair) => pair switch
+        arguments.Chunk(2).Aggregate((RolloutOptions?)new RolloutOptions(10, 100, 3, null), (read, pair) => pair switch
         {
-            _ when options is null => null,
-            ["--rollouts", var text] when Count(text) is { } count => options with { Rollouts = count },
-            ["--megabytes", var text] when Count(text) is { } count => options with { Megabytes = count },
-            ["--scale-in-by", var text] when Count(text) is int count and >= 1 and <= 3 => options with { ScaleInBy = count },
-            ["--data", [_, ..] path] when !Path.Exists(path) => options with { Directory = Path.GetFullPath(path) },
+            _ when read is null => null,
+            ["--rollouts", var text] when Count(text) is { } count => read with { Rollouts = count },
+            ["--megabytes", var text] when Count(text) is { } count => read with { Megabytes = count },
+            ["--scale-in-by", var text] when Count(text) is int count and >= 1 and <= 3 =>
+                read with { ScaleInBy = count },
+            ["--data", [_, ..] path] when !Path.Exists(path) => read with { Directory = Path.GetFullPath(path) },
             _ => null,
         });
 
     private static int? Count(string text) =>
-        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count <= 10_000 ? count : null;
+        int.TryParse(text, NumberStyles.None, CultureInfo.InvariantCulture, out var count) && count <= 10_000
+            ? count
+            : null;
 }

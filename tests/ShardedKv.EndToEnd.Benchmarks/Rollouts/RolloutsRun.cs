@@ -22,7 +22,8 @@ internal sealed class RolloutsRun(RolloutOptions options, ShopDeployment shops, 
         {
             faults = await new RolloutsRun(options, shops, output).RunAsync();
         }
-        catch (Exception failure) when (failure is InvalidOperationException or TimeoutException or HttpRequestException)
+        catch (Exception failure)
+            when (failure is InvalidOperationException or TimeoutException or HttpRequestException)
         {
             faults = [.. shops.Faults, failure.Message];
         }
@@ -60,8 +61,10 @@ internal sealed class RolloutsRun(RolloutOptions options, ShopDeployment shops, 
         await Task.WhenAll(customers.Select(customer => customer.FinishAsync()));
         await MeasureAsync("end");
         List<string> faults = [.. shops.Faults, .. await JudgeWaitsAsync(customers)];
-        await output.WriteLineAsync($"{customers.Sum(customer => customer.Answered)} events of orders were acknowledged.");
-        if (await shops.Serving[0].AskAsync($"replay {options.Megabytes}") is var whole && whole != $"{options.Megabytes}")
+        await output.WriteLineAsync(
+            $"{customers.Sum(customer => customer.Answered)} events of orders were acknowledged.");
+        var whole = await shops.Serving[0].AskAsync($"replay {options.Megabytes}");
+        if (whole != $"{options.Megabytes}")
         {
             faults.Add($"The replay of the first {options.Megabytes} MB of events has found: {whole}");
         }
@@ -77,7 +80,8 @@ internal sealed class RolloutsRun(RolloutOptions options, ShopDeployment shops, 
             // The last stepwise rollout still stops hosts with default settings, and brings the temporary ones.
             var (overlaps, isTemporary) = (number > stepwise, number >= stepwise);
             await StageAsync(
-                $"Rollout {number} ({(overlaps ? "overlapping" : "stepwise")})", () => shops.RollAsync(overlaps, isTemporary));
+                $"Rollout {number} ({(overlaps ? "overlapping" : "stepwise")})",
+                () => shops.RollAsync(overlaps, isTemporary));
         }
 
         await StageAsync("Scaling to six", () => shops.AddAsync(ShopDeployment.Size, isTemporary: true));
@@ -99,7 +103,8 @@ internal sealed class RolloutsRun(RolloutOptions options, ShopDeployment shops, 
         await run();
         _stages.Add((name, from, Stopwatch.GetTimestamp()));
         var stops = string.Join(", ", shops.Stops.Select(time => $"{time.TotalSeconds:f1}"));
-        await output.WriteLineAsync($"{DateTime.UtcNow:T} {name} took {Stopwatch.GetElapsedTime(from).TotalSeconds:f1} s."
+        await output.WriteLineAsync(
+            $"{DateTime.UtcNow:T} {name} took {Stopwatch.GetElapsedTime(from).TotalSeconds:f1} s."
             + (stops.Length == 0 ? "" : $" Its hosts ended {stops} s after SIGTERM."));
     }
 

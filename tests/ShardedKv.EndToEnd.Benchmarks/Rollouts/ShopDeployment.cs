@@ -3,8 +3,8 @@ using System.Diagnostics;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Rollouts;
 
-/// <summary>Starts and stops the shop's hosts, with the settings of the sample's kubernetes.yaml. All hosts use the same
-/// ports, each on a loopback address of its own. A list of those addresses stands in for the Service's DNS name.
+/// <summary>Starts and stops the shop's hosts, with the settings of the sample's kubernetes.yaml. All hosts use the
+/// same ports, each on a loopback address of its own. A list of those addresses stands in for the Service's DNS name.
 /// </summary>
 internal sealed class ShopDeployment(string folder) : IDisposable
 {
@@ -86,7 +86,8 @@ internal sealed class ShopDeployment(string folder) : IDisposable
             settings["Store__Temporary"] = "true";
         }
 
-        _all.Add(new ShopHost($"shop-{number:000}", new Uri($"http://{AddressOf(number)}:{_firstPort}"), folder, settings));
+        var address = new Uri($"http://{AddressOf(number)}:{_firstPort}");
+        _all.Add(new ShopHost($"shop-{number:000}", address, folder, settings));
         return _all[^1];
     }
 

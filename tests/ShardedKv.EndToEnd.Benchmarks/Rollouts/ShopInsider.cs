@@ -35,7 +35,8 @@ internal sealed class ShopInsider : ExtensionIdProvider<ShopInsider>, IExtension
         {
             Console.WriteLine(Answer + line.Split(' ') switch
             {
-                [var verb, var count] => await CountAsync(int.Parse(count, CultureInfo.InvariantCulture), verb == "fill"),
+                [var verb, var count] =>
+                    await CountAsync(int.Parse(count, CultureInfo.InvariantCulture), verb == "fill"),
                 _ => await MeasureAsync(),
             });
         }
@@ -84,7 +85,8 @@ internal sealed class ShopInsider : ExtensionIdProvider<ShopInsider>, IExtension
         }
 
         return $"record {MetaStateCodec.Encode(meta).Length} bytes ({meta.Operations.Length} operations), "
-            + $"status {StatusJson.Write(status).Length} bytes ({status.Nodes.Length} nodes, {status.Groups.Length} groups), "
+            + $"status {StatusJson.Write(status).Length} bytes "
+            + $"({status.Nodes.Length} nodes, {status.Groups.Length} groups), "
             + $"memory {Environment.WorkingSet / 1_000_000} MB (managed {GC.GetTotalMemory(true) / 1_000_000} MB)";
     }
 

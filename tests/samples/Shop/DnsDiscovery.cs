@@ -10,7 +10,8 @@ public sealed class DnsDiscovery : ServiceDiscovery
     public override async Task<Resolved> Lookup(Lookup lookup, TimeSpan resolveTimeout)
     {
         var names = lookup.ServiceName.Split(',');
-        var found = await Task.WhenAll(names.Select(name => Dns.GetHostAddressesAsync(name, AddressFamily.InterNetwork)))
+        var found = await Task
+            .WhenAll(names.Select(name => Dns.GetHostAddressesAsync(name, AddressFamily.InterNetwork)))
             .WaitAsync(resolveTimeout);
         return new Resolved(lookup.ServiceName, found.SelectMany(ips => ips).Select(ip => new ResolvedTarget($"{ip}")));
     }

@@ -51,7 +51,8 @@ internal static class DnsSeeds
             try
             {
                 var found = await Discovery.Get(system).Default.Lookup(service, JoinPause);
-                var seeds = found.Addresses.Select(target => cluster.SelfAddress.WithHost(target.Host)).Order().ToList();
+                var seeds = found.Addresses.Select(target => cluster.SelfAddress.WithHost(target.Host))
+                    .Order().ToList();
 
                 // While DNS lists too few hosts, this one may join a cluster, but must not found one.
                 cluster.JoinSeedNodes(seeds.Count >= founders ? seeds : seeds.Except([cluster.SelfAddress]));

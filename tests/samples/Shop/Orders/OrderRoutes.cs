@@ -53,6 +53,7 @@ internal static class OrderRoutes
         }
 
         return Results.Problem(
-            "The order did not answer. It is safe to send the request again.", statusCode: StatusCodes.Status503ServiceUnavailable);
+            "The order did not answer. It is safe to send the request again.",
+            statusCode: StatusCodes.Status503ServiceUnavailable);
     }
 }
