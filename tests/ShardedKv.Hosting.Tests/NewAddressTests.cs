@@ -1,7 +1,9 @@
 using System.Collections.Concurrent;
+using System.Text.Json;
 using Akka.Actor;
 using Akka.Discovery;
 using Akka.Hosting;
+using Microsoft.Extensions.Diagnostics.HealthChecks;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Processes;
@@ -93,6 +95,35 @@ public sealed class NewAddressTests : IAsyncLifetime
         Assert.Equal("dave"u8.ToArray(), Assert.IsType<Found>(await nodes[2].AskAsync(new Get(Owner))).Value.ToArray());
     }
 
+    [Fact]
+    public async Task A_joiner_whose_only_contact_has_stopped_names_it_and_joins_through_any_other_member()
+    {
+        var service = $"shop-{Guid.NewGuid():N}";
+        var bootstrap = KvBootstrap.FromDiscovery(service, nodes: 1);
+        var ports = NewPorts();
+        Directory.Services[service] = [ports[0]];
+        var member = (await StartAsync([ports[0]], "remote", bootstrap))[0];
+        await member.HealthyAsync();
+        Assert.IsType<Done>(await member.AskAsync(new Put(Owner, "dave"u8.ToArray())));
+
+        // The contact answers one greeting, and has no node behind it.
+        Directory.Services[service] = [ports[1]];
+        var contact = await TestHost.StartAsync(akka => akka
+            .AddHocon(
+                Quick + $"akka.actor.provider = remote\nakka.remote.dot-netty.tcp.port = {ports[1]}",
+                HoconAddMode.Prepend)
+            .WithActors((system, _) => ((ExtendedActorSystem)system).SystemActorOf(
+                Props.Create(() => new StoppingContact(ports[1])), "sharded-kv-gathering")));
+        _running.Add(contact);
+        var joiner = (await StartAsync([ports[2]], "remote", bootstrap, firstFolder: 1))[0];
+        var unreached = $"cannot reach gone at 127.0.0.1:{ports[1]}";
+        await joiner.HealthAsync(entry => entry.Description!.Contains(unreached, StringComparison.Ordinal));
+        Directory.Services[service] = [ports[0]];
+
+        await joiner.HealthAsync(entry => entry.Status != HealthStatus.Unhealthy);
+        Assert.IsType<Found>(await joiner.AskAsync(new Get(Owner)));
+    }
+
     private static int[] NewPorts() => [.. Enumerable.Range(FreePorts.Blocks(3).Remote, 3)];
 
     /// <summary>The nodes have stopped waiting for each other, and run with the addresses that they remember.</summary>
@@ -106,14 +137,14 @@ public sealed class NewAddressTests : IAsyncLifetime
         return Task.WhenAll(nodes.Select(node => node.HealthyAsync()));
     }
 
-    private async Task<TestHost[]> StartAsync(int[] ports, string provider, KvBootstrap bootstrap)
+    private async Task<TestHost[]> StartAsync(int[] ports, string provider, KvBootstrap bootstrap, int firstFolder = 0)
     {
         var nodes = await Task.WhenAll(ports.Select((port, at) => TestHost.StartAsync(akka => akka
             .AddHocon(
                 Quick + $"akka.actor.provider = {provider}\nakka.remote.dot-netty.tcp.port = {port}",
                 HoconAddMode.Prepend)
             .WithShardedKv(options => (options.DataDirectory, options.Bootstrap, options.Groups) =
-                (_folder[$"{at}"], bootstrap, 1)))));
+                (_folder[$"{firstFolder + at}"], bootstrap, 1)))));
         _running.AddRange(nodes);
         return nodes;
     }
@@ -122,6 +153,25 @@ public sealed class NewAddressTests : IAsyncLifetime
     {
         _running.RemoveAll(hosts.Contains);
         return Task.WhenAll(hosts.Select(host => host.DisposeAsync().AsTask()));
+    }
+
+    private sealed class StoppingContact(int port) : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            var self = new
+            {
+                Name = new { Value = "gone" },
+                Incarnation = new { Value = Guid.Empty },
+                Address = $"127.0.0.1:{port}",
+            };
+            var node = JsonSerializer.Serialize(self);
+            Sender.Tell($$"""
+                { "From": {{node}},
+                  "Letter": { "$type": "greeting", "Total": 1, "Cluster": [{{node}}], "IsAnswer": true } }
+                """);
+            Context.Stop(Self);
+        }
     }
 
     /// <summary>A discovery method that answers with the loopback ports that a test has entered.</summary>

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Actors.Gatherings;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Links.Remoting;
 using ShardedKv.Actors.Metrics;
@@ -91,11 +90,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
                 See(seen);
                 break;
             case NodesFound found:
-                foreach (var node in found.Nodes.Where(node => !_peers.Contains(node.Name)))
-                {
-                    _connections.Connect(_self, node.Name, node.Address, _none);
-                }
-
+                _connections.Take(found, _self, _none);
                 break;
             case SearchMessage search:
                 _connections.Take(search, _self);

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Nodes;
@@ -6,9 +5,6 @@ using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Gatherings;
-
-/// <summary>To a client: nodes of the store.</summary>
-internal sealed record NodesFound(ImmutableArray<FirstNode> Nodes) : IDeadLetterSuppression;
 
 /// <summary>Finds the store's nodes for a client whose settings name none, whenever one of them is missing.</summary>
 #pragma warning disable CA1001 // What an actor holds is disposed of in PostStop.
@@ -52,7 +48,7 @@ internal sealed class ClientSearch : UntypedActor, IWithTimers
                 _lookout.AskAround();
                 break;
             case string text when _post.Open(text) is (var from, GatheringMessage.Greeting { Cluster.IsEmpty: false } greeting):
-                // Whoever answers is there. The founders may have moved or left, so they are only tried once.
+                // Whoever answers is there. Those that it names may have moved or left, so they are only tried once.
                 var founders = _hasFound ? [] : greeting.Cluster.Where(node => node.Name != from.Name);
                 _hasFound = true;
                 _lookout.Heard(from);

@@ -82,6 +82,7 @@ internal sealed class GatheringActor(
                 break;
             case Presence presence:
                 _lookout!.Take(presence);
+                _gathering.Follow(presence.Peers, presence.HasCluster);
                 break;
             case ContactsFound found:
                 _post.Take(found);
@@ -91,6 +92,12 @@ internal sealed class GatheringActor(
                 if (_post.Open(text) is var (from, read))
                 {
                     _lookout?.Heard(from);
+                    if (read is GatheringMessage.Greeting { Cluster.IsEmpty: false })
+                    {
+                        // All the nodes that this one knows may have been replaced.
+                        _node?.Tell(new NodesFound([from]));
+                    }
+
                     _gathering.Read(from, read, clock.Now);
                     CarryOut();
                 }

@@ -58,6 +58,12 @@ internal sealed class Availability(IActorRef region, SharedFence fence, ClusterE
             ? new NodeHealth.NotServing(Stopping)
             : HealthRules.Of(meta, isMember, entry.WaitingFor, replicas.Leaderless, replicas.Behind, entry.IsOver)
                 .ForRollouts(rollout.WaitingFor, rollout.Fragility);
+        if (known is NodeHealth.NotServing missing && !_isLeaving && entry.IsOver is null
+            && peers.Isolation is { } isolation)
+        {
+            known = new NodeHealth.NotServing($"{missing.Reason}; {isolation}");
+        }
+
         var health = known.Behind(fence.Now);
         if (health is NodeHealth.Serving && !replicas.KnowsLeader)
         {

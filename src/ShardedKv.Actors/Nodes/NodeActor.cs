@@ -126,6 +126,9 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case SearchMessage search:
                 _node.Connections.Take(search, _node.Self);
                 break;
+            case NodesFound found when _node.IsOpen:
+                _node.Connections.Take(found, _node.Self, _node.Replicas.Hosted());
+                break;
             case ConnectionOver over:
                 _node.Connections.Take(over);
                 break;

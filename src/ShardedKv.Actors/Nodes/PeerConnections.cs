@@ -6,6 +6,7 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Threads;
+using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
@@ -98,8 +99,13 @@ internal sealed class PeerConnections(
         switch (message)
         {
             case SearchMessage.WhoIsMissing:
-                var isMissing = !_isOver && (missing.Count > 0 || (self.IsClient && present.Count == 0));
-                context.Sender.Tell(new Presence(isMissing, [self.Address, .. present.Select(peer => peer.Address)]));
+                var isMissing = missing.Count > 0 || self.Cluster is null || (self.IsClient && present.Count == 0);
+                string[] addresses = [self.Address, .. present.Select(peer => peer.Address)];
+                context.Sender.Tell(new Presence(isMissing && !_isOver, addresses)
+                {
+                    Peers = [.. present.Select(peer => new FirstNode(peer.Node, default, peer.Address))],
+                    HasCluster = self.Cluster is not null,
+                });
                 break;
             case SearchMessage.Found found when missing.Contains(found.Node):
                 if (Remote(found.Node, found.Address) is { } remote)
@@ -109,6 +115,15 @@ internal sealed class PeerConnections(
                 }
 
                 break;
+        }
+    }
+
+    /// <summary>Links to those of the nodes that are not known yet.</summary>
+    public void Take(NodesFound found, PeerIdentity self, HostedReplicas hosted)
+    {
+        foreach (var node in found.Nodes)
+        {
+            Meet(new PeerIdentity(node.Name, node.Incarnation, null, node.Address, ""), self, hosted);
         }
     }
 
@@ -144,7 +159,16 @@ internal sealed class PeerConnections(
     /// <summary>Somebody has said who it is. Who is of another cluster, or says nothing usable of itself, is passed over.</summary>
     public void Introduce(PeerIdentity stranger, PeerIdentity self, HostedReplicas hosted)
     {
-        if (peers.Contains(stranger.Node) || !PeerRules.Concerns(self.Cluster, self.IsClient, stranger.Cluster))
+        if (PeerRules.Concerns(self.Cluster, self.IsClient, stranger.Cluster))
+        {
+            Meet(stranger, self, hosted);
+        }
+    }
+
+    /// <summary>Links to a node or client, unless it is known already or says nothing usable of itself.</summary>
+    public void Meet(PeerIdentity stranger, PeerIdentity self, HostedReplicas hosted)
+    {
+        if (peers.Contains(stranger.Node))
         {
             return;
         }

@@ -9,6 +9,8 @@ namespace ShardedKv.Actors.Nodes;
 /// <summary>The other nodes that this node knows, each with its link, and the clients that ask here.</summary>
 internal sealed class PeerTable(NodeClock clock)
 {
+    private const int NamedMax = 10;
+
     private readonly Dictionary<NodeName, Peer> _peers = [];
 
     // Replicas look into it from their own threads.
@@ -28,6 +30,13 @@ internal sealed class PeerTable(NodeClock clock)
         .Where(p => p.Value is { IsThere: true, Detour: not null })
         .Select(p => $"communicates with {p.Key} through Akka.Remote, which is slower: {p.Value.Detour}"))
         is { Length: > 0 } detour ? detour : null;
+
+    /// <summary>Whom this node has tried, in words; null if any node is connected, or none is known.</summary>
+    public string? Isolation => Nodes.Any() && There.Count == 0
+        ? "this node cannot reach "
+            + string.Join(", ", Nodes.Take(NamedMax).Select(p => $"{p.Key} at {p.Value.Address}"))
+            + " (if the cluster has other nodes by now, name one in sharded-kv.bootstrap.nodes or in discovery)"
+        : null;
 
     /// <summary>From any thread.</summary>
     public IReadOnlyDictionary<NodeName, IActorRef> Links => _links;

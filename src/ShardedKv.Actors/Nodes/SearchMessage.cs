@@ -1,4 +1,6 @@
+using System.Collections.Immutable;
 using Akka.Event;
+using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Nodes;
@@ -19,4 +21,13 @@ internal abstract record SearchMessage : IDeadLetterSuppression
 }
 
 /// <param name="Addresses">Of this actor system and of the peers that are not missing.</param>
-internal sealed record Presence(bool IsPeerMissing, IReadOnlyList<string> Addresses) : IDeadLetterSuppression;
+internal sealed record Presence(bool IsPeerMissing, IReadOnlyList<string> Addresses) : IDeadLetterSuppression
+{
+    /// <summary>The peers that are not missing, without their incarnations.</summary>
+    public ImmutableArray<FirstNode> Peers { get; init; } = [];
+
+    public bool HasCluster { get; init; }
+}
+
+/// <summary>To a node or client: nodes that belong to a cluster, or are about to.</summary>
+internal sealed record NodesFound(ImmutableArray<FirstNode> Nodes) : IDeadLetterSuppression;

@@ -33,6 +33,9 @@ internal sealed class Gathering
     private long _round;
     private bool _isFound;
     private GatheringAttempt? _attempt;
+    private ImmutableArray<FirstNode> _peers = [];
+    private bool _hasEntered;
+    private bool _hasMetRunningCluster;
 
     /// <param name="total">Nodes that there are at the first start, at most.</param>
     /// <param name="kept">As the last <see cref="GatheringEffect.Keep"/> had it.</param>
@@ -48,6 +51,13 @@ internal sealed class Gathering
 
     /// <summary>What is missing, in words for an operator; null: nothing.</summary>
     public string? WaitingFor { get; private set; } = GatheringSight.FirstLook;
+
+    private bool IsFormed => _isMember || _hasEntered || _record.IsFormed;
+
+    /// <summary>Call now and then once the node runs.</summary>
+    /// <param name="peers">The nodes that it is connected to.</param>
+    /// <param name="hasEntered">It belongs to a cluster.</param>
+    public void Follow(ImmutableArray<FirstNode> peers, bool hasEntered) => (_peers, _hasEntered) = (peers, hasEntered);
 
     /// <summary>Time has passed. Several times a second.</summary>
     /// <param name="contacts">Where nodes may be, <c>host:port</c>, as far as this node can see.</param>
@@ -102,7 +112,15 @@ internal sealed class Gathering
 
     public bool TryNextEffect([NotNullWhen(true)] out GatheringEffect? effect) => _effects.TryDequeue(out effect);
 
-    private GatheringMessage.Greeting Greeting(bool isAnswer) => new(_total, _record.Decided, isAnswer);
+    /// <remarks>Only the first node of a list founds a cluster. The sender comes first, so not even a receiver of an
+    /// earlier release takes the list for a reason to found one.</remarks>
+    private GatheringMessage.Greeting Greeting(bool isAnswer) => IsFormed
+        ? new(_total, [_self, .. _peers], isAnswer) { IsFormed = true }
+        : new(_total, _record.Decided, isAnswer);
+
+    /// <summary>A node of an earlier release may name a sole founder whose data directory this node has lost.</summary>
+    private bool TellsOfFormedCluster(GatheringMessage.Greeting greeting) => greeting.IsFormed
+        || (greeting.Cluster is [var only] && only.Name == _self.Name && only.Incarnation != _self.Incarnation);
 
     private void Read(FirstNode from, GatheringMessage.Greeting greeting, MonotonicTime now)
     {
@@ -111,7 +129,14 @@ internal sealed class Gathering
             _sight.Hear(from, greeting.Total, now);
         }
 
-        if (_record.Decided.IsEmpty && !greeting.Cluster.IsEmpty)
+        _hasMetRunningCluster |= greeting is { IsFormed: true, Cluster.Length: > 1 };
+        if (_record.Decided.IsEmpty && from != _self && TellsOfFormedCluster(greeting))
+        {
+            // A node that is not in its own list can only join.
+            _record = _record with { IsFormed = true };
+            Decide([from, .. greeting.Cluster.Where(node => node.Name != from.Name && node.Name != _self.Name)]);
+        }
+        else if (_record.Decided.IsEmpty && !greeting.Cluster.IsEmpty)
         {
             // The sender is there, wherever the others are now. Who is none of the first joins through it.
             var isFirst = greeting.Cluster.Any(node => node.Name == _self.Name || node.Name == from.Name);
@@ -196,7 +221,8 @@ internal sealed class Gathering
     private void Return(MonotonicTime now)
     {
         var there = _record.Decided.Count(node => node.Name == _self.Name || _sight.Find(node.Name) is not null);
-        if (there <= _record.Decided.Length / 2 && now.Milliseconds - _began.Milliseconds < ReturnMax.TotalMilliseconds)
+        var isEnough = there > _record.Decided.Length / 2 || (IsFormed && _hasMetRunningCluster);
+        if (!isEnough && now.Milliseconds - _began.Milliseconds < ReturnMax.TotalMilliseconds)
         {
             WaitingFor =
                 "discovery to find the nodes of "
@@ -205,7 +231,7 @@ internal sealed class Gathering
         }
 
         // Others than the first take part in it by now, perhaps in their place.
-        var others = _isMember ? _sight.Others.Where(node => _record.Decided.All(first => first.Name != node.Name)) : [];
+        var others = IsFormed ? _sight.Others.Where(node => _record.Decided.All(first => first.Name != node.Name)) : [];
         End([.. _record.Decided.Select(node => _sight.Find(node.Name) ?? (node.Name == _self.Name ? _self : node)), .. others]);
     }
 

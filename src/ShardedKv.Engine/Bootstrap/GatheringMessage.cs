@@ -24,7 +24,12 @@ internal abstract record GatheringMessage
     /// <param name="Total">The nodes that there are at the first start, as the sender's settings have it.</param>
     /// <param name="Cluster">Nodes of the cluster that the sender knows; empty: it knows none.</param>
     /// <param name="IsAnswer">It wants none.</param>
-    public sealed record Greeting(int Total, ImmutableArray<FirstNode> Cluster, bool IsAnswer) : GatheringMessage;
+    public sealed record Greeting(int Total, ImmutableArray<FirstNode> Cluster, bool IsAnswer) : GatheringMessage
+    {
+        /// <summary>The cluster exists already, and the list has the sender and the nodes that it is connected to.
+        /// Otherwise the list has the founders. Earlier releases neither send nor read this.</summary>
+        public bool IsFormed { get; init; }
+    }
 
     public sealed record Prepare(Ballot Ballot) : GatheringMessage;
 

@@ -12,4 +12,8 @@ internal sealed record Proposal(Ballot Ballot, ImmutableArray<FirstNode> Nodes);
 internal sealed record GatheringRecord(Ballot Promised, Proposal? Accepted, ImmutableArray<FirstNode> Decided)
 {
     public static GatheringRecord None { get; } = new(Ballot.None, null, []);
+
+    /// <summary>The cluster existed before this node, which joins it through the nodes in <see cref="Decided"/>.
+    /// </summary>
+    public bool IsFormed { get; init; }
 }

@@ -1,0 +1,90 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Bootstrap;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Tests.Bootstrap;
+
+/// <summary>Nodes that look for a cluster long after it was founded.</summary>
+public sealed class GatheringLaterTests
+{
+    private static readonly MonotonicTime Now = new(1);
+
+    [Fact]
+    public void After_a_hundred_replaced_nodes_a_new_one_is_told_only_of_those_that_run()
+    {
+        var member = Start(Node(3), [Node(1), Node(2), Node(3)]);
+        ImmutableArray<FirstNode> found = [];
+
+        for (var number = 4; number <= 103; number++)
+        {
+            member.Follow([Node(number - 3), Node(number - 2)], hasEntered: true);
+            var newcomer = Start(Node(number));
+            found = Ask(newcomer, Node(number), member, Node(number - 1));
+            member = newcomer;
+        }
+
+        Assert.Equal([Node(102), Node(100), Node(101)], found.AsEnumerable());
+    }
+
+    [Fact]
+    public void A_wiped_sole_founder_is_not_in_its_own_list_even_after_a_restart()
+    {
+        var wiped = Node(1) with { Incarnation = new IncarnationId(Guid.AllBitsSet) };
+        var member = Start(Node(2), [Node(1)]);
+        member.Follow([Node(1)], hasEntered: true);
+
+        Assert.Equal([Node(2)], Ask(Start(wiped), wiped, member, Node(2)).AsEnumerable());
+
+        var kept = GatheringRecord.None with { Decided = [Node(2)], IsFormed = true };
+        var restarted = new Gathering(wiped, total: 1, kept, isMember: false, Now);
+        Assert.Equal([Node(2)], Ask(restarted, wiped, member, Node(2)).AsEnumerable());
+    }
+
+    [Fact]
+    public void A_wiped_sole_founder_joins_a_node_of_an_earlier_release_that_still_names_it()
+    {
+        var wiped = Start(Node(1) with { Incarnation = new IncarnationId(Guid.AllBitsSet) });
+
+        wiped.Read(Node(2), new GatheringMessage.Greeting(1, [Node(1)], IsAnswer: true), Now);
+
+        Assert.Equal([Node(2)], Effects(wiped).OfType<GatheringEffect.Found>().Single().Nodes.AsEnumerable());
+    }
+
+    [Fact]
+    public void A_member_whose_peers_were_all_replaced_starts_as_soon_as_one_of_their_successors_answers()
+    {
+        var successor = Start(Node(7), [Node(5), Node(6)]);
+        successor.Follow([Node(8)], hasEntered: true);
+
+        var found = Ask(Start(Node(3), [Node(1), Node(2), Node(3)]), Node(3), successor, Node(7));
+
+        Assert.Contains(Node(7), found);
+    }
+
+    private static FirstNode Node(int number) =>
+        new(new NodeName($"n{number}"), new IncarnationId(new Guid(number, 0, 0, new byte[8])), $"host{number}:1");
+
+    /// <param name="record">The nodes in its bootstrap record; null if its data directory is empty.</param>
+    private static Gathering Start(FirstNode self, FirstNode[]? record = null) =>
+        new(self, total: 1, GatheringRecord.None with { Decided = [.. record ?? []] }, record is not null, Now);
+
+    /// <returns>The nodes that the asker starts with.</returns>
+    private static ImmutableArray<FirstNode> Ask(Gathering asker, FirstNode from, Gathering asked, FirstNode to)
+    {
+        asked.Read(from, new GatheringMessage.Question(), Now);
+        asker.Read(to, Effects(asked).OfType<GatheringEffect.Send>().Single().Message, Now);
+        return Effects(asker).OfType<GatheringEffect.Found>().Single().Nodes;
+    }
+
+    private static List<GatheringEffect> Effects(Gathering gathering)
+    {
+        var effects = new List<GatheringEffect>();
+        while (gathering.TryNextEffect(out var effect))
+        {
+            effects.Add(effect);
+        }
+
+        return effects;
+    }
+}
