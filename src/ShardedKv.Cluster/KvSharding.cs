@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster.Sharding;
 using ShardedKv.Actors.Placements;
+using ShardedKv.Actors.Stores;
 using ShardedKv.Cluster.Allocation;
 
 namespace ShardedKv.Cluster;
@@ -37,13 +38,19 @@ public static class KvSharding
         options ??= new KvEntityOptions();
         var (store, sharding) = Begin(system, typeName, messages);
         var settings = options.Complete(ClusterShardingSettings.Create(system));
-        return Open(system, typeName, store, settings, placement => sharding.StartAsync(
+        var stores = StoreComparison.Get(system);
+        if (settings.Role is not { Length: > 0 } role || Akka.Cluster.Cluster.Get(system).SelfRoles.Contains(role))
+        {
+            stores.UsesEntities(typeName);
+        }
+
+        return Open(system, typeName, store, settings, placement => WhileClearAsync(stores, () => sharding.StartAsync(
             typeName,
             entityProps,
             settings,
             new NearStoreExtractor(messages, placement),
             new NearStoreAllocation(store, options, settings.Role, sharding.DefaultShardAllocationStrategy(settings)),
-            options.HandOffStopMessage));
+            options.HandOffStopMessage)));
     }
 
     /// <summary>
@@ -75,6 +82,19 @@ public static class KvSharding
             ? (StoreView.Of(system), ClusterSharding.Get(system))
             : throw new InvalidOperationException(
                 "Sharded entities need Akka.Cluster: set akka.actor.provider = cluster, or call WithClustering");
+    }
+
+    /// <summary>A member with another store than the others hosts no entities.</summary>
+    private static async Task<IActorRef> WhileClearAsync(StoreComparison stores, Func<Task<IActorRef>> start)
+    {
+        if (await stores.RefusalAsync().ConfigureAwait(false) is { } refusal)
+        {
+            throw new InvalidOperationException(refusal);
+        }
+
+        var region = await start().ConfigureAwait(false);
+        _ = stores.Refused.PipeTo(region, success: _ => GracefulShutdown.Instance);
+        return region;
     }
 
     private static IActorRef Open(ActorSystem system, string name, StoreView store, ClusterShardingSettings settings, Func<KvPlacement, Task<IActorRef>> start) =>

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
+using ShardedKv.Actors.Stores;
 using ShardedKv.Core.Requests;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
@@ -24,6 +25,9 @@ internal sealed class JournalAccess
     private readonly CancellationToken _terminated;
     private readonly CancellationToken _stopsIndexing;
     private readonly SeparateJournal? _separate;
+
+    // Null if the application has supplied the journal's store.
+    private readonly StoreComparison? _stores;
     private readonly Lock _lock = new();
     private Task<OpenJournal>? _opening;
     private Task _indexing = Task.CompletedTask;
@@ -32,6 +36,12 @@ internal sealed class JournalAccess
     {
         (_system, Settings, Keys) = (system, settings, new JournalKeys(settings.Name, settings.Partitions));
         _separate = HostedJournals.SeparateIn(system).FirstOrDefault(journal => journal.SettingsPath == path);
+        if (_separate?.Store is null && !system.Settings.Setup.Get<KvPersistenceSetup>().HasValue)
+        {
+            _stores = StoreComparison.Get(system);
+            _stores.UsesJournal(settings.Name);
+        }
+
         var terminated = new CancellationTokenSource();
         var stopsIndexing = CancellationTokenSource.CreateLinkedTokenSource(terminated.Token);
         (_terminated, _stopsIndexing) = (terminated.Token, stopsIndexing.Token);
@@ -59,10 +69,13 @@ internal sealed class JournalAccess
     /// <summary>After a failure, the next call tries again.</summary>
     public Task<OpenJournal> OpenAsync()
     {
+        Task<OpenJournal> opening;
         lock (_lock)
         {
-            return _opening is null or { IsFaulted: true } ? _opening = Task.Run(PrepareAsync) : _opening;
+            opening = _opening is null or { IsFaulted: true } ? _opening = Task.Run(PrepareAsync) : _opening;
         }
+
+        return _stores is null || (opening.IsCompleted && _stores.IsClear) ? opening : CompareAsync(opening, _stores);
     }
 
     public async Task<PersistenceHealthCheckResult> CheckHealthAsync(CancellationToken cancellation)
@@ -103,6 +116,15 @@ internal sealed class JournalAccess
                 return;
             }
         }
+    }
+
+    /// <summary>Entities of another store's members would recover without their events here.</summary>
+    private static async Task<OpenJournal> CompareAsync(Task<OpenJournal> opening, StoreComparison stores)
+    {
+        await Task.WhenAny(opening, stores.Refused).ConfigureAwait(false);
+        return await stores.RefusalAsync().ConfigureAwait(false) is { } refusal
+            ? throw new KvPersistenceException($"The journal is not served: {refusal}.")
+            : await opening.ConfigureAwait(false);
     }
 
     private async Task<OpenJournal> PrepareAsync()

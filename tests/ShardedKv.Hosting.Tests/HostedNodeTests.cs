@@ -61,7 +61,8 @@ public sealed class HostedNodeTests
         await using var third = await TestHost.StartNodeAsync(network, folder, 3);
         await Task.WhenAll(first.HealthyAsync(), second.HealthyAsync(), third.HealthyAsync());
 
-        Assert.Equal((HealthStatus.Unhealthy, "waiting for the other bootstrap nodes"), (alone.Status, alone.Description));
+        Assert.Equal(HealthStatus.Unhealthy, alone.Status);
+        Assert.Matches("^waiting for .*bootstrap node.*cannot reach n2 at n2:1, n3 at n3:1", alone.Description);
         Assert.IsType<Done>(await first.AskAsync(new Put(Owner, "dave"u8.ToArray())));
         Assert.Equal("dave"u8.ToArray(), Assert.IsType<Found>(await third.AskAsync(new Get(Owner))).Value.ToArray());
     }

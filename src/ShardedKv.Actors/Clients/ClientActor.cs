@@ -10,6 +10,7 @@ using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
+using ShardedKv.Actors.Stores;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
@@ -185,6 +186,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
             // From now on nodes of another cluster are not heard.
             _self = _self with { Cluster = meta.Cluster };
             _peers.TellAll(new IdentityIs(_self));
+            StoreComparison.Get(Context.System).StoreIs(meta.Cluster);
         }
 
         _meta = meta;

@@ -6,6 +6,7 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
@@ -47,6 +48,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
         if (failover is not null)
         {
             SystemMember.Get(system).Started(actor, clock);
+            StoreComparison.Get(system).UsesFailover();
         }
 
         return actor;

@@ -112,7 +112,7 @@ internal sealed class MemberWork(
     private void Renew()
     {
         _sentAt = clock.Now;
-        if (_lease.Renew(member.Fellows, _sentAt) is { } renewal)
+        if (!member.IsForeign && _lease.Renew(member.Fellows, _sentAt) is { } renewal)
         {
             send(renewal);
         }

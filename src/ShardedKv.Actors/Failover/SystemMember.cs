@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Remote;
 using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Stores;
 using ShardedKv.Engine.Failover;
 
 namespace ShardedKv.Actors.Failover;
@@ -15,6 +16,7 @@ internal readonly record struct ClusterPeer(Address Address, int Uid, bool IsRea
 internal sealed class SystemMember : IExtension
 {
     private readonly Lock _gate = new();
+    private readonly StoreComparison _stores;
     private readonly Dictionary<object, Action<string>> _holders = [];
     private readonly TaskCompletionSource<IActorRef> _actor = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile MemberStanding _standing;
@@ -28,6 +30,7 @@ internal sealed class SystemMember : IExtension
     private SystemMember(ExtendedActorSystem system)
     {
         Id = IdOf(system.Provider.DefaultAddress, AddressUidExtension.Uid(system));
+        _stores = StoreComparison.Get(system);
         _standing = new MemberLease(Id, 0, 0).Standing;
     }
 
@@ -46,7 +49,11 @@ internal sealed class SystemMember : IExtension
         set => _standing = value;
     }
 
-    public IReadOnlyList<FellowMember> Fellows => _fellows;
+    /// <summary>A store that may not be theirs must not judge the other members.</summary>
+    public IReadOnlyList<FellowMember> Fellows => _stores.IsClear ? _fellows : [];
+
+    /// <summary>Its store is not that of the other members, so its lease there means nothing.</summary>
+    public bool IsForeign => _stores.Refused.IsCompleted;
 
     /// <summary>Why this member has to shut down; null unless it was declared dead.</summary>
     public string? Death => _death;

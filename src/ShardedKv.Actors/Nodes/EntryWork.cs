@@ -11,7 +11,10 @@ namespace ShardedKv.Actors.Nodes;
 /// <summary>Does what a <see cref="ClusterEntry"/> decides: keeps the cluster's record, tells other nodes of it, and tells the operator what is wrong.</summary>
 /// <param name="entered">The node belongs to the cluster of this record, durably. Once.</param>
 /// <param name="copied">As <see cref="NodeIsCopied"/>.</param>
-internal sealed class EntryWork(ClusterEntry entry, DataDirectory directory, PeerTable peers, ILoggingAdapter log, Action<BootstrapRecord> entered, Action copied)
+/// <param name="yielded">As <see cref="ClusterYields"/>.</param>
+internal sealed class EntryWork(
+    ClusterEntry entry, DataDirectory directory, PeerTable peers, ILoggingAdapter log, Action<BootstrapRecord> entered,
+    Action copied, Action yielded)
 {
     // A shortage kept it from being saved. The effects behind it wait until it is.
     private BootstrapRecord? _unsaved;
@@ -34,7 +37,26 @@ internal sealed class EntryWork(ClusterEntry entry, DataDirectory directory, Pee
     public void See(PeerIdentity peer)
     {
         entry.PeerSeen(new NodeHello(peer.Record(), peer.Cluster));
+        if (peer.YieldedTo is { } established)
+        {
+            entry.PeerYielded(peer.Cluster, established);
+        }
+
         CarryOut();
+    }
+
+    public void StopListening()
+    {
+        entry.StopListening();
+        CarryOut();
+    }
+
+    /// <returns>As <see cref="ClusterEntry.Called"/>.</returns>
+    public bool Take(ClusterCall call)
+    {
+        var joins = entry.Called(call);
+        CarryOut();
+        return joins;
     }
 
     public void Lose(NodeName node) => entry.PeerLost(node);
@@ -77,6 +99,18 @@ internal sealed class EntryWork(ClusterEntry entry, DataDirectory directory, Pee
         entry.Persisted(record);
     }
 
+    private void Mark(ClusterId established)
+    {
+        try
+        {
+            YieldedMark.Write(directory.Path, established);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            log.Error("Cannot record that this node must not serve after a restart: {0}", failure.Message);
+        }
+    }
+
     private void CarryOut()
     {
         while (_unsaved is null && entry.TryNextEffect(out var effect))
@@ -111,6 +145,11 @@ internal sealed class EntryWork(ClusterEntry entry, DataDirectory directory, Pee
                 case NodeIsCopied copy:
                     log.Error("{0}", copy.Reason);
                     copied();
+                    break;
+                case ClusterYields yields:
+                    log.Error("{0}", yields.Reason);
+                    yielded();
+                    Mark(yields.To);
                     break;
                 case ProgramIsOutdated outdated:
                     log.Error("{0}", outdated.Reason);

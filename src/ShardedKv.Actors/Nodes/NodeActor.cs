@@ -108,6 +108,9 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case NodeDue.LookAround:
                 _node.LookAround();
                 break;
+            case NodeDue.Founding:
+                _node.Founding.Look();
+                break;
             case NodeDue.Direct:
                 _node.Direct();
                 break;
@@ -118,10 +121,15 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 _node.Replicas.Take(removed);
                 break;
             case PeerWire.Hello stranger when _node.IsOpen:
+                _node.Founding.Hear(stranger);
                 _node.Connections.Answer(stranger, _node.Self, _node.Replicas.Hosted());
                 break;
             case ConnectionSpeaks speaks:
-                _node.Connections.Greet(speaks, _node.Self, _node.Replicas.Hosted(), _node.IsOpen);
+                _node.Founding.Hear(speaks.Hello);
+
+                // The other nodes of a cluster that has yielded learn of it through their links.
+                var isOpen = _node.IsOpen || _node.Self.YieldedTo is not null;
+                _node.Connections.Greet(speaks, _node.Self, _node.Replicas.Hosted(), isOpen);
                 break;
             case SearchMessage search:
                 _node.Connections.Take(search, _node.Self);

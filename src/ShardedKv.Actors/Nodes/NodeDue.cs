@@ -6,4 +6,5 @@ internal enum NodeDue
     LookAround,
     Direct,
     Disk,
+    Founding,
 }

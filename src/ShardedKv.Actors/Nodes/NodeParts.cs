@@ -1,10 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
+using ShardedKv.Actors.Stores;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
@@ -13,6 +15,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
 using ShardedKv.Engine.Nodes;
+using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Nodes;
 
@@ -31,6 +34,7 @@ internal sealed class NodeParts : IDisposable
     private readonly ClusterLog _clusterLog;
     private readonly IdlePace _pace = new();
     private readonly NodeReporter _reporter;
+    private readonly StoreComparison _stores;
     private bool _hasComparedSettings;
 
     /// <summary>The region knows the shard map, and so answers requests.</summary>
@@ -45,8 +49,13 @@ internal sealed class NodeParts : IDisposable
         Peers = new PeerTable(clock);
         spec.Calls.SendThrough(Peers.LinkTo);
         Entry = new EntryWork(
-            new ClusterEntry(record, [.. settings.BootstrapNodes.Select(n => n.Name)], directory.Bootstrap, new ClusterId(Guid.NewGuid()), directory.Path),
-            directory, Peers, _log, Enter, Withdraw);
+            new ClusterEntry(
+                record, [.. settings.BootstrapNodes.Select(n => n.Name)], directory.Bootstrap,
+                ClusterAges.NewId(Guid.NewGuid(), clock.Wall), directory.Path,
+                listens: spec.Door?.Links is TcpLinks, YieldedMark.Read(directory.Path)),
+            directory, Peers, _log, Enter, Withdraw, Yield);
+        Founding = new FoundingWork(spec, this, timers, isListed: DecidedSettings.GatheringOf(context.System) is null);
+        _stores = StoreComparison.Get(context.System);
         Connections = new PeerConnections(context, settings, clock, region, Peers, spec.Door?.Links, _log)
         {
             Reads = spec.Regions.Shared,
@@ -72,6 +81,8 @@ internal sealed class NodeParts : IDisposable
     public PeerTable Peers { get; }
 
     public EntryWork Entry { get; }
+
+    public FoundingWork Founding { get; }
 
     public PeerConnections Connections { get; }
 
@@ -106,6 +117,7 @@ internal sealed class NodeParts : IDisposable
 
         _spec.Door?.OpenTo(node);
         Entry.Begin();
+        Founding.Look();
         if (Self.Cluster is not null && Cluster.Kept() is { } kept && Entry.Take(kept))
         {
             Follow(kept);
@@ -141,6 +153,11 @@ internal sealed class NodeParts : IDisposable
 
     public void Read(PeerMessage peerMessage)
     {
+        if (Self.YieldedTo is not null)
+        {
+            return;
+        }
+
         switch (peerMessage.Kind)
         {
             case PeerMessageKind.Bootstrap:
@@ -191,6 +208,7 @@ internal sealed class NodeParts : IDisposable
         }
 
         Entry.Tick();
+        Founding.Look();
         Cluster.Tick(MetaReplica);
         Direct();
         if (!_isRouting)
@@ -215,6 +233,7 @@ internal sealed class NodeParts : IDisposable
             return;
         }
 
+        _stores.StoreIs(meta.Cluster);
         Connections.Follow(meta, Self, Replicas.Hosted(), Entry.Entry.Drained is not null);
         _pace.Changed(_spec.Clock.Now);
         CompareSettingsOnce(meta);
@@ -381,6 +400,7 @@ internal sealed class NodeParts : IDisposable
     private void Enter(BootstrapRecord record)
     {
         Self = Self with { Cluster = record.Cluster };
+        _stores.StoreIs(record.Cluster);
         Peers.TellAll(new IdentityIs(Self));
         foreach (var member in record.Members)
         {
@@ -388,6 +408,15 @@ internal sealed class NodeParts : IDisposable
         }
 
         Replicas.Enter(record);
+    }
+
+    private void Yield()
+    {
+        Self = Self with { YieldedTo = Entry.Entry.YieldedTo };
+        _stores.StoreIs(null);
+        Peers.TellAll(new IdentityIs(Self));
+        Replicas.Stop();
+        Availability.Look();
     }
 
     // The replicas here are another process's. Nothing that they say may be heard, and nobody may be told what they hold.

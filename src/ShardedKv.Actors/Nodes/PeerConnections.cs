@@ -77,7 +77,11 @@ internal sealed class PeerConnections(
 
             _addresses.Register(node.Name, node.Address);
             var named = _addresses.Named(node.Name);
-            peers.Tell(node.Name, new ExpectPeer(KnownPeer.Of(node, named, meta.Nodes.Count)) { LinkAddress = node.LinkAddress });
+            peers.Tell(node.Name, new ExpectPeer(KnownPeer.Of(node, named, meta.Nodes.Count))
+            {
+                LinkAddress = node.LinkAddress,
+                Address = node.Address,
+            });
         }
 
         foreach (var node in PeerRules.Over(meta, peers.All, peers.Silent(settings.Peer.SilenceMax), isDrained))
@@ -111,7 +115,8 @@ internal sealed class PeerConnections(
                 if (Remote(found.Node, found.Address) is { } remote)
                 {
                     _addresses.Discover(found.Node, found.Address, found.Listed);
-                    peers.Tell(found.Node, new PeerIsAt(PathAt(remote), Reconnecting(remote)));
+                    var place = new PeerIsAt(PathAt(remote), Reconnecting(remote)) { Address = found.Address };
+                    peers.Tell(found.Node, place);
                 }
 
                 break;
@@ -202,7 +207,8 @@ internal sealed class PeerConnections(
             Introduce(speaks.Hello.Identity, self, hosted);
         }
 
-        if (!_isOver && peers.LinkTo(speaks.Hello.Identity.Node) is { } link)
+        // A call without a link (FoundingWork) has said all that it has to say.
+        if (!_isOver && speaks.Hello.Link != 0 && peers.LinkTo(speaks.Hello.Identity.Node) is { } link)
         {
             link.Tell(speaks);
         }

@@ -31,6 +31,9 @@ internal static class HelloCodec
         JournalWriteMs = (uint)hello.Disk.WriteTime.TotalMilliseconds,
         IsStopping = hello.Disk.IsStopping,
         IsClient = hello.Identity.IsClient,
+        Callee = hello.Callee?.Value ?? "",
+        CalleeAddress = hello.CalleeAddress,
+        YieldedTo = hello.Identity.YieldedTo is { } to ? ByteString.CopyFrom(to.Value.ToByteArray()) : ByteString.Empty,
         LedGroups = { hello.Leads.Select(led => (uint)led.Group.Value) },
         LedTerms = { hello.Leads.Select(led => (ulong)led.Term.Value) },
         QuarantinedUid = { hello.QuarantinedUid is { } uid ? [uid] : Array.Empty<int>() },
@@ -57,10 +60,13 @@ internal static class HelloCodec
                 Zone = hello.Zone,
                 LinkAddress = hello.LinkAddress,
                 IsClient = hello.IsClient,
+                YieldedTo = hello.YieldedTo.IsEmpty ? null : new ClusterId(new Guid(hello.YieldedTo.Span)),
             },
             hello.Link,
             hello.KnownLink)
         {
+            Callee = hello.Callee.Length == 0 ? null : new NodeName(hello.Callee),
+            CalleeAddress = hello.CalleeAddress,
             First = hello.FirstIncarnation.IsEmpty ? null : new NameClaim(new IncarnationId(new Guid(hello.FirstIncarnation.Span)), hello.FirstAddress),
             Disk = new DiskReport(!hello.DiskIsFull, TimeSpan.FromMilliseconds(hello.JournalWriteMs))
             {

@@ -13,8 +13,15 @@ internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func
     private const string TransportAdapters = "akka.remote.dot-netty.tcp.applied-adapters";
 
     private volatile IActorRef? _node;
+    private volatile bool _hadCallers;
 
     public ILinkTransport Links => links;
+
+    /// <summary>Monotonic milliseconds.</summary>
+    public long OpenedAt { get; } = clock();
+
+    /// <summary>Somebody has connected, whether or not the node has heard who it is.</summary>
+    public bool HadCallers => _hadCallers;
 
     /// <returns>Null: this node has no links. Without Akka.Remote there are no other nodes, unless the system's setup says how they are reached.</returns>
     /// <exception cref="SettingsException">Nobody can listen where the settings say, or the files for TLS cannot be used.</exception>
@@ -55,6 +62,7 @@ internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func
 
     private void Take(LinkPipe pipe)
     {
+        _hadCallers = true;
         if (_node is not { } node)
         {
             pipe.Dispose();

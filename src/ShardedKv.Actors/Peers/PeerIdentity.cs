@@ -16,6 +16,9 @@ internal sealed record PeerIdentity(
     /// <summary>The sender is a client: it asks, and holds nothing.</summary>
     public bool IsClient { get; init; }
 
+    /// <summary>As <see cref="Core.Bootstrap.ClusterEntry.YieldedTo"/>.</summary>
+    public ClusterId? YieldedTo { get; init; }
+
     /// <summary>The node's record as g0 keeps it.</summary>
     public NodeRecord Record() => new(Node, Incarnation, Address, HttpAddress) { Zone = Zone, LinkAddress = LinkAddress };
 }

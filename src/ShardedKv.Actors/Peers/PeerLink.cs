@@ -31,6 +31,8 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     private RemotingQuarantine _quarantine;
     private ulong _peerLink;
     private long _heardAt;
+    private string _registeredAt = "";
+    private string? _foundAt;
     private BackupTicks? _backupHellos;
 
     public PeerLink(PeerLinkOptions options)
@@ -129,6 +131,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
                 break;
             case ExpectPeer expect:
                 _ways.Learn(expect.LinkAddress);
+                _registeredAt = expect.Address;
                 _who.Expect(_self.Identity, expect.Known);
                 _delivery.Trust = _who.Trust;
                 break;
@@ -155,7 +158,11 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         }
     }
 
-    private PeerWire.Hello OwnHello() => _self.Hello(_peerLink, _quarantine.Uid);
+    private PeerWire.Hello OwnHello() => _self.Hello(_peerLink, _quarantine.Uid) with
+    {
+        Callee = _options.Peer,
+        CalleeAddress = _registeredAt.Length == 0 ? "" : _foundAt ?? _registeredAt,
+    };
 
     /// <summary>Through Akka.Remote the peer says where its links are. One that has no link to this node yet makes it when its node actor hears who this is.</summary>
     private void Hello()
@@ -167,7 +174,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         else if (!_options.IsClient && _search.IsDue(_ways.MayDial, _options.Clock()))
         {
             Context.ActorSelection($"{_options.PeerRoot}/{NameFor(_options.Self.Node)}").Tell(OwnHello(), Self);
-            Context.ActorSelection(_options.PeerRoot).Tell(new PeerWire.Hello(_self.Identity, 0, 0), Context.Parent);
+            Context.ActorSelection(_options.PeerRoot).Tell(OwnHello() with { Link = 0, KnownLink = 0 }, Context.Parent);
         }
     }
 
@@ -179,6 +186,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
             _quarantine = new RemotingQuarantine(Context.System, found.PeerRoot, _options.Region);
         }
 
+        _foundAt = found.Address;
         _search.Found();
         Hello();
     }

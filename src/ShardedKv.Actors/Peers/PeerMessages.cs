@@ -49,6 +49,9 @@ internal sealed record ExpectPeer(KnownPeer Known)
 {
     /// <summary>Where its links listen; empty: the cluster does not know.</summary>
     public string LinkAddress { get; init; } = "";
+
+    /// <summary>Its address as the meta group has it; empty before the meta group's state is known.</summary>
+    public string Address { get; init; } = "";
 }
 
 /// <summary>To the node actor: another process runs under this node's name, and <paramref name="Peer"/> speaks with that one.</summary>

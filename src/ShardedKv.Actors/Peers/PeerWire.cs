@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Event;
 using ShardedKv.Core.Bootstrap;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
 using ShardedKv.Engine.Routing;
 
@@ -28,6 +29,17 @@ internal abstract record PeerWire : IDeadLetterSuppression
 
         /// <summary>As in <see cref="RemotingQuarantine"/>.</summary>
         public int? QuarantinedUid { get; init; }
+
+        /// <summary>As in <see cref="ClusterCall"/>.</summary>
+        public NodeName? Callee { get; init; }
+
+        /// <summary>As in <see cref="ClusterCall"/>.</summary>
+        public string CalleeAddress { get; init; } = "";
+
+        /// <returns>Null unless the sender is a node of a cluster that goes on.</returns>
+        public ClusterCall? AsCall() => Identity is { Cluster: { } cluster, IsClient: false, YieldedTo: null }
+            ? new ClusterCall(Identity.Node, cluster, Callee) { CalleeAddress = CalleeAddress, Leads = !Leads.IsEmpty }
+            : null;
     }
 
     /// <summary>

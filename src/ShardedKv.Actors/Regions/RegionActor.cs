@@ -9,6 +9,7 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Configurations;
@@ -184,6 +185,9 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 break;
             case LeaseIs lease:
                 Fence(_fencing.After(lease));
+                break;
+            case StoreIsForeign foreign:
+                Fence(_gate.Fence.Now with { Foreign = foreign.Reason });
                 break;
             case NodeDowned:
                 Fence(_gate.Fence.Now.Downed());

@@ -3,6 +3,7 @@ using ShardedKv.Actors.Failover;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
@@ -82,6 +83,7 @@ internal sealed class RegionPartitions
                 place == 0 ? RegionActor.ActorName : $"{RegionActor.ActorName}-{place}"),
             clock);
         regions.Failover = FailoverActor.Start(system, settings, clock, regions.First);
+        StoreComparison.Get(system).Start(regions.First);
         return regions;
     }
 

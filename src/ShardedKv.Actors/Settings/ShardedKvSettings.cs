@@ -41,6 +41,9 @@ internal sealed record ShardedKvSettings
 
     public required ImmutableArray<BootstrapNode> BootstrapNodes { get; init; }
 
+    /// <summary>How long the only bootstrap node listens for an existing cluster before it founds one.</summary>
+    public TimeSpan ListenFor { get; init; }
+
     /// <summary>Null if the nodes do not find each other by a DNS name.</summary>
     public DnsBootstrap? Dns { get; init; }
 
@@ -142,6 +145,7 @@ internal sealed record ShardedKvSettings
             IsTemporary = read.Switch("node.temporary"),
             HandOverMax = read.Duration("node.hand-over-max"),
             BootstrapNodes = nodes,
+            ListenFor = read.Duration("bootstrap.listen-for"),
             Dns = DnsBootstrap.Read(read),
             Shards = read.Int("shards", 1, ConfigurationRules.ShardsMax),
             Groups = read.Text("groups") == "auto" ? Math.Max(1, nodes.Length) : read.Int("groups", 1, 4_096),

@@ -49,6 +49,8 @@ public sealed class Bootstrapper
     /// <summary>What stands here durably; null while the node is fresh.</summary>
     public BootstrapRecord? Record { get; private set; }
 
+    internal bool IsPersisting => persisting is not null;
+
     private bool IsFirst => named[0] == self.Name;
 
     /// <summary>A peer is reachable and says this of itself. Repeated at every meeting; the newest counts.</summary>

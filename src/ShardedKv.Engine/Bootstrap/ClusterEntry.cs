@@ -13,25 +13,43 @@ internal sealed class ClusterEntry
     private readonly NodeRecord self;
     private readonly string directory;
     private readonly Queue<BootstrapEffect> effects = [];
+    private readonly ImmutableArray<NodeName> first;
+    private readonly ClusterId candidate;
     private Bootstrapper? bootstrapper;
     private Joiner? joiner;
+
+    // The cluster whose call has kept this node from founding one.
+    private ClusterId? calledBy;
 
     /// <param name="first">The cluster's first nodes, as the settings name them.</param>
     /// <param name="kept">What this node's data directory holds; null when it is fresh.</param>
     /// <param name="candidate">As for a <see cref="Bootstrapper"/>.</param>
     /// <param name="directory">The data directory's path, for the operator.</param>
-    public ClusterEntry(NodeRecord self, ImmutableArray<NodeName> first, BootstrapRecord? kept, ClusterId candidate, string directory)
+    /// <param name="listens">The only bootstrap node founds no cluster before <see cref="StopListening"/>.</param>
+    /// <param name="yieldedTo">As the data directory has it from <see cref="ClusterYields"/>.</param>
+    public ClusterEntry(
+        NodeRecord self, ImmutableArray<NodeName> first, BootstrapRecord? kept, ClusterId candidate, string directory,
+        bool listens = false, ClusterId? yieldedTo = null)
     {
-        this.self = self;
+        (this.self, this.first, this.candidate) = (self, first, candidate);
         this.directory = directory;
         var isNamed = first.Contains(self.Name);
         WaitingFor = isNamed
             ? "the other bootstrap nodes"
             : $"the cluster of {string.Join(", ", first)} to admit this node";
 
-        // One that lost its data directory and came as a new node has the record of a cluster that others founded.
-        if (isNamed && (kept is null || kept.Find(self.Name)?.Incarnation == self.Incarnation))
+        if (yieldedTo is { } established)
         {
+            Yield(established);
+        }
+        else if (listens && kept is null && isNamed && first.Length == 1)
+        {
+            IsListening = true;
+            WaitingFor = "calls from an existing cluster, before it creates a new one";
+        }
+        else if (isNamed && (kept is null || kept.Find(self.Name)?.Incarnation == self.Incarnation))
+        {
+            // A wiped node that came back as a new one is named too, but has the record of a joiner.
             bootstrapper = new Bootstrapper(self, first, kept, candidate);
             LookAtBootstrapper();
         }
@@ -54,8 +72,9 @@ internal sealed class ClusterEntry
     /// <summary>Why this node is of the cluster no more; null: it is, or was not yet.</summary>
     public string? Drained { get; private set; }
 
-    /// <summary>Why the cluster goes on without this data directory: another process runs with a copy of it, or a
-    /// recovery has barred it. That holds until this process ends, because it lacks what was acknowledged meanwhile.
+    /// <summary>Why the cluster goes on without this data directory: another process runs with a copy of it, a
+    /// recovery has barred it, or it belongs to a second cluster that has yielded.
+    /// That holds until this process ends, because it lacks what was acknowledged meanwhile.
     /// Null: nobody has said so.</summary>
     public string? Copied { get; private set; }
 
@@ -65,7 +84,13 @@ internal sealed class ClusterEntry
     /// <summary>Why this node takes no part in the cluster any more, whichever it is.</summary>
     public string? IsOver => Copied ?? Outdated ?? Drained;
 
-    private BootstrapRecord? Record => joiner is null ? bootstrapper!.Record : joiner.Record;
+    /// <summary>The node would found a cluster alone, and waits for <see cref="StopListening"/>.</summary>
+    public bool IsListening { get; private set; }
+
+    /// <summary>The cluster beside which this node's own was founded by accident; null: there is none.</summary>
+    public ClusterId? YieldedTo { get; private set; }
+
+    private BootstrapRecord? Record => joiner is null ? bootstrapper?.Record : joiner.Record;
 
     /// <summary>Why requests are refused at once; null: they go to where they can be answered, or wait for it.</summary>
     /// <param name="isAlone">No other node is there, which could answer them for a drained one.</param>
@@ -76,6 +101,55 @@ internal sealed class ClusterEntry
     {
         bootstrapper?.PeerSeen(hello);
         LookAtBootstrapper();
+    }
+
+    /// <summary>Members of an existing cluster have had their time to call.</summary>
+    public void StopListening()
+    {
+        if (IsListening)
+        {
+            IsListening = false;
+            bootstrapper = new Bootstrapper(self, first, kept: null, candidate);
+            LookAtBootstrapper();
+        }
+    }
+
+    /// <returns>True if this node joins the caller's cluster, and so needs a link to the caller.</returns>
+    public bool Called(ClusterCall call)
+    {
+        if (YieldedTo is not null || (call.Callee ?? self.Name) != self.Name)
+        {
+            return false;
+        }
+
+        if (Record is { } record)
+        {
+            if (IsAccident(record, call))
+            {
+                Yield(call.Cluster);
+            }
+
+            return false;
+        }
+
+        // The bootstrapper hears the other bootstrap nodes by itself.
+        var mayFound = IsListening || (bootstrapper is { IsPersisting: false } && first[0] == self.Name);
+        if (mayFound && !first.Contains(call.From))
+        {
+            (IsListening, bootstrapper, joiner, calledBy) = (false, null, new Joiner(self, null), call.Cluster);
+            Await(new ClusterIsThere(call.From, call.Cluster));
+        }
+
+        return calledBy == call.Cluster;
+    }
+
+    /// <summary>A peer says that its cluster has yielded to another.</summary>
+    public void PeerYielded(ClusterId? cluster, ClusterId to)
+    {
+        if (YieldedTo is null && Record is { } record && record.Cluster == cluster)
+        {
+            Yield(to);
+        }
     }
 
     /// <summary>The node cannot be heard any more.</summary>
@@ -133,7 +207,7 @@ internal sealed class ClusterEntry
     /// <returns>True: it is to be kept, and then followed. False: it is old, or of another cluster, or this node may not be in it.</returns>
     public bool MetaSeen(MetaState meta)
     {
-        if (!IsNewer(meta))
+        if (YieldedTo is not null || !IsNewer(meta))
         {
             return false;
         }
@@ -179,7 +253,7 @@ internal sealed class ClusterEntry
         if (joiner is null && Record is null && !Founds(meta))
         {
             // The cluster is there, and not with this data directory: the one that it was founded with is lost. It comes as a new node.
-            (bootstrapper, joiner) = (null, new Joiner(self, null));
+            (IsListening, bootstrapper, joiner) = (false, null, new Joiner(self, null));
             WaitingFor =
                 "the cluster to admit this node as a new node, because its data directory is empty; "
                 + "the meta group needs a leader for that";
@@ -236,10 +310,7 @@ internal sealed class ClusterEntry
                     Enter(bootstrapped.Record);
                     break;
                 case ClusterIsThere there:
-                    WaitingFor =
-                        $"cluster {there.Cluster} to admit this node as a new node, "
-                        + "because its data directory is empty";
-                    effects.Enqueue(there);
+                    Await(there);
                     break;
                 case RefuseBootstrap refuse when Record is null:
                     Refuse(refuse.Reason);
@@ -252,6 +323,40 @@ internal sealed class ClusterEntry
                     break;
             }
         }
+    }
+
+    /// <summary>Whether this node founded its cluster in the place of a member of the caller's.</summary>
+    /// <remarks>
+    /// Only the younger cluster may yield, because the calls go the other way when the original disk comes back. While
+    /// the founding process runs, that needs no clock: whoever else knew a node here knew it earlier. A cluster of
+    /// several nodes does not yield to one without leaders, such as a forgotten node of a cluster that was rebuilt.
+    /// </remarks>
+    private bool IsAccident(BootstrapRecord record, ClusterCall call)
+    {
+        var isFounder = record.Members is [var founder, ..] && founder.Incarnation == self.Incarnation;
+        var isInItsPlace = call.Cluster != record.Cluster && call.Callee is not null
+            && call.CalleeAddress == self.Address;
+        var isYounger = record.Cluster == candidate || ClusterAges.IsOlder(call.Cluster, than: record.Cluster);
+        var isAlone = record.Members.Length == 1 && Meta is { Nodes.Count: 1 };
+        return isFounder && isInItsPlace && isYounger && (call.Leads || isAlone);
+    }
+
+    private void Yield(ClusterId to)
+    {
+        YieldedTo = to;
+        Copied =
+            $"this node's cluster was created on an empty data directory while the existing cluster {to} could not "
+            + "reach it, so this node has stopped serving. What was written here is not in the existing cluster, and "
+            + $"stays in {directory}. Move that directory away and restart this node, which then joins the existing "
+            + "cluster; raise sharded-kv.bootstrap.listen-for if that cluster takes long to reach it. To keep the new "
+            + "cluster instead, stop the other one's nodes, and restart this one's without their YIELDED files";
+        effects.Enqueue(new ClusterYields(to, Copied));
+    }
+
+    private void Await(ClusterIsThere there)
+    {
+        WaitingFor = $"cluster {there.Cluster} to admit this node as a new node, because its data directory is empty";
+        effects.Enqueue(there);
     }
 
     private void Enter(BootstrapRecord record)

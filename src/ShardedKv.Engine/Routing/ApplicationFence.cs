@@ -32,9 +32,13 @@ internal sealed record ApplicationFence(string System, bool ClosesWhenQuarantine
     /// <summary>Why this member has lost its membership lease; null if it has not.</summary>
     public string? Lapse { get; init; }
 
+    /// <summary>Why this member's store is not the one of its Akka cluster; null if nothing says so.</summary>
+    public string? Foreign { get; init; }
+
     /// <summary>Why requests are refused, and the remedy; null: they are served.</summary>
     public string? Refusal =>
-        Lapse is not null ? Lapse
+        Foreign is not null ? Foreign
+        : Lapse is not null ? Lapse
         : IsDowned ? $"Akka.Cluster has downed this node, and its actors may have been started on another: {Remedy}"
         : ClosesWhenQuarantined && Quarantine is { } quarantine
             ? $"{quarantine}, and its actors may have been started on another: {Remedy}"

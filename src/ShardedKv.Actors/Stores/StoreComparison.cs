@@ -1,0 +1,184 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Text.Json;
+using Akka.Actor;
+using Akka.Event;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Nodes;
+
+namespace ShardedKv.Actors.Stores;
+
+/// <summary>To the region: other members of Akka.Cluster have another store, so this one serves no more.</summary>
+internal sealed record StoreIsForeign(string Reason) : IDeadLetterSuppression, INoSerializationVerificationNeeded;
+
+/// <summary>Compares this actor system's store with those of the older members of Akka.Cluster, by
+/// <see cref="StoreRules"/>. Without Akka.Cluster it does nothing. Thread-safe.</summary>
+internal sealed class StoreComparison : IExtension
+{
+    private const string ActorName = "sharded-kv-stores";
+
+    private static readonly TimeSpan AnswerMax = TimeSpan.FromSeconds(2);
+
+    /// <summary>How long journals wait while no older member says what its store is.</summary>
+    private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(10);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
+
+    /// <summary>Members may begin to use a journal later, and those that were silent may answer.</summary>
+    private static readonly TimeSpan RepeatAfter = TimeSpan.FromSeconds(10);
+
+    private readonly ExtendedActorSystem _system;
+    private readonly ClusterMembers _members;
+    private readonly Lock _lock = new();
+    private readonly TaskCompletionSource<string> _refused = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile MemberStore _own;
+    private volatile bool _isStarted;
+    private volatile bool _isSettled;
+    private MemberStore[] _older = [];
+    private IActorRef _region = ActorRefs.Nobody;
+    private string? _warning;
+
+    private StoreComparison(ExtendedActorSystem system)
+    {
+        (_system, _members) = (system, new ClusterMembers(system));
+        ImmutableArray<string> roles =
+            system.Settings.HasCluster ? [.. system.Settings.Config.GetStringList("akka.cluster.roles", [])] : [];
+        _own = new MemberStore("", null, [], roles, IsRefused: false);
+    }
+
+    /// <summary>Completes, with the reason, if this member must not serve. That holds until it is restarted.</summary>
+    public Task<string> Refused => _refused.Task;
+
+    /// <summary>This member may use its store now: the comparison is done, or there is nobody to compare with.
+    /// </summary>
+    public bool IsClear =>
+        !Refused.IsCompleted && (!_isStarted || _isSettled || _members.Older() is not { Count: > 0 });
+
+    public static StoreComparison Get(ActorSystem system) => system.WithExtension<StoreComparison, Provider>();
+
+    /// <summary>Called once, by the node or client.</summary>
+    public void Start(IActorRef region)
+    {
+        if (_system.Settings.HasCluster)
+        {
+            (_region, _isStarted) = (region, true);
+            _system.SystemActorOf(Props.Create(() => new Responder(this)), ActorName);
+            _ = Task.Run(RunAsync);
+        }
+    }
+
+    public void StoreIs(ClusterId? store)
+    {
+        lock (_lock)
+        {
+            _own = _own with { Store = store?.Value };
+        }
+    }
+
+    public void UsesJournal(string name) => Uses(StoreRules.Journal(name));
+
+    public void UsesEntities(string typeName) => Uses(StoreRules.Entities(typeName));
+
+    public void UsesFailover() => Uses(StoreRules.Failover);
+
+    /// <summary>Waits for the comparison. Call it once the store has formed its cluster.</summary>
+    /// <returns>Why this member must not serve; null if it may.</returns>
+    public async Task<string?> RefusalAsync()
+    {
+        while (!IsClear && !Refused.IsCompleted && !_system.WhenTerminated.IsCompleted && _own.Store is not null)
+        {
+            await Task.Delay(Pause).ConfigureAwait(false);
+        }
+
+        return Refused.IsCompleted ? await Refused.ConfigureAwait(false) : null;
+    }
+
+    private void Uses(string use)
+    {
+        lock (_lock)
+        {
+            _own = _own.Uses.Contains(use) ? _own : _own with { Uses = _own.Uses.Add(use) };
+            Judge();
+        }
+    }
+
+    private async Task RunAsync()
+    {
+        long? began = null;
+        while (!_system.WhenTerminated.IsCompleted && !Refused.IsCompleted)
+        {
+            if (_own.Store is not null && _members.Older() is { } older)
+            {
+                began ??= Stopwatch.GetTimestamp();
+                var answers = await Task.WhenAll(older.Select(AskAsync)).ConfigureAwait(false);
+                lock (_lock)
+                {
+                    _older = [.. answers.OfType<MemberStore>()];
+                    Judge();
+                    _isSettled |= _older.All(member => member.IsRefused)
+                        || _older.Any(member => member is { Store: not null, IsRefused: false })
+                        || Stopwatch.GetElapsedTime(began.Value) >= SilenceMax;
+                }
+            }
+
+            await Task.Delay(_isSettled ? RepeatAfter : Pause).ConfigureAwait(false);
+        }
+    }
+
+    private void Judge()
+    {
+        if (_own is not { Store: not null, IsRefused: false })
+        {
+            return;
+        }
+
+        var (refusal, warning) = StoreRules.Judge(_own, _older);
+        if (refusal is not null)
+        {
+            _own = _own with { IsRefused = true };
+            _region.Tell(new StoreIsForeign(refusal), ActorRefs.NoSender);
+            _refused.SetResult(refusal);
+        }
+        else if (warning is not null && warning != _warning)
+        {
+            _warning = warning;
+            Logging.GetLogger(_system, typeof(StoreComparison)).Warning("There are two stores: {0}", warning);
+        }
+    }
+
+    /// <returns>Null if the member has no store or runs an earlier release, which then gets no message of ours.
+    /// A member that is silent counts as one whose store is not known yet.</returns>
+    private async Task<MemberStore?> AskAsync(Address member)
+    {
+        var silent = new MemberStore($"{member.Host}:{member.Port}", null, [], [], IsRefused: false);
+        try
+        {
+            var identity = await _system.ActorSelection(new RootActorPath(member) / "system" / ActorName)
+                .Ask<ActorIdentity>(new Identify(ActorName), AnswerMax).ConfigureAwait(false);
+            if (identity.Subject is null)
+            {
+                return null;
+            }
+
+            var text = await identity.Subject.Ask<string>(ActorName, AnswerMax).ConfigureAwait(false);
+            return JsonSerializer.Deserialize<MemberStore>(text) is { Uses.IsDefault: false, Roles.IsDefault: false } it
+                ? it with { Address = silent.Address }
+                : silent;
+        }
+        catch (Exception)
+        {
+            // It is asked again, whether it was slow, unreadable, or this actor system is stopping.
+            return silent;
+        }
+    }
+
+    private sealed class Responder(StoreComparison comparison) : UntypedActor
+    {
+        protected override void OnReceive(object message) => Sender.Tell(JsonSerializer.Serialize(comparison._own));
+    }
+
+    private sealed class Provider : ExtensionIdProvider<StoreComparison>
+    {
+        public override StoreComparison CreateExtension(ExtendedActorSystem system) => new(system);
+    }
+}

@@ -1,0 +1,14 @@
+using ShardedKv.Core.Configurations;
+
+namespace ShardedKv.Core.Bootstrap;
+
+/// <summary>A member of a cluster tries to connect to the node that it expects at this node's address.</summary>
+/// <param name="Callee">The name that it expects. Null if it runs an earlier release, which does not say.</param>
+internal sealed record ClusterCall(NodeName From, ClusterId Cluster, NodeName? Callee)
+{
+    /// <summary>Where the caller's cluster has known the callee as a member. Empty if only settings name it.</summary>
+    public string CalleeAddress { get; init; } = "";
+
+    /// <summary>The caller leads a group, so its cluster is more than a leftover node.</summary>
+    public bool Leads { get; init; }
+}

@@ -1,0 +1,59 @@
+using System.Collections.Immutable;
+
+namespace ShardedKv.Engine.Nodes;
+
+/// <summary>What a member of Akka.Cluster says of its store.</summary>
+/// <param name="Store">Null while it belongs to none.</param>
+/// <param name="Uses">What it has in the store that must be in one store only, in words.</param>
+/// <param name="IsRefused">It has found that its store is not that of an older member.</param>
+internal sealed record MemberStore(
+    string Address, Guid? Store, ImmutableArray<string> Uses, ImmutableArray<string> Roles, bool IsRefused);
+
+/// <summary>Decides whether members of one Akka.Cluster may have different stores.</summary>
+internal static class StoreRules
+{
+    public const string Failover = "failover";
+
+    private const string JournalPrefix = "the journal ";
+
+    public static string Journal(string name) => $"{JournalPrefix}'{name}'";
+
+    public static string Entities(string typeName) => $"the sharded entities '{typeName}'";
+
+    /// <summary>For each use, the oldest member that has it decides which store is the right one.</summary>
+    /// <param name="older">The members that are older than this one, oldest first.</param>
+    /// <returns>Why this member must not serve, and else what the operator should know. Each may be null.</returns>
+    public static (string? Refusal, string? Warning) Judge(MemberStore own, IEnumerable<MemberStore> older)
+    {
+        var open = own.Uses.ToList();
+        string? warning = null;
+        foreach (var other in older.Where(member => member is { Store: not null, IsRefused: false }))
+        {
+            var shared = open.Where(use => IsShared(use, own, other)).ToList();
+            if (other.Store == own.Store)
+            {
+                open.RemoveAll(shared.Contains);
+                continue;
+            }
+
+            var difference = $"this member uses store {own.Store:n}, but the older member {other.Address} of the "
+                + $"same Akka cluster uses store {other.Store:n}";
+            if (shared.Count > 0)
+            {
+                return ($"{difference}, and both have {string.Join(" and ", shared)}. Give all members the same "
+                    + "bootstrap setting, such as KvBootstrap.FromCluster, and restart them. Before that, move "
+                    + "away the data directories of the store that you do not want; the two cannot be merged", null);
+            }
+
+            warning ??= $"{difference}. They share no journal, sharded entities or failover, so both keep serving. "
+                + "If they should be one store, give all members the same bootstrap setting";
+        }
+
+        return (null, warning);
+    }
+
+    /// <summary>Members with different roles are different services, whose journals may have the same name.</summary>
+    private static bool IsShared(string use, MemberStore own, MemberStore other) => other.Uses.Contains(use)
+        && (!use.StartsWith(JournalPrefix, StringComparison.Ordinal)
+            || own.Roles.IsEmpty || other.Roles.IsEmpty || own.Roles.Any(other.Roles.Contains));
+}
