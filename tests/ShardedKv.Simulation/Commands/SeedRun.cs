@@ -1,6 +1,7 @@
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
+using ShardedKv.Simulation.Founding;
 using ShardedKv.Simulation.Scenarios;
 
 namespace ShardedKv.Simulation.Commands;
@@ -28,6 +29,11 @@ internal static class SeedRun
         PropertyViolation? violation = null;
         try
         {
+            if (scenario.Cluster is not null)
+            {
+                new FoundingWorld(scenario.Seed).Run();
+            }
+
             world = new World(scenario, trace);
             world.Run();
         }
