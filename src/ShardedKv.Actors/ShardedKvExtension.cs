@@ -308,8 +308,8 @@ public sealed class ShardedKvExtension : IExtension
         return operation.IsIncomplete
             ? throw new ArgumentException(
                 $"{operation.GetType().Name} has an uninitialized list or a node without a name", nameof(operation))
-            : _gate.AskAsync<OperationAnswer>(
-                CallKind.Operator, _node, new OperationQuery(id, operation, wait), wait + AskSlack);
+            : Core.Operations.PendingOperations.ExplainAsync(Operator, id, _gate.AskAsync<OperationAnswer>(
+                CallKind.Operator, _node, new OperationQuery(id, operation, wait), wait + AskSlack));
     }
 
     /// <summary>

@@ -1,7 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
@@ -33,6 +35,8 @@ internal static class StatusMerge
             {
                 Replicas = meta?.Placements.Values.Sum(placement => placement.Replicas.Count(replica => replica.Node == n.Node)) ?? 0,
                 IsDraining = meta?.Draining().Contains(n.Node) ?? false,
+                IsBeingReplaced = meta is not null && IsBeingReplaced(meta, n.Node),
+                IsStopping = report?.IsStopping ?? false,
                 IsDrained = meta is not null && !meta.Nodes.ContainsKey(n.Node) && meta.Drained.Any(drained => drained.Name == n.Node),
                 IsDiskFull = report?.RefusesWrites ?? false,
                 Fault = report?.Fault,
@@ -57,16 +61,37 @@ internal static class StatusMerge
             .Select(p => Group(p, reports) with { IsLeaving = meta.Left.ContainsKey(p.Group) })
             .ToImmutableArray();
         nodes = WithLag(nodes, groups);
-        return new ClusterStatus(meta.Cluster.Value, meta.LastConfiguration().Number.Value, nodes, groups, Shards(meta, groups, reports))
+        var status = new ClusterStatus(
+            meta.Cluster.Value, meta.LastConfiguration().Number.Value, nodes, groups, Shards(meta, groups, reports))
         {
             PlannedNumber = meta.Planned?.Number.Value,
             PendingOperations = meta.Operations.Count(operation => operation.IsPending),
             Load = LoadReport.RowOf([.. Loads(reports)]),
+            RedundancyWarning = groups.All(group => group.LeaderNode is not null)
+                ? RedundancyOf(meta, self, reports)
+                : null,
             Recovery = RecoveryOf(meta, reports),
             Balance = BalanceOf(meta, groups, reports),
             DeadMembers = meta.Verdicts.Latest.IsEmpty ? null : [.. meta.Verdicts.Latest.Reverse().Take(DeadMembersMax)
                 .Select(verdict => new DeadMemberRow(verdict.Address, verdict.At, verdict.Reason))],
         };
+        return status with { Operations = OperationWaits.Of(meta, status) };
+    }
+
+    /// <summary>A node that an operator drains too will stay out, so it counts as drained by the operator.</summary>
+    private static bool IsBeingReplaced(MetaState meta, NodeName node)
+    {
+        var drains = DrainRules.Pending(meta).Where(pending => pending.Drain.Nodes.Contains(node)).ToList();
+        return drains.Count > 0 && drains.TrueForAll(pending => pending.Drain.Retirement is not null);
+    }
+
+    /// <summary>The same judgement as in a node's health, for the nodes that have reported.</summary>
+    private static string? RedundancyOf(
+        MetaState meta, NodeName self, IReadOnlyDictionary<NodeName, NodeReport> reports)
+    {
+        var stopping = reports.Keys.Where(node => reports[node].IsStopping).ToHashSet();
+        var view = new ClusterView(default, [.. reports.Keys], [], [], null, null) { Stopping = stopping };
+        return Redundancy.Warning(meta, self, view);
     }
 
     private static ImmutableArray<NodeRow> WithLag(ImmutableArray<NodeRow> nodes, ImmutableArray<GroupRow> groups)

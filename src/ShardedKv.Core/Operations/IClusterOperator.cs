@@ -33,7 +33,8 @@ public interface IClusterOperator
     /// returns its outcome. The cluster remembers the last <see cref="ClusterRecord.FinishedMax"/> finished operations.
     /// </param>
     /// <param name="operation">
-    /// A <see cref="Join"/>, <see cref="JoinAuto"/>, <see cref="Leave"/>, <see cref="Move"/> or <see cref="Drain"/>.
+    /// A <see cref="Join"/>, <see cref="JoinAuto"/>, <see cref="Leave"/>, <see cref="Move"/> or <see cref="Drain"/>,
+    /// or a <see cref="Cancel"/> of one of them.
     /// </param>
     /// <param name="wait">
     /// How long to wait. The operation continues after that, and the result is <see cref="OperationAnswer.Pending"/> or

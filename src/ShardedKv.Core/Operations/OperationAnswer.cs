@@ -25,9 +25,22 @@ public abstract record OperationAnswer
 
     /// <summary>
     /// The cluster has accepted the operation, but has not finished it. Submit it again with the same id to keep
-    /// waiting.
+    /// waiting, or submit a <see cref="Core.Meta.Cancel"/> to take it back.
     /// </summary>
-    public sealed record Pending : OperationAnswer;
+    public sealed record Pending : OperationAnswer
+    {
+        /// <summary>
+        /// What the operation waits for, in words for people, such as <c>a leader of g2</c>. It is null if the nodes
+        /// did not report in time; <see cref="Status.ClusterStatus.Operations"/> has it too.
+        /// </summary>
+        public string? WaitingFor { get; init; }
+
+        /// <summary>All pending answers are equal, whatever they wait for.</summary>
+        public bool Equals(Pending? other) => other is not null;
+
+        /// <inheritdoc />
+        public override int GetHashCode() => 0;
+    }
 
     /// <summary>A different operation has already used this id, so this one was not accepted.</summary>
     public sealed record OtherOperation : OperationAnswer;

@@ -28,6 +28,18 @@ public sealed record ClusterStatus(
     /// <summary>The number of administrative operations that were submitted and have not finished.</summary>
     public int PendingOperations { get; init; }
 
+    /// <summary>
+    /// Those operations with what each waits for, the oldest first. It is null if there are none, or if the node's
+    /// version does not report them.
+    /// </summary>
+    public IReadOnlyList<OperationRow>? Operations { get; init; }
+
+    /// <summary>
+    /// Says which groups the loss of one more node would stop, and why. It is null if there are none, if a group has
+    /// no leader already, and for clusters and groups that are too small to lose a node.
+    /// </summary>
+    public string? RedundancyWarning { get; init; }
+
     /// <summary>What is left to do after a recovery from a lost majority, or null if nothing is.</summary>
     public RecoveryRow? Recovery { get; init; }
 

@@ -18,6 +18,14 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// </summary>
     public bool IsDraining { get; init; }
 
+    /// <summary>
+    /// True if the cluster has begun that drain by itself, because the node has left or is stopping for good.
+    /// </summary>
+    public bool IsBeingReplaced { get; init; }
+
+    /// <summary>True if the node has begun to shut down.</summary>
+    public bool IsStopping { get; init; }
+
     /// <summary>True if the node has been drained and can be stopped. It is listed for as long as it runs.</summary>
     public bool IsDrained { get; init; }
 

@@ -85,6 +85,7 @@ internal sealed class ClusterNode<TAsker>
             effects.Enqueue(new ClusterEffect.Save(MetaStateCodec.Encode(meta)));
         }
 
+        operations.Departed.Follow(Meta, meta);
         Meta = meta;
         if (view.Local is { Leads: not null })
         {

@@ -1,6 +1,7 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Deployments;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
@@ -19,6 +20,8 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
 
     /// <summary>Sooner than the node's own tick while somebody waits.</summary>
     public bool IsWaitedFor => waiting.Count > 0;
+
+    public DepartedNodes Departed { get; } = new();
 
     /// <summary>Sent by the next <see cref="Look"/>.</summary>
     /// <param name="id">The same again is the same operation.</param>
@@ -71,9 +74,9 @@ internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, Meta
         var fault = OperationRules.FaultOnSubmission(state, waiting.Operation);
         if (fault is not null && waiting.Confirmed is not null)
         {
-            return waiting.Operation is Drain drain && DrainRules.WasDone(state, drain)
+            return waiting.Operation is Drain drain && Departed.WasDone(state, drain)
                 ? new OperationAnswer.Done(state.LastConfiguration().Number)
-                : new OperationAnswer.Refused(RefusalWording.Of(fault));
+                : new OperationAnswer.Refused(RefusalWording.Of(fault, state, waiting.Operation));
         }
 
         if (isOver)

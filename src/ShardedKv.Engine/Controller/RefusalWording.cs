@@ -1,3 +1,6 @@
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
+
 namespace ShardedKv.Engine.Controller;
 
 /// <summary>Rewords the meta group's reasons for refusing an operation before an operator sees them.</summary>
@@ -22,4 +25,18 @@ internal static class RefusalWording
 
     public static string Of(string stored) => Phrases.Aggregate(
         stored, (text, phrase) => text.Replace(phrase.Stored, phrase.Shown, StringComparison.Ordinal));
+
+    /// <summary>Also names a pending drain without which the operation would be accepted.</summary>
+    public static string Of(string stored, MetaState state, OperationBody refused)
+    {
+        var obstacle = DrainRules.Pending(state).FirstOrDefault(pending => pending.Drain.Retirement is null
+            && OperationRules.FaultOnSubmission(Without(state, pending.Operation), refused) is null).Drain;
+        return obstacle is null || state.FeatureLevel < FeatureLevels.Deployments
+            ? Of(stored)
+            : $"{Of(stored)}; the drain of {string.Join(", ", obstacle.Nodes)} is still pending, and "
+                + $"'skv cancel {obstacle.Nodes[0]}' takes it back";
+    }
+
+    private static MetaState Without(MetaState state, Operation operation) =>
+        state with { Operations = state.Operations.Remove(operation) };
 }

@@ -11,7 +11,8 @@ using static ShardedKv.Core.Requests.QuotedText;
 namespace ShardedKv.Node.Http;
 
 /// <summary>What is asked of the controller, as the body of a request: <c>{"groups":[["n1","n2","n3"]]}</c> or <c>{"count":2,"replicas":3}</c> for join,
-/// <c>{"groups":[1,2]}</c> for leave, <c>{"shard":7,"group":2}</c> for move, <c>{"nodes":["n4"]}</c> for drain.</summary>
+/// <c>{"groups":[1,2]}</c> for leave, <c>{"shard":7,"group":2}</c> for move, <c>{"nodes":["n4"]}</c> for drain,
+/// <c>{"operation":"{id}"}</c> for cancel.</summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class OperationBodyJson
 {
@@ -20,13 +21,14 @@ public static class OperationBodyJson
 
     private static ContractJsonContext Types => ContractJson.Types;
 
-    /// <summary>"join", "leave", "move" or "drain".</summary>
+    /// <summary>"join", "leave", "move", "drain" or "cancel".</summary>
     public static string KindOf(OperationBody body) => body switch
     {
         Join or JoinAuto => "join",
         Leave => "leave",
         Move => "move",
         Drain => "drain",
+        Cancel => "cancel",
         _ => throw new ArgumentOutOfRangeException(nameof(body), body, "Unknown kind of operation."),
     };
 
@@ -39,6 +41,7 @@ public static class OperationBodyJson
             ContractJson.Write(new() { Groups = [.. leave.Groups.Select(group => group.Value)] }, Types.LeaveDocument),
         Move move => ContractJson.Write(new() { Shard = move.Shard.Value, Group = move.To.Value }, Types.MoveDocument),
         Drain drain => ContractJson.Write(new() { Nodes = NamesOf(drain.Nodes) }, Types.DrainDocument),
+        Cancel cancel => ContractJson.Write(new() { Operation = cancel.Operation.ToString() }, Types.CancelDocument),
         _ => throw new ArgumentOutOfRangeException(nameof(body), body, "Unknown kind of operation."),
     };
 
@@ -66,6 +69,7 @@ public static class OperationBodyJson
                 "leave" => ReadLeave(root),
                 "move" => ReadMove(root),
                 "drain" => ReadDrain(root),
+                "cancel" => ReadCancel(root),
                 _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "Unknown kind of operation."),
             };
         }
@@ -130,6 +134,21 @@ public static class OperationBodyJson
         const string Form = "drain takes nodes, such as {\"nodes\":[\"n4\"]}";
         RefuseOthers(root, Form, Types.DrainDocument);
         return root.TryGetProperty("nodes", out var nodes) ? new Drain(Nodes(nodes, "nodes", Form)) : throw new FormatException($"nodes is missing: {Form}.");
+    }
+
+    private static Cancel ReadCancel(JsonElement root)
+    {
+        const string Form = "cancel takes operation, the id of a pending change as /v1/controller/operations lists it";
+        RefuseOthers(root, Form, Types.CancelDocument);
+        if (!root.TryGetProperty("operation", out var operation))
+        {
+            throw new FormatException($"operation is missing: {Form}.");
+        }
+
+        return operation.ValueKind == JsonValueKind.String && Guid.TryParseExact(operation.GetString(), "n", out var id)
+            ? new Cancel(new RequestId(id))
+            : throw new FormatException(
+                $"operation must be 32 hexadecimal digits, not {Excerpt(operation.GetRawText())}: {Form}.");
     }
 
     private static void RefuseOthers(JsonElement root, string forms, JsonTypeInfo type)

@@ -3,6 +3,7 @@ using System.Text.Json.Serialization;
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Node.Http;
 
@@ -18,14 +19,19 @@ public static class OperationJson
     public static byte[] Done(RequestId id, ConfigNumber number) => Write(new OperationDocument(id.ToString(), Number: number.Value));
 
     /// <summary>The answer to whoever asked for it and waited as long as it was willing to.</summary>
-    public static byte[] Pending(RequestId id) => Write(new OperationDocument(id.ToString(), State: "pending"));
+    public static byte[] Pending(RequestId id) => Pending(id, waitingFor: null);
+
+    internal static byte[] Pending(RequestId id, string? waitingFor) =>
+        Write(new OperationDocument(id.ToString(), State: "pending") { WaitingFor = waitingFor });
 
     public static OperationDocument Of(Operation operation)
     {
         var asked = JsonElement.Parse(OperationBodyJson.Write(operation.Body));
         var document = new OperationDocument(operation.Id.ToString(), OperationBodyJson.KindOf(operation.Body), Asked: asked)
         {
-            Reason = (operation.Body as Move)?.Reason,
+            Reason = operation.Body is Drain { Retirement: not null }
+                ? OperationText.Of(operation.Body)
+                : (operation.Body as Move)?.Reason,
         };
         return operation.Outcome switch
         {

@@ -30,7 +30,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
     private readonly ConfigurationEndpoint _configuration = new(door);
     private readonly ShardEndpoint _shards = new(door, settings);
     private readonly ChangeEndpoint _changes = new(door);
-    private readonly OperationsEndpoint _operations = new(new RecordReader(door, settings));
+    private readonly OperationsEndpoint _operations = new(new RecordReader(door, settings), door);
     private readonly QueryEndpoint _query = new(door, new RecordReader(door, settings));
     private readonly AuthEndpoint _auth = new(settings.Access as ClusterAccessControl);
     private readonly BrowserGuard _guard = new(settings.BrowserHosts, settings.OwnNames);

@@ -20,6 +20,7 @@ public abstract class ChangeEndpointTests(Serving serving)
         { "leave", """{"groups":[1,20]}""", "leave" },
         { "move", """{"shard":7,"group":2}""", "move" },
         { "drain", """{"nodes":["n4","n5"]}""", "drain" },
+        { "cancel", """{"operation":"7c9e6679f3b24f0c8a7d1e5b90a1c2d3"}""", "cancel" },
     };
 
     public static TheoryData<string, string, string> BadBodies => new()
@@ -53,6 +54,9 @@ public abstract class ChangeEndpointTests(Serving serving)
         { "drain", "{}", "nodes is missing: drain takes nodes" },
         { "drain", """{"nodes":"n4"}""", "nodes must be a list, not \"n4\"" },
         { "drain", """{"nodes":[4]}""", "A node must be given by its name, not 4" },
+        { "cancel", "{}", "operation is missing: cancel takes operation" },
+        { "cancel", """{"operation":"n4"}""", "operation must be 32 hexadecimal digits, not \"n4\"" },
+        { "cancel", """{"operation":4}""", "operation must be 32 hexadecimal digits, not 4" },
     };
 
     [Theory]

@@ -1,4 +1,5 @@
 using System.Text;
+using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
@@ -40,6 +41,26 @@ public abstract class ControllerReportTests(Serving serving)
             all.Body);
         Assert.Equal((404, 404), (unknown.Status, noId.Status));
         Assert.Equal((405, "GET, HEAD"), (post.Status, post.Header("Allow")));
+    }
+
+    [Fact]
+    public async Task A_replacement_says_why_and_what_it_waits_for_and_a_cancellation_is_shown_only_by_its_id()
+    {
+        await using var served = await ServedDoor.StartAsync(serving);
+        var replacement = new Drain([new NodeName("n2")]) { Retirement = Retirement.IsReplaced };
+        served.Door.Confirmed = ClusterRecords.WithTwoConfigurations(
+            new Operation(First, replacement, [], OperationPending.Instance),
+            new Operation(Second, new Cancel(Third), [], new OperationDone(new ConfigNumber(2))));
+        served.Door.Status = ClusterStatus.Unknown with { Operations = [new($"{First}", "", "a leader of g1")] };
+
+        var all = await GetAsync(served, "operations");
+        var one = await GetAsync(served, $"operations/{Second}");
+
+        Assert.Equal(
+            $$"""{"operations":[{"operation":"{{First}}","kind":"drain","state":"pending","reason":"replace n2, """
+            + """which has left","asked":{"nodes":["n2"]},"waitingFor":"a leader of g1"}]}""",
+            all.Body);
+        Assert.Contains("\"kind\":\"cancel\",\"state\":\"done\"", one.Body, StringComparison.Ordinal);
     }
 
     [Fact]

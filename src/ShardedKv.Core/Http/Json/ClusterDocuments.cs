@@ -43,6 +43,14 @@ internal sealed class DrainDocument
     public string[] Nodes { get; set; } = [];
 }
 
+[Document("Cancel", "The change to cancel.", IsClosed = true)]
+internal sealed class CancelDocument
+{
+    [Field("Its id.", Form = nameof(ValueForms.OperationId))]
+    [JsonRequired]
+    public string Operation { get; set; } = "";
+}
+
 [Document("Cut", "The state of all shards at one instant.")]
 internal sealed class CutDocument
 {

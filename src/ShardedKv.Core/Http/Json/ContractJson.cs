@@ -87,6 +87,7 @@ internal static class ContractJson
 [JsonSerializable(typeof(LeaveDocument))]
 [JsonSerializable(typeof(MoveDocument))]
 [JsonSerializable(typeof(DrainDocument))]
+[JsonSerializable(typeof(CancelDocument))]
 [JsonSerializable(typeof(CutDocument))]
 [JsonSerializable(typeof(RecoveryPlanDocument))]
 [JsonSerializable(typeof(RestoredDocument))]

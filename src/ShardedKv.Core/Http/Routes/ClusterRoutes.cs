@@ -180,6 +180,23 @@ internal static class ClusterRoutes
         ],
     };
 
+    public static readonly HttpRoute Cancel = new("POST", "/v1/controller/cancel", Resource.Change, "cancel")
+    {
+        Tag = RouteTags.Cluster,
+        Rule = RouteRule.Operate,
+        Summary = "Cancel a cluster change",
+        Description = "Ends a pending change, which then counts as refused. No shard moves for it, and a node that was "
+            + "being drained stays in the cluster. Replicas that have moved already do not move back.",
+        Parameters = [Parameters.ChangeTimeout, Parameters.IdempotencyKey],
+        Body = new(typeof(CancelDocument)) { Example = """{"operation":"7c9e6679f3b24f0c8a7d1e5b90a1c2d3"}""" },
+        Responses = () =>
+        [
+            Responses.ChangeDone, Responses.ChangePending, Responses.Malformed, Responses.BodyStalled,
+            Responses.ChangeRefused, Responses.TooLarge, Responses.BodyNotTaken, Responses.IdempotencyKeyReused,
+            Responses.NotKnownYet, Responses.ChangeUnknown,
+        ],
+    };
+
     public static readonly HttpRoute RecoveryPlan = new("GET", "/v1/recovery-plan", Resource.Recovery, "planRecovery")
     {
         Tag = RouteTags.Cluster,
@@ -224,7 +241,8 @@ internal static class ClusterRoutes
         Tag = RouteTags.Cluster,
         Rule = RouteRule.Monitor,
         Summary = "List cluster changes",
-        Description = "Returns all pending changes and the last 64 finished ones.",
+        Description = "Returns all pending changes and the last 64 finished ones. A cancellation is not listed, but "
+            + "shows in the change that it has ended.",
         Parameters = [Parameters.ControllerRead, Parameters.Timeout],
         Responses = () =>
         [
@@ -289,8 +307,8 @@ internal static class ClusterRoutes
 
     public static readonly ImmutableArray<HttpRoute> All =
     [
-        Status, Configuration, Cut, Export, Restore, Join, Leave, Move, Drain, RecoveryPlan, Recover, Operations,
-        Operation, Query, Addresses,
+        Status, Configuration, Cut, Export, Restore, Join, Leave, Move, Drain, Cancel, RecoveryPlan, Recover,
+        Operations, Operation, Query, Addresses,
     ];
 
     /// <param name="cut">Null for the shard as it is now.</param>

@@ -7,7 +7,8 @@ using ShardedKv.Node.Http.Targets;
 
 namespace ShardedKv.Node.Http.Endpoints;
 
-/// <summary><c>POST /v1/controller/join</c>, <c>leave</c>, <c>move</c> and <c>drain</c>: 200 once it is in force, 202 when that takes longer than the caller waits.</summary>
+/// <summary><c>POST /v1/controller/join</c>, <c>leave</c>, <c>move</c>, <c>drain</c> and <c>cancel</c>:
+/// 200 once it is in force, 202 when that takes longer than the caller waits.</summary>
 internal sealed class ChangeEndpoint(IClusterOperator cluster)
 {
     public const int BodyBytesMax = 64 * 1024;
@@ -58,9 +59,11 @@ internal sealed class ChangeEndpoint(IClusterOperator cluster)
             case OperationAnswer.Done done:
                 await exchange.ContentAsync(OperationJson.Done(id, done.Number), "application/json").ConfigureAwait(false);
                 break;
-            case OperationAnswer.Pending:
+            case OperationAnswer.Pending pending:
                 // Relative, so that it stays under the prefix of an application or a proxy.
-                await exchange.AcceptedAsync(OperationJson.Pending(id), "application/json", $"operations/{id}").ConfigureAwait(false);
+                await exchange.AcceptedAsync(
+                    OperationJson.Pending(id, pending.WaitingFor), "application/json", $"operations/{id}")
+                    .ConfigureAwait(false);
                 break;
             case OperationAnswer.Refused refused:
                 await exchange.ProblemAsync(ControllerProblems.Refused(refused.Reason)).ConfigureAwait(false);

@@ -1,10 +1,12 @@
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
 using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
 
 namespace ShardedKv.Node.Http.Endpoints;
 
 /// <summary><c>GET /v1/controller/operations</c> and <c>/v1/controller/operations/{id}</c>: what was asked for, and what became of it.</summary>
-internal sealed class OperationsEndpoint(RecordReader reader)
+internal sealed class OperationsEndpoint(RecordReader reader, IClusterOperator cluster)
 {
     public async Task HandleAsync(Exchange exchange, ControllerTarget target)
     {
@@ -13,18 +15,30 @@ internal sealed class OperationsEndpoint(RecordReader reader)
             return;
         }
 
+        var waits = record.Operations.Any(one => one.IsPending)
+            ? await PendingOperations.WaitsAsync(cluster).ConfigureAwait(false)
+            : [];
         if (target.Operation is not { } id)
         {
-            var all = new OperationsDocument([.. record.Operations.Select(OperationJson.Of)]);
+            // A cancellation shows in the operation that it has ended, and older clients do not know its kind.
+            var listed = record.Operations.Where(one => one.Body is not Cancel);
+            var all = new OperationsDocument([.. listed.Select(one => DocumentOf(one, waits))]);
             await exchange.ContentAsync(OperationJson.Write(all), "application/json").ConfigureAwait(false);
         }
         else if (record.OperationOf(id) is { } operation)
         {
-            await exchange.ContentAsync(OperationJson.Write(OperationJson.Of(operation)), "application/json").ConfigureAwait(false);
+            await exchange.ContentAsync(OperationJson.Write(DocumentOf(operation, waits)), "application/json")
+                .ConfigureAwait(false);
         }
         else
         {
             await exchange.ProblemAsync(ControllerProblems.NoSuchOperation).ConfigureAwait(false);
         }
     }
+
+    private static OperationDocument DocumentOf(Operation operation, Dictionary<string, string> waits) =>
+        OperationJson.Of(operation) with
+        {
+            WaitingFor = operation.IsPending ? waits.GetValueOrDefault(operation.Id.ToString()) : null,
+        };
 }

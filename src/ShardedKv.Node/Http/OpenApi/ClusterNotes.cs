@@ -58,7 +58,7 @@ internal static class ClusterNotes
             [nameof(OperationDocument.Kind)] = new(
                 "The kind of change. Absent in the response to the request that submitted it.")
             {
-                Words = ["join", "leave", "move", "drain"],
+                Words = ["join", "leave", "move", "drain", "cancel"],
             },
             [nameof(OperationDocument.State)] = new(
                 "The state of the change. Absent in a 200 response to the request that submitted it, which means that "
@@ -69,7 +69,10 @@ internal static class ClusterNotes
             [nameof(OperationDocument.Number)] = new(
                 "The number of the resulting configuration. Present when the change is done."),
             [nameof(OperationDocument.Reason)] = new(
-                "Why the change was refused. Otherwise, for a move by the balancer: all shards that move, and why."),
+                "Why the change was refused. Otherwise it is present if the cluster has begun the change by itself, "
+                + "and says why: for a move by the balancer, and for the drain of a node that has left."),
+            [nameof(OperationDocument.WaitingFor)] = new(
+                "What a pending change waits for, in words for people. Absent if the nodes did not report in time."),
             [nameof(OperationDocument.Asked)] = new("The body of the request. Absent in the response to that request."),
         },
         new(typeof(OperationsDocument), "ControllerOperations", "A list of cluster changes.")

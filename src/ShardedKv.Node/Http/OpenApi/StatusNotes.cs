@@ -17,6 +17,10 @@ internal static class StatusNotes
                 "The number of a configuration that is announced but not in effect yet."),
             [nameof(ClusterStatus.PendingOperations)] = new(
                 "The number of cluster changes that were requested and are not finished."),
+            [nameof(ClusterStatus.Operations)] = new("Those changes, the oldest first. Null if there are none."),
+            [nameof(ClusterStatus.RedundancyWarning)] = new(
+                "Says which groups the loss of one more node would stop, and why. Null if there are none, if a group "
+                + "has no leader already, and for clusters and groups that are too small to lose a node."),
             [nameof(ClusterStatus.Load)] = new("The recent client load. Null if there was none or it is unknown."),
             [nameof(ClusterStatus.Nodes)] = new("The nodes, sorted by name."),
             [nameof(ClusterStatus.Groups)] = new("The groups, sorted by number. Group 0 is the meta group."),
@@ -26,6 +30,12 @@ internal static class StatusNotes
                 "What is left to do after a recovery from a lost majority. Null if nothing is."),
             [nameof(ClusterStatus.DeadMembers)] = new(
                 "The last 20 members of Akka.Cluster that were declared dead, the newest first. Null if none ever was."),
+        },
+        new(typeof(OperationRow), "PendingOperation", "A cluster change that has not finished.")
+        {
+            [nameof(OperationRow.Id)] = new("The change's id."),
+            [nameof(OperationRow.Description)] = new("What it does, in words for people."),
+            [nameof(OperationRow.WaitingFor)] = new("What it waits for, in words for people."),
         },
         new(typeof(BalanceRow), "Balance", "The balancer, which moves leaders and shards to even out load and size.")
         {
@@ -79,6 +89,9 @@ internal static class StatusNotes
             [nameof(NodeRow.Self)] = new("True for the node that made the report."),
             [nameof(NodeRow.Replicas)] = new("The number of replicas placed on the node."),
             [nameof(NodeRow.IsDraining)] = new("True while the node's replicas are being moved to other nodes."),
+            [nameof(NodeRow.IsBeingReplaced)] = new(
+                "True if the cluster has begun that by itself, because the node has left or is stopping for good."),
+            [nameof(NodeRow.IsStopping)] = new("True if the node has begun to shut down."),
             [nameof(NodeRow.IsDrained)] = new("True if the node was drained and can be stopped."),
             [nameof(NodeRow.IsDiskFull)] = new(
                 "True if the node's disk has less free space than sharded-kv.disk.free-bytes-min."),

@@ -8,7 +8,8 @@ using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http.Targets;
 
-/// <summary>What follows <c>/v1/controller/</c>: <c>join</c>, <c>leave</c>, <c>move</c> and <c>drain</c>, <c>query</c> with <c>number</c> in the query,
+/// <summary>What follows <c>/v1/controller/</c>: <c>join</c>, <c>leave</c>, <c>move</c>, <c>drain</c> and
+/// <c>cancel</c>, <c>query</c> with <c>number</c> in the query,
 /// <c>operations</c> and <c>operations/{id}</c>. All take <c>timeout</c>, the last three <c>read</c>.</summary>
 /// <param name="Operation">Absent when the path names none.</param>
 /// <param name="Timeout">How long the caller waits; absent when it says nothing.</param>

@@ -20,6 +20,7 @@ public sealed class OpenApiFieldTests
         ["leave"] = text => OperationBodyJson.Read("leave", text),
         ["move"] = text => OperationBodyJson.Read("move", text),
         ["drain"] = text => OperationBodyJson.Read("drain", text),
+        ["cancel"] = text => OperationBodyJson.Read("cancel", text),
     };
 
     private static readonly string[] Words =
@@ -38,6 +39,7 @@ public sealed class OpenApiFieldTests
     [InlineData("KeyOfBytes", "keys", "[{*}]"), InlineData("Put", "puts", "[{*}]"), InlineData("Transaction", "transaction", "{*}"), InlineData("Comparison", "transaction", "{'if':[{*}]}")]
     [InlineData("LockRequest", "lock", "{*,'op':'acquire'}")]
     [InlineData("Join", "join", "{*}"), InlineData("Leave", "leave", "{*}"), InlineData("Move", "move", "{*}"), InlineData("Drain", "drain", "{*}")]
+    [InlineData("Cancel", "cancel", "{*}")]
     public void Every_field_that_is_taken_is_described(string schema, string reader, string form)
     {
         var said = OpenApiDocument.Root["components"]!["schemas"]![schema]!;
