@@ -103,6 +103,37 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
         await page.Page.UnrouteAllAsync(new() { Behavior = UnrouteBehavior.IgnoreErrors });
     }
 
+    [SkippableFact]
+    public async Task A_pending_drain_says_what_it_waits_for_and_can_be_cancelled_unlike_a_replacement()
+    {
+        await using var page = await console.OpenAsync("n1");
+        using var http = new HttpClient();
+        var status = JsonNode.Parse(await http.GetStringAsync(new Uri($"{page.Node}v1/status")))!;
+        var id = new string('a', 32);
+        status["operations"] = JsonNode.Parse($$"""[{"id": "{{id}}", "waitingFor": "a leader of g1"}]""");
+        status["nodes"]![1]!["reachable"] = false;
+        status["nodes"]![1]!["isBeingReplaced"] = true;
+        var list = $$$"""
+            {"operations": [{"operation": "{{{id}}}", "kind": "drain", "state": "pending", "asked": {"nodes": ["n3"]}},
+            {"operation": "b", "kind": "drain", "state": "pending", "reason": "replace n2",
+            "asked": {"nodes": ["n2"]}}]}
+            """;
+        await page.Page.RouteAsync(
+            "**/v1/status*", route => route.FulfillAsync(new() { Body = status.ToJsonString() }));
+        await page.Page.RouteAsync("**/v1/controller/operations*", route => route.FulfillAsync(new() { Body = list }));
+
+        await page.Page.GotoAsync($"{page.Node}console/#operations");
+
+        await Expect(page.Page.GetByRole(AriaRole.Alert)).ToContainTextAsync("The cluster is replacing n2.");
+        await Expect(page.Main).ToContainTextAsync("Waiting for a leader of g1.");
+        await Expect(page.Main).ToContainTextAsync("By the cluster");
+        await page.Button("Cancel…").ClickAsync();
+        await page.Button("Cancel the operation").ClickAsync();
+
+        // The real node answers, and it has never had this operation.
+        await Expect(page.Page.GetByRole(AriaRole.Dialog)).ToContainTextAsync($"There is no operation {id}");
+    }
+
     [GeneratedRegex("keys are served|drain", RegexOptions.IgnoreCase)]
     private static partial Regex WrongAdvice();
 

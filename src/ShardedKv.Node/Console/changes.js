@@ -1,4 +1,4 @@
-/** The four changes of the cluster, each with what it means, asked for in a dialog. */
+/** The changes of the cluster, each with what it means, asked for in a dialog. */
 
 import { newIdempotencyKey, write } from './api.js';
 import { cluster } from './cluster.js';
@@ -12,7 +12,7 @@ import { counted, size } from './words.js';
 export let lastAsked = null;
 
 /**
- * @param {'move' | 'join' | 'leave' | 'drain'} kind
+ * @param {'move' | 'join' | 'leave' | 'drain' | 'cancel'} kind
  * @param {(form: HTMLFormElement) => object} bodyOf
  */
 function open(kind, title, action, content, bodyOf) {
@@ -22,13 +22,14 @@ function open(kind, title, action, content, bodyOf) {
     title,
     content,
     action,
+    dismissal: kind === 'cancel' ? 'Let it go on' : undefined,
     act: async (form, say) => {
       const text = JSON.stringify(bodyOf(form));
       asked = text === asked.text ? asked : { text, key: newIdempotencyKey() };
       const options = { method: 'POST', headers: { 'Idempotency-Key': asked.key }, body: text };
       const response = await write(`controller/${kind}?timeout=1s`, options,
         problem => say(`${problem.title}. Retrying; the change is applied only once …`));
-      lastAsked = (await response.json()).operation;
+      lastAsked = kind === 'cancel' ? bodyOf(form).operation : (await response.json()).operation;
       goTo('#operations');
     },
   });
@@ -110,7 +111,17 @@ export function askToDrain() {
     h('fieldset', null, h('legend', null, 'Which?'),
       nodes.map(node => box('node', node.name, `${node.name}: ${counted(node.replicas, 'copy', 'copies')}${node.reachable ? '' : ', does not answer'}${node.self ? ', serves this page' : ''}`))),
     h('p', null, 'Their data moves to other nodes. These nodes then leave the cluster and can be stopped.'),
-    warning('This cannot be undone here. To bring a node back, stop it, empty its data directory and start it again. ',
+    warning('A drain can be cancelled until it has finished. ',
+      'To bring a node back after that, stop it, empty its data directory and start it again. ',
       'Enough nodes must remain to hold all copies of each group.'),
   ], form => ({ nodes: need(chosen(form, 'node'), 'at least one node') }));
+}
+
+/** @param {string} operation Its id. @param {string} words What it does. */
+export function askToCancel(operation, words) {
+  open('cancel', 'Cancel this operation?', 'Cancel the operation', [
+    h('p', null, words),
+    h('p', null, 'No shard moves for it, and a node that was being drained stays in the cluster. ',
+      'Copies that have moved already do not move back.'),
+  ], () => ({ operation }));
 }

@@ -7,18 +7,20 @@ import { h, show } from './dom.js';
  * @param {string} question.title
  * @param {unknown[]} question.content
  * @param {string} question.action On the button that does it.
+ * @param {string} [question.dismissal] On the button that leaves everything as it is.
  * @param {boolean} [question.isGrave] Something is lost that cannot be had back.
  * @param {(form: HTMLFormElement, say: (text: string) => void) => Promise<void>} question.act Closes the dialog when it ends; what it throws is shown, and the dialog stays.
  * @param {() => void} [question.closed] Called when the dialog has gone, whatever the answer was.
  */
-export function openDialog({ title, content, action, isGrave, act, closed }) {
+export function openDialog({ title, content, action, dismissal = 'Cancel', isGrave, act, closed }) {
   const message = h('div', { role: 'alert' });
   const submit = h('button', { type: 'submit', class: isGrave ? 'grave' : 'main' }, action);
   const form = h('form', null,
     h('h2', { id: 'question' }, title),
     content,
     message,
-    h('p', { class: 'buttons' }, submit, ' ', h('button', { type: 'button', onclick: () => dialog.close() }, 'Cancel')));
+    h('p', { class: 'buttons' }, submit, ' ',
+      h('button', { type: 'button', onclick: () => dialog.close() }, dismissal)));
   const dialog = h('dialog', { 'aria-labelledby': 'question' }, form);
   form.onsubmit = async event => {
     event.preventDefault();

@@ -31,9 +31,14 @@ export function outageOf(status) {
   // Where a majority is lost, the nodes that would each bring it back alone.
   const enough = hasMajorities(status, down) ? []
     : down.filter(one => hasMajorities(status, down.filter(other => other !== one)));
-  const start = enough.length > 0 ? listed(enough, 'or') : listed(down, 'and');
-  const verb = down.length === 1 ? 'is' : 'are';
-  return `${down.length} of ${membersOf(status).length} nodes ${verb} down. Start ${start}.`;
+  const replaced = hasMajorities(status, down)
+    ? down.filter(name => status.nodes.some(node => node.name === name && node.isBeingReplaced)) : [];
+  const missed = down.filter(name => !replaced.includes(name));
+  return [
+    `${down.length} of ${membersOf(status).length} nodes ${down.length === 1 ? 'is' : 'are'} down.`,
+    replaced.length > 0 && `The cluster is replacing ${listed(replaced, 'and')}.`,
+    missed.length > 0 && `Start ${enough.length > 0 ? listed(enough, 'or') : listed(missed, 'and')}.`,
+  ].filter(Boolean).join(' ');
 }
 
 /** What will go wrong if nobody acts. The cluster is healthy meanwhile. @returns {string[]} */
@@ -61,20 +66,27 @@ export const whyNoChange = status => status.groups.some(group => group.group ===
  * @returns {string | null} Why a drain cannot work now; null if it can.
  */
 export function whyNoDrain(status, leaving) {
-  const replicas = Math.max(0, ...status.groups.map(group => group.replicas.filter(one => !one.isLeaving).length));
+  // The meta group shrinks to the size of the largest other group.
+  const replicas = Math.max(0, ...status.groups.filter(group => group.group !== 0)
+    .map(group => group.replicas.filter(one => !one.isLeaving).length));
   const staying = membersOf(status).filter(node => node.reachable && !node.isDraining).length - leaving;
+  const isDraining = status.nodes.some(node => node.reachable && node.isDraining && !node.isBeingReplaced);
   if (!hasMajorities(status, downIn(status)) || status.groups.some(group => !group.leaderNode)) {
     return 'No node can be drained until every group has a leader.';
   }
 
   return staying >= replicas ? null
     : `No node can be drained: a group has ${counted(replicas, 'copy', 'copies')}, and each needs a node of its own. `
-      + 'Add a node first.';
+      + (isDraining ? 'Add a node, or cancel the pending drain.' : 'Add a node first.');
 }
 
 function adviceFor(status, node) {
+  if (node.isBeingReplaced) {
+    return `${node.name} has left, and the cluster is replacing it.`;
+  }
+
   const copies = node.replicas ? ` It has ${counted(node.replicas, 'copy', 'copies')} of data.` : '';
-  const drain = whyNoDrain(status, 0) ? '' : ' Drain it if it will not come back.';
+  const drain = node.isDraining || whyNoDrain(status, 0) ? '' : ' Drain it if it will not come back.';
   return `${node.name} does not answer.${copies} If it is running, check the network.${drain}`;
 }
 
@@ -97,6 +109,8 @@ export function healthOf(status) {
     ...nodes.filter(node => !node.reachable).map(node => adviceFor(status, node)),
     ...nodes.filter(node => node.reachable && isSilent(status, node))
       .map(node => `${node.name} did not report its statistics in time. If this persists, check its log and load.`),
+    ...nodes.filter(node => node.isStopping).map(node => `${node.name} is stopping.`),
+    ...status.redundancyWarning ? [`Do not stop another node: ${status.redundancyWarning}.`] : [],
     ...nodes.filter(node => node.fault).map(node => `${node.name}: ${node.fault}`),
     ...nodes.filter(node => node.detour).map(node => `${node.name} ${node.detour}`),
     ...nodes.filter(node => node.isDiskFull)

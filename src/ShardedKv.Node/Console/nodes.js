@@ -12,7 +12,9 @@ export const remarksOn = node =>
     .filter(Boolean);
 
 export const nodeState = node => node.isDrained ? [signOf('ok'), ' drained, can be stopped']
+  : node.isBeingReplaced ? [signOf('busy'), ` being replaced, ${counted(node.replicas, 'copy', 'copies')} left`]
   : !node.reachable ? [signOf('failure'), ' no answer']
+  : node.isStopping ? [signOf('warning'), ' stopping']
   : node.isDraining ? [signOf('busy'), ` draining, ${counted(node.replicas, 'copy', 'copies')} left`]
   : node.isDiskFull ? [signOf('warning'), ' disk full']
   : remarksOn(node).length > 0 ? [signOf('warning'), ' has a warning']

@@ -2,7 +2,7 @@
 
 import { ask } from './api.js';
 import { may } from './caller.js';
-import { askToDrain, askToJoin, askToLeave, askToMove, lastAsked } from './changes.js';
+import { askToCancel, askToDrain, askToJoin, askToLeave, askToMove, lastAsked } from './changes.js';
 import { cluster } from './cluster.js';
 import { problemOf } from './dialog.js';
 import { h, show } from './dom.js';
@@ -54,10 +54,21 @@ export function showOperations(target) {
       operations?.length > 0 && h('div', { class: 'scroll' }, h('table', null,
         h('thead', null, h('tr', null, h('th', null, 'What'), h('th', null, 'State'))),
         h('tbody', null, operations.map(operation => h('tr', { key: operation.operation },
-          h('th', { scope: 'row' }, operation.reason && operation.state !== 'refused'
-            ? ['By the balancer', h('div', { class: 'hint reason' }, linked(operation.reason))]
+          h('th', { scope: 'row' }, isAutomatic(operation)
+            ? [operation.kind === 'drain' ? 'By the cluster' : 'By the balancer',
+              h('div', { class: 'hint reason' }, linked(operation.reason))]
             : linked(wordsOf(operation))),
-          h('td', null, stateOf(status, operation)))))))));
+          h('td', null, stateOf(status, operation), cancelButtonOf(operation, obstacle)))))))));
+}
+
+const isAutomatic = operation => operation.reason && operation.state !== 'refused';
+
+/** The replacement of a node cannot be cancelled. It ends by itself if the node comes back. */
+function cancelButtonOf(operation, obstacle) {
+  const isReplacement = operation.kind === 'drain' && isAutomatic(operation);
+  const onclick = () => askToCancel(operation.operation, wordsOf(operation));
+  return operation.state === 'pending' && !isReplacement && may('operate')
+    && h('div', null, h('button', { type: 'button', onclick, disabled: obstacle !== null }, 'Cancel…'));
 }
 
 function balanceOf({ balance }) {
@@ -99,12 +110,15 @@ function wordsOf({ kind, asked }) {
 }
 
 /** Only of the newest configuration can be told what is still on its way to where that has it. */
-function stateOf(status, { state, kind, number, reason, asked }) {
-  const draining = kind === 'drain' ? status.nodes.filter(node => asked.nodes.includes(node.name) && node.isDraining) : [];
+function stateOf(status, { operation, state, kind, number, reason, asked }) {
+  const waitingFor = status.operations?.find(pending => pending.id === operation)?.waitingFor;
+  const wait = waitingFor && h('div', { class: 'hint reason' }, linked(`Waiting for ${waitingFor}.`));
+  const draining = kind === 'drain' && state === 'pending'
+    ? status.nodes.filter(node => asked.nodes.includes(node.name) && node.isDraining) : [];
   const missing = state === 'done' && kind !== 'drain' && number >= status.configurationNumber ? missingFor(status, number, kind === 'leave' ? asked.groups : []) : null;
   return state === 'refused' ? [signOf('failure'), ` refused: ${reason}`]
-    : draining.length > 0 ? [signOf('busy'), ` under way: ${draining.map(node => `${node.name} has ${counted(node.replicas, 'copy', 'copies')} left`).join(', ')}`]
-    : state === 'pending' ? [signOf('busy'), ' under way']
+    : draining.length > 0 ? [signOf('busy'), ` under way: ${draining.map(node => `${node.name} has ${counted(node.replicas, 'copy', 'copies')} left`).join(', ')}`, wait]
+    : state === 'pending' ? [signOf('busy'), ' under way', wait]
     : missing ? [signOf('busy'), ` under way: ${missing}`]
     : [signOf('ok'), ' done'];
 }
