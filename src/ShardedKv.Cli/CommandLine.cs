@@ -71,6 +71,8 @@ internal static class CommandLine
             LeaveVerb.Create(),
             MoveVerb.Create(),
             DrainVerb.Create(),
+            OperationsVerb.Create(),
+            CancelVerb.Create(),
             BackupVerb.Create(),
             BackupsVerb.Create(),
             RestoreVerb.Create(),

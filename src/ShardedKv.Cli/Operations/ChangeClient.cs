@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Text.Json;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Meta;
@@ -26,6 +27,7 @@ internal sealed class ChangeClient(ClusterHttp cluster)
     public async Task<OperationDocument> RunAsync(OperationBody body, string key, TimeSpan patience, CancellationToken cancellation)
     {
         var known = Known.NotSent;
+        OperationDocument? explained = null;
         var route = ClusterRoutes.All.Single(route => route.Id == OperationBodyJson.KindOf(body));
         var request = (NodeRequest.To(route, OperationBodyJson.Write(body)) with { TakesTimeout = true })
             .With(StoreHeaders.IdempotencyKey, key);
@@ -42,9 +44,10 @@ internal sealed class ChangeClient(ClusterHttp cluster)
                 {
                     case NodeAnswer.Answered { Status: 200 } done:
                         return new Verdict<OperationDocument>.Settled(OperationJson.Read(done.Body.Span));
-                    case NodeAnswer.Answered { Status: 202 }:
+                    case NodeAnswer.Answered { Status: 202 } pending:
                         // The same again waits on for it.
                         known = Known.Taken;
+                        explained = Explained(pending.Body.Span) ?? explained;
                         return new Verdict<OperationDocument>.Again(
                             "the operation was accepted and is still in progress");
                     case NodeAnswer.Unreachable { IsLasting: true } when known == Known.NotSent && attempt.IsLast:
@@ -74,16 +77,36 @@ internal sealed class ChangeClient(ClusterHttp cluster)
                 }
             },
             cancellation).ConfigureAwait(false);
-        return verdict is Verdict<OperationDocument>.Settled settled ? settled.Value : throw GivenUp(known, verdict.Said, key, patience);
+        return verdict is Verdict<OperationDocument>.Settled settled
+            ? settled.Value
+            : throw GivenUp(known, explained, verdict.Said, key, patience);
     }
 
-    private static ChangeFailedException GivenUp(Known known, string said, string key, TimeSpan patience)
+    /// <returns>Null unless the body says what the change waits for. A proxy's body may be anything.</returns>
+    private static OperationDocument? Explained(ReadOnlySpan<byte> body)
+    {
+        try
+        {
+            return OperationJson.Read(body) is { WaitingFor: not null } document ? document : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+
+    /// <param name="explained">The last answer that said what the change waits for, if any did.</param>
+    private static ChangeFailedException GivenUp(
+        Known known, OperationDocument? explained, string said, string key, TimeSpan patience)
     {
         var (code, words) = known switch
         {
             Known.NotSent => (ExitCode.Unavailable, "nothing was done"),
             Known.Sent => (ExitCode.OutcomeUnknown,
                 $"the outcome is unknown; run the same command with --key {key} to finish it or get its result"),
+            _ when explained is not null => (ExitCode.OutcomeUnknown,
+                $"it is waiting for {explained.WaitingFor}; run the same command with --key {key} to keep waiting, "
+                + $"or 'skv cancel {explained.Operation}' to take it back"),
             _ => (ExitCode.OutcomeUnknown,
                 $"the cluster is still working on it; run the same command with --key {key} to keep waiting"),
         };

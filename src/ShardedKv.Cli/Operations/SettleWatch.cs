@@ -1,10 +1,15 @@
 using System.Globalization;
+using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Progress;
+using ShardedKv.Cli.Verbs;
 
 namespace ShardedKv.Cli.Operations;
 
 /// <summary>Waits until what a change moves is where it belongs, and shows how much is.</summary>
-internal sealed class SettleWatch(StatusReader statuses, ProgressView view, TimeProvider time)
+/// <param name="description">The change's <see cref="OperationRow.Description"/>. Its id would be exact, but a node
+/// tells that only at the end of an attempt.</param>
+internal sealed class SettleWatch(
+    StatusReader statuses, ProgressView view, TimeProvider time, string? description = null)
 {
     private static readonly TimeSpan Interval = TimeSpan.FromMilliseconds(200);
 
@@ -35,6 +40,7 @@ internal sealed class SettleWatch(StatusReader statuses, ProgressView view, Time
                 if (status is not null)
                 {
                     var (done, total) = awaited.Look(status);
+                    meter.Remark(RemarkOn(status, awaited, made));
                     meter.Total(total);
                     meter.Add(done - shown);
                     shown = done;
@@ -50,15 +56,31 @@ internal sealed class SettleWatch(StatusReader statuses, ProgressView view, Time
 
                     if (time.GetElapsedTime(since) >= patience)
                     {
+                        var advice = status is null
+                            ? ""
+                            : string.Concat(Outage.Lines(status).Select(line => $". {line}"));
                         throw new ChangeFailedException(
                             ExitCode.Failed,
                             string.Create(
                                 CultureInfo.InvariantCulture,
-                                $"configuration {number} is in effect, but after {patience.TotalSeconds} s {missing}"));
+                                $"configuration {number} is in effect, but after {patience.TotalSeconds} s {missing}")
+                            + advice);
                     }
                 }
 
                 await Task.Delay(Interval, time, cancellation).ConfigureAwait(false);
             }
         });
+
+    /// <param name="made">The number of the change's configuration, or null while the change is pending.</param>
+    private string? RemarkOn(ClusterStatus status, IAwaited awaited, long? made)
+    {
+        if (made is { } number)
+        {
+            return awaited.Missing(status, number);
+        }
+
+        var pending = status.Operations?.FirstOrDefault(operation => operation.Description == description);
+        return pending is null ? null : $"waiting for {MessageText.Cell(pending.WaitingFor)}";
+    }
 }

@@ -7,4 +7,7 @@ internal interface IMeter
 
     /// <summary>Sets it, for work that is found while it is done.</summary>
     void Total(long total);
+
+    /// <summary>Shows a remark beside the figures from now on. Null removes it.</summary>
+    void Remark(string? text);
 }

@@ -25,6 +25,7 @@ internal sealed class ProgressBars : ProgressView
     {
         private readonly Lock _gate = new();
         private long _done;
+        private string _remark = "";
 
         public void Add(long done)
         {
@@ -33,8 +34,17 @@ internal sealed class ProgressBars : ProgressView
                 _done += done;
                 bar.Increment(bar.IsIndeterminate ? 0 : done);
                 bar.Description = Markup.Escape(bar.IsIndeterminate
-                    ? $"{what}, {Amount.Of(_done, unit)}"
-                    : $"{what}, {Amount.Of(bar.Speed.GetValueOrDefault(), unit)}/s");
+                    ? $"{what}, {Amount.Of(_done, unit)}{_remark}"
+                    : $"{what}, {Amount.Of(bar.Speed.GetValueOrDefault(), unit)}/s{_remark}");
+            }
+        }
+
+        public void Remark(string? text)
+        {
+            lock (_gate)
+            {
+                _remark = text is null ? "" : $"; {text}";
+                Add(0);
             }
         }
 

@@ -22,6 +22,7 @@ internal sealed class ProgressLines(TextWriter console, TimeProvider time) : Pro
         private long _shown = time.GetTimestamp();
         private long _done;
         private long _total = total;
+        private string? _remark;
 
         public void Add(long done)
         {
@@ -43,6 +44,14 @@ internal sealed class ProgressLines(TextWriter console, TimeProvider time) : Pro
             }
         }
 
+        public void Remark(string? text)
+        {
+            lock (_gate)
+            {
+                _remark = text;
+            }
+        }
+
         public void Show()
         {
             lock (_gate)
@@ -50,12 +59,14 @@ internal sealed class ProgressLines(TextWriter console, TimeProvider time) : Pro
                 _shown = time.GetTimestamp();
                 var rate = _done / Math.Max(0.001, time.GetElapsedTime(_began).TotalSeconds);
                 var done = unit == "bytes" ? Amount.Of(_done, unit) : _done.ToString(CultureInfo.InvariantCulture);
-                console.WriteLine((_done, _total) switch
+                var line = (_done, _total) switch
                 {
+                    (0, 0) when _remark is not null => $"{what}: nothing yet",
                     (0, 0) => $"{what}: nothing to do",
                     (_, 0) => $"{what}: {Amount.Of(_done, unit)} ({Amount.Of(rate, unit)}/s)",
                     _ => $"{what}: {done} of {Amount.Of(_total, unit)} ({Amount.Of(rate, unit)}/s)",
-                });
+                };
+                console.WriteLine(_remark is null ? line : $"{line}; {_remark}");
             }
         }
     }

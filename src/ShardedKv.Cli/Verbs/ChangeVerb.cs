@@ -5,11 +5,13 @@ using ShardedKv.Cli.Operations;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Verbs;
 
-/// <summary>What join, leave, move and drain have in common: they print the number of the configuration that they made.</summary>
+/// <summary>What join, leave, move, drain and cancel have in common. All but cancel print the number of the
+/// configuration that they made.</summary>
 internal sealed class ChangeVerb
 {
     /// <summary>Ends every description.</summary>
@@ -21,12 +23,9 @@ internal sealed class ChangeVerb
 
     private readonly Option<bool> _json = new("--json") { Description = "Print the node's response as JSON." };
 
-    private readonly Option<bool> _wait;
+    private readonly Option<bool>? _wait;
 
-    private readonly Option<string> _timeout = SharedOptions.Timeout(
-        "How long to wait for the change. With --wait, skv then waits as long again for the data to move. "
-        + "A timeout does not cancel the change.",
-        "5m");
+    private readonly Option<string> _timeout;
 
     private readonly Option<string?> _key = new("--key", "--idempotency-key")
     {
@@ -35,32 +34,47 @@ internal sealed class ChangeVerb
         HelpName = "text",
     };
 
-    /// <param name="wait">What --wait waits for.</param>
-    public ChangeVerb(string wait) => _wait = new("--wait", "-w")
+    /// <param name="wait">What --wait waits for. Null for a verb that moves no data, and so has no --wait.</param>
+    public ChangeVerb(string? wait)
     {
-        Description = $"Show progress and wait until {wait}.",
-    };
+        _wait = wait is null ? null : new("--wait", "-w") { Description = $"Show progress and wait until {wait}." };
+        _timeout = wait is null ? SharedOptions.Timeout("How long to wait for the change.") : SharedOptions.Timeout(
+            "How long to wait for the change. With --wait, skv then waits as long again for the data to move. "
+            + "A timeout does not cancel the change; 'skv cancel' does.",
+            "5m");
+    }
 
     public void AddTo(Command command)
     {
-        command.Options.Add(_wait);
+        if (_wait is not null)
+        {
+            command.Options.Add(_wait);
+        }
+
         command.Options.Add(_timeout);
         command.Options.Add(_key);
         command.Options.Add(_json);
         _connection.AddTo(command);
     }
 
-    public async Task<int> RunAsync(ParseResult arguments, OperationBody body, CancellationToken cancellation)
+    public Task<int> RunAsync(ParseResult arguments, OperationBody body, CancellationToken cancellation) =>
+        RunAsync(arguments, (_, _) => Task.FromResult(body), cancellation);
+
+    /// <param name="find">Gives the change, for which it may ask the cluster within the given time.</param>
+    public async Task<int> RunAsync(
+        ParseResult arguments, Func<ClusterHttp, TimeSpan, Task<OperationBody>> find, CancellationToken cancellation)
     {
         var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
         var key = arguments.GetValue(_key) is { } given ? SharedOptions.IdempotencyKey("--key", given) : Guid.NewGuid().ToString("n");
         using var cluster = new ClusterHttp(_connection.Read(arguments));
+        var body = await find(cluster, patience).ConfigureAwait(false);
         try
         {
             var change = ChangeAsync(arguments, new ChangeClient(cluster), body, key, patience, cancellation);
-            if (arguments.GetValue(_wait))
+            if (_wait is not null && arguments.GetValue(_wait))
             {
-                await new SettleWatch(new StatusReader(cluster), ProgressView.ForConsole(), TimeProvider.System)
+                await new SettleWatch(
+                    new StatusReader(cluster), ProgressView.ForConsole(), TimeProvider.System, OperationText.Of(body))
                     .RunAsync(change, Awaited(body), patience, cancellation).ConfigureAwait(false);
             }
 
@@ -96,9 +110,12 @@ internal sealed class ChangeVerb
         var document = await client.RunAsync(body, key, patience, cancellation).ConfigureAwait(false);
         var number = document.Number ?? throw new ChangeFailedException(
             ExitCode.Failed, "the node's response has no configuration number");
+        var result = body is Cancel cancel
+            ? cancel.Operation.ToString()
+            : number.ToString(CultureInfo.InvariantCulture);
         await Output.LineAsync(arguments.GetValue(_json)
             ? Encoding.UTF8.GetString(OperationJson.Write(document))
-            : number.ToString(CultureInfo.InvariantCulture)).ConfigureAwait(false);
+            : result).ConfigureAwait(false);
         return number;
     }
 }

@@ -22,7 +22,8 @@ internal static class HealthVerb
             "health",
             "Check the health of the cluster. Exit codes: "
             + "0 all shards are served, all nodes are ready and all replicas are complete; 1 all shards are served, "
-            + "but a node or a replica is missing or a disk is full; 3 you may not monitor the cluster; "
+            + "but a node or a replica is missing, a node is stopping, one more loss would stop a group, "
+            + "or a disk is full; 3 you may not monitor the cluster; "
             + "4 a shard is not served, or no node responds.");
         connection.AddTo(command);
         command.Options.Add(timeout);
@@ -73,7 +74,7 @@ internal static class HealthVerb
         var full = Serving.FullDisks(status).ToArray();
         var (code, word) = !Serving.IsWhole(status) ? (ExitCode.Unavailable, "unavailable")
             : full.Length > 0 || faults.Count > 0 || leaderless.Length > 0 || incomplete.Length > 0
-                || status.Recovery is not null ? (ExitCode.Failed, "degraded")
+                || status.Recovery is not null || status.RedundancyWarning is not null ? (ExitCode.Failed, "degraded")
             : (ExitCode.Ok, "healthy");
         string[] lines =
         [
@@ -83,11 +84,15 @@ internal static class HealthVerb
             .. incomplete.Length > 0
                 ? [$"do not wipe any {wiped} until the cluster is healthy: {incomplete}"]
                 : Array.Empty<string>(),
+            .. status.RedundancyWarning is { } warning
+                ? [$"do not stop another node: {warning}"]
+                : Array.Empty<string>(),
             .. Outage.LacksMajority(status) && status.Recovery is not { IsUnfinished: true }
                 ? ["If their data is lost for good, see `skv recover --help`."]
                 : Array.Empty<string>(),
             .. full,
             .. faults,
+            .. StatusTable.Pending(status),
             .. status.Nodes.Where(node => node.Detour is not null).Select(node => $"{node.Name} {node.Detour}"),
             .. status.Nodes.Where(node => node.CertificateWarning is not null)
                 .Select(node => $"warning: {node.Name}: {node.CertificateWarning}"),
@@ -115,6 +120,7 @@ internal static class HealthVerb
         NodeAnswer.Answered { IsSuccess: true } => null,
         not null => $"{node.Name}: {answer.Words}",
         _ when !node.Reachable => $"{node.Name}: not reached by the others",
+        _ when node.IsStopping => $"{node.Name}: it is stopping",
         _ => node.Fault is { } fault ? $"{node.Name}: {fault}" : null,
     };
 }

@@ -27,8 +27,22 @@ internal static class Outage
 
         // Where a majority is lost, the nodes that would each bring it back alone.
         var enough = HasMajorities(status, down) ? [] : down.Where(one => HasMajorities(status, down.Except([one])));
-        var start = enough.Any() ? Listed([.. enough], "or") : Listed(down, "and");
-        return [$"{down.Length} of {nodes.Length} nodes {(down.Length == 1 ? "is" : "are")} down. Start {start}."];
+        string[] replaced = HasMajorities(status, down)
+            ? [.. nodes.Where(node => node is { Reachable: false, IsBeingReplaced: true }).Select(node => node.Name)]
+            : [];
+        string[] missed = [.. down.Except(replaced)];
+        var line = $"{down.Length} of {nodes.Length} nodes {(down.Length == 1 ? "is" : "are")} down.";
+        if (replaced.Length > 0)
+        {
+            line += $" The cluster is replacing {Listed(replaced, "and")}.";
+        }
+
+        if (missed.Length > 0)
+        {
+            line += $" Start {(enough.Any() ? Listed([.. enough], "or") : Listed(missed, "and"))}.";
+        }
+
+        return [line];
     }
 
     /// <summary>Whether the nodes that are down have most replicas of some group.</summary>

@@ -59,10 +59,14 @@ internal sealed class ReportVerb
     private static string Whole(ReadOnlyMemory<byte> body) => Encoding.UTF8.GetString(body.Span) + Environment.NewLine;
 
     /// <exception cref="UsageException">No node has answered with a success.</exception>
-    private async Task<ReadOnlyMemory<byte>> GetAsync(
-        ParseResult arguments, ClusterHttp cluster, string target, CancellationToken cancellation)
+    private Task<ReadOnlyMemory<byte>> GetAsync(
+        ParseResult arguments, ClusterHttp cluster, string target, CancellationToken cancellation) =>
+        GetAsync(cluster, target, DurationOption.Read("--timeout", arguments.GetValue(_timeout)!), cancellation);
+
+    /// <exception cref="UsageException">No node has answered with a success.</exception>
+    public static async Task<ReadOnlyMemory<byte>> GetAsync(
+        ClusterHttp cluster, string target, TimeSpan patience, CancellationToken cancellation)
     {
-        var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
         var request = new NodeRequest(HttpMethod.Get, target);
         return await cluster.SendAsync(request, patience, cancellation).ConfigureAwait(false) switch
         {

@@ -12,7 +12,7 @@ internal static class StatusTable
     {
         var text = new StringBuilder();
         text.AppendLine($"cluster {status.Cluster?.ToString() ?? "not formed yet"}, configuration {status.ConfigurationNumber}{Underway(status)}");
-        foreach (var line in Outage.Lines(status))
+        foreach (var line in Outage.Lines(status).Concat(Pending(status)))
         {
             text.AppendLine(line);
         }
@@ -49,6 +49,10 @@ internal static class StatusTable
         return text.ToString();
     }
 
+    /// <summary>A line for each pending operation.</summary>
+    public static IEnumerable<string> Pending(ClusterStatus status) => (status.Operations ?? []).Select(operation =>
+        MessageText.Cell($"pending: {operation.Description}; waiting for {operation.WaitingFor}"));
+
     public static string Nodes(ClusterStatus status)
     {
         var width = status.Nodes.Select(node => (node.HttpAddress?.Length ?? 0) + 1).Append(24).Max();
@@ -57,7 +61,8 @@ internal static class StatusTable
         {
             var http = (node.HttpAddress ?? "-").PadRight(width);
             text.AppendLine($"{node.Name,-12}{http}{node.RemotingAddress ?? "-",-24}"
-                + $"{(node.Reachable ? "yes" : "no")}{Going(node)}{(node.IsDiskFull ? ", disk full" : "")}"
+                + $"{(node.Reachable ? "yes" : "no")}{(node.IsStopping ? ", stopping" : "")}{Going(node)}"
+                + (node.IsDiskFull ? ", disk full" : "")
                 + $"{(node.Fault is { } fault ? $", {fault}" : "")}{(node.Detour is { } detour ? $", {detour}" : "")}{(node.Self ? ", answered this" : "")}");
         }
 
@@ -116,9 +121,11 @@ internal static class StatusTable
     }
 
     private static string Going(NodeRow node) => node.IsDrained ? ", drained: stop it"
-        : node.IsDraining ? $", draining: {node.Replicas} {(node.Replicas == 1 ? "replica" : "replicas")} left"
+        : node.IsDraining ? $", {(node.IsBeingReplaced ? "being replaced" : "draining")}: {Replicas(node)} left"
         : node.Reachable || node.Replicas == 0 ? ""
-        : $", {node.Replicas} {(node.Replicas == 1 ? "replica" : "replicas")} away with it";
+        : $", {Replicas(node)} away with it";
+
+    private static string Replicas(NodeRow node) => node.Replicas == 1 ? "1 replica" : $"{node.Replicas} replicas";
 
     private static string Underway(ClusterStatus status) =>
         (status.PlannedNumber is { } planned ? $", {planned} is planned" : "")

@@ -35,6 +35,8 @@ internal static class UsageErrors
         ["load"] = "import",
         ["snapshot"] = "backup",
         ["decommission"] = "drain",
+        ["undrain"] = "cancel",
+        ["abort"] = "cancel",
     };
 
     public static async Task WriteAsync(ParseResult parsed)

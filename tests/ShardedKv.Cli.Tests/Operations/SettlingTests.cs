@@ -75,6 +75,10 @@ public class SettlingTests
         Assert.Equal("n4 has 1 replicas, n5 has 0 replicas", new NodesDrained(new HashSet<string> { "n4", "n5" }).Missing(Draining(("n4", 1), ("n5", 0)), 3));
     }
 
+    [Fact]
+    public void A_wait_for_a_drain_ends_although_a_node_that_the_cluster_has_replaced_is_still_listed() =>
+        Assert.Null(new NodesDrained(new HashSet<string> { "n1" }).Missing(Statuses.Settled, 3));
+
     private static ClusterStatus Draining(params (string Name, int Replicas)[] nodes) => Statuses.Settled with
     {
         Nodes = [.. nodes.Select(node => new NodeRow(node.Name, null, null, true, false) { IsDraining = true, Replicas = node.Replicas })],

@@ -50,6 +50,45 @@ public class HealthVerbTests
             (verdict.Code, verdict.Text.Split('\n')[1]));
     }
 
+    [Fact]
+    public void A_cluster_that_cannot_lose_another_node_is_degraded()
+    {
+        var status = Statuses.Settled with { RedundancyWarning = "the loss of one more node would stop g1" };
+
+        var verdict = HealthVerb.Verdict(status, [], 1);
+
+        Assert.Equal(
+            (ExitCode.Failed, "do not stop another node: the loss of one more node would stop g1"),
+            (verdict.Code, verdict.Text.Split('\n')[1]));
+    }
+
+    [Fact]
+    public async Task A_cluster_with_a_stopping_node_is_degraded()
+    {
+        await using var node = await ControllerInProcess.StartAsync();
+        var stopping = new NodeRow("n1", null, null, true, true) { IsStopping = true };
+        node.Status = _ => Statuses.Settled with { Nodes = [stopping] };
+
+        Assert.Equal(1, await RunAsync(node, "health"));
+    }
+
+    [Fact]
+    public void Nobody_is_told_to_start_a_node_that_the_cluster_is_replacing()
+    {
+        var left = new NodeRow("n2", null, null, false, false)
+        {
+            IsDraining = true,
+            IsBeingReplaced = true,
+            Replicas = 2,
+        };
+        var status = Statuses.Settled with { Nodes = Statuses.Settled.Nodes.Add(left) };
+
+        Assert.Equal(
+            "1 of 2 nodes is down. The cluster is replacing n2.",
+            HealthVerb.Verdict(status, [], 2).Text.Split('\n')[1]);
+        Assert.Contains("no, being replaced: 2 replicas left", StatusTable.Nodes(status), StringComparison.Ordinal);
+    }
+
     /// <summary>Who empties the next disk by then loses what only two replicas had.</summary>
     [Fact]
     public void While_a_replaced_disk_is_filled_the_cluster_is_degraded_and_while_a_replica_moves_it_is_not()
