@@ -264,6 +264,7 @@ internal sealed class World
         Time.RunUntil(FaultsEndAt, () => Cluster is null && Mixed?.IsClosing == true);
         Trace.Line("world", "the faults end");
         nemesis.End();
+        Cluster?.Deployer?.Finish();
         End();
     }
 

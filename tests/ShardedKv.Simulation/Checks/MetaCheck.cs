@@ -138,7 +138,9 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
 
     private void CheckLevel(MetaState before, MetaState state)
     {
-        var old = state.Nodes.Keys.Where(OldNodes.Contains).ToList();
+        // A node that has been away for so long that it holds nothing does not count.
+        var old = state.Placements.Values.SelectMany(placement => placement.Replicas).Select(replica => replica.Node)
+            .Distinct().Where(OldNodes.Contains).ToList();
         if (state.FeatureLevel < before.FeatureLevel || (state.FeatureLevel > before.FeatureLevel && old.Count > 0))
         {
             throw new PropertyViolation(

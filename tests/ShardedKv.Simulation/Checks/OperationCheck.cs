@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Controller;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Simulation.Checks;
@@ -11,6 +12,7 @@ internal sealed class OperationCheck
 {
     private readonly Dictionary<RequestId, OperationOutcome> _ended = [];
     private readonly HashSet<RequestId> _refused = [];
+    private readonly HashSet<NodeName> _retired = [];
 
     public void Committed(MetaState state)
     {
@@ -28,6 +30,7 @@ internal sealed class OperationCheck
                 {
                     Must(!_refused.Contains(id), id, body, "is carried out after its caller was told of a refusal");
                     Must(HasEffect(operation, done, state), id, body, $"is done at {done.Number} without its effect");
+                    _retired.UnionWith(body is Drain { Retirement: not null } retirement ? retirement.Nodes : []);
                 }
             }
         }
@@ -39,9 +42,9 @@ internal sealed class OperationCheck
         var outcome = state.OperationOf(id)?.Outcome;
         var isTrue = answer switch
         {
-            // Draining a node again succeeds without a second operation.
+            // Draining a node again, or after its retirement, succeeds without a second operation.
             OperationAnswer.Done when body is Drain drain && outcome is not OperationDone =>
-                drain.Nodes.All(node => state.Drained.Any(drained => drained.Name == node)),
+                drain.Nodes.All(node => _retired.Contains(node) || state.Drained.Any(drained => drained.Name == node)),
             OperationAnswer.Done done => outcome == new OperationDone(done.Number),
             OperationAnswer.Refused => outcome is not OperationDone,
             OperationAnswer.Pending => outcome is not null,
@@ -64,6 +67,7 @@ internal sealed class OperationCheck
             Move move => shards.Any(shard => shard.Shard == move.Shard && shard.Group == move.To),
             Leave leave => !shards.Any(shard => leave.Groups.Contains(shard.Group)),
             Join or JoinAuto => operation.Formed.Length == operation.Body.GroupsToForm,
+            Cancel cancel => state.OperationOf(cancel.Operation)?.Outcome is OperationRefused,
             Drain drain => !state.Placements.Values
                 .SelectMany(placement => placement.Replicas)
                 .Any(replica => drain.Nodes.Contains(replica.Node)),

@@ -54,6 +54,9 @@ internal static class Property
     /// <summary>A member was declared dead without cause or while it had a lease, or wrote after its successor.</summary>
     public const string Failover = "failover";
 
+    /// <summary>An operator who went by the nodes' health got stuck, or a node broke a promise about it.</summary>
+    public const string Deployment = "deployment";
+
     /// <summary>A core threw: an invariant of its own is broken, or it cannot read what it wrote.</summary>
     public const string Invariant = "invariant";
 }

@@ -11,7 +11,7 @@ namespace ShardedKv.Simulation.Cluster;
 
 /// <summary>
 /// Submits cluster operations at random nodes, and repeats each under its id until the answer is final. It also reads
-/// the cluster's state, loses machines for good, and brings empty ones.
+/// the cluster's state, cancels operations, loses machines for good, and brings empty ones.
 /// </summary>
 internal sealed class ClusterOperator(World world, ClusterProfile profile, SeededRandom random)
 {
@@ -33,7 +33,11 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
     public void Begin()
     {
         Repeat(profile.OperationPause, ChangeShards);
-        Repeat(world.Scenario.Members!.Pause, ChangeNodes);
+        if (world.Scenario.Deployments is null)
+        {
+            Repeat(world.Scenario.Members!.Pause, ChangeNodes);
+        }
+
         Repeat(ReadPauseMax, () => ReadState(random.Pick(world.Nodes), times: 1));
     }
 
@@ -42,6 +46,20 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
 
     /// <summary>Stops repeating the open operations. A lost meta group may have forgotten what they rest on.</summary>
     public void GiveUp() => _open.Clear();
+
+    /// <param name="ended">Called with the final answer.</param>
+    public RequestId Submit(OperationBody body, Action<OperationAnswer>? ended = null)
+    {
+        var id = new RequestId(new Guid(++_operations, 1, 1, new byte[8]));
+        _open.Add((id, body));
+        Attempt(id, body, ended);
+        if (random.Chance(50))
+        {
+            ReadState(random.Pick(world.Nodes), ReadsInBurst);
+        }
+
+        return id;
+    }
 
     private void Repeat(TimeSpan pauseMax, Action step) => world.Time.After(random.UpTo(pauseMax), () =>
     {
@@ -64,11 +82,12 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
         OperationBody body = random.Next(6) switch
         {
             0 when groups.Length < GroupsMax => new JoinAuto(1, replicas),
-            1 when groups.Length < GroupsMax => new Join([[.. random.Shuffled(state.Nodes.Keys).Take(replicas)]]),
+            1 when groups.Length < GroupsMax && world.Scenario.Deployments is null =>
+                new Join([[.. random.Shuffled(state.Nodes.Keys).Take(replicas)]]),
             2 => new Leave([random.Pick(groups)]),
             _ => new Move(random.Pick(state.LastConfiguration().Shards).Shard, random.Pick(groups)),
         };
-        Submit(body);
+        SubmitAndMaybeCancel(body);
         if (body is Join join && random.Chance(50))
         {
             // The join is refused if this happens before its configuration is published.
@@ -115,7 +134,7 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
             node.BeGone();
         }
 
-        Submit(new Drain([node.Name]));
+        SubmitAndMaybeCancel(new Drain([node.Name]));
     }
 
     private void ReadState(SimulatedNode node, int times)
@@ -135,31 +154,36 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
         });
     }
 
-    private void Submit(OperationBody body)
+    private void SubmitAndMaybeCancel(OperationBody body)
     {
-        var id = new RequestId(new Guid(++_operations, 1, 1, new byte[8]));
-        _open.Add((id, body));
-        Attempt(id, body);
-        if (random.Chance(50))
+        var id = Submit(body);
+        if (random.Chance(20))
         {
-            ReadState(random.Pick(world.Nodes), ReadsInBurst);
+            world.Time.After(random.UpTo(Wait), () =>
+            {
+                if (world.TakesLoad)
+                {
+                    Submit(new Cancel(id));
+                }
+            });
         }
     }
 
-    private void Attempt(RequestId id, OperationBody body)
+    private void Attempt(RequestId id, OperationBody body, Action<OperationAnswer>? ended)
     {
         if (!_open.Any(operation => operation.Id == id))
         {
             return;
         }
 
-        var (node, isAwaited) = (random.Pick(world.Nodes), true);
+        var nodes = world.Cluster!.Deployer?.Hosts.Running is [_, ..] running ? running : world.Nodes;
+        var (node, isAwaited) = (random.Pick(nodes), true);
         world.Trace.Line("operator", $"submits {id} at {node.Name}: {body}");
         node.Cluster?.Submit(id, body, Wait, Answered);
         world.Time.After(Wait + random.UpTo(Wait), () =>
         {
             isAwaited = false;
-            Attempt(id, body);
+            Attempt(id, body, ended);
         });
 
         void Answered(OperationAnswer answer)
@@ -179,6 +203,7 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
             if (answer is OperationAnswer.Done or OperationAnswer.Refused)
             {
                 _open.RemoveAll(operation => operation.Id == id);
+                ended?.Invoke(answer);
             }
         }
     }

@@ -1,9 +1,11 @@
 using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Status;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
@@ -26,6 +28,9 @@ internal sealed class ClusterShell
 
     private static readonly TimeSpan MailDelayMax = TimeSpan.FromMilliseconds(2);
 
+    /// <summary>A stopping node hands over its leaderships for up to this time before it tries to close.</summary>
+    private static readonly TimeSpan StandDownMax = TimeSpan.FromMilliseconds(400);
+
     private readonly World _world;
     private readonly SimulatedNode _node;
     private readonly HostedShells _shells;
@@ -47,8 +52,14 @@ internal sealed class ClusterShell
             world.Cluster!.Settings,
             spreadsLeaders: true,
             () => new RequestId(setup.NewId()),
-            firstQuestion: (long)(setup.Random.NextUInt64() >> 2));
+            firstQuestion: (long)(setup.Random.NextUInt64() >> 2),
+            setup.Host);
     }
+
+    public NodeSetup Setup => _setup;
+
+    /// <summary>Whether the node's health says that it was drained.</summary>
+    public bool IsDrained => _entry.Entry.Drained is not null;
 
     public NodeLinks Links { get; }
 
@@ -76,6 +87,23 @@ internal sealed class ClusterShell
         Every(TickInterval, Tick);
         Every(NodeLinks.HelloInterval, () => Links.Tick().ToList().ForEach(_entry.Entry.PeerLost));
     }
+
+    public NodeHealth Health()
+    {
+        See();
+        var (entry, isMember) = (_entry.Entry, _node.Directory.Bootstrap is not null);
+        return HealthRules.Of(Meta, isMember, entry.WaitingFor, Replicas.Leaderless, Replicas.Behind, entry.IsOver)
+            .ForRollouts(_cluster.WaitingFor, _cluster.Fragility);
+    }
+
+    /// <summary>Announces the stop, and ends the process as soon as the product allows it.</summary>
+    public void Stop(Action<DepartureVerdict> closed) => Post(() =>
+    {
+        _node.IsStopping = true;
+        Links.GreetAll();
+        Direct();
+        After(_setup.Random.UpTo(StandDownMax), () => Close(closed));
+    });
 
     /// <summary>Runs a step a little later and in order, like a message between a node's actors.</summary>
     public void Post(Action step)
@@ -173,6 +201,7 @@ internal sealed class ClusterShell
     {
         Disk = _node.DiskReport,
         FeatureLevel = _setup.FeatureLevel,
+        ReplicasWanted = _world.Cluster!.Settings is { GroupsAuto: true } settings ? settings.ReplicationFactor : 0,
         Heard = [.. Links.There.Select(peer => KeyValuePair.Create(peer, _world.NodeOf(peer).Record.Address))],
         Replicas = [.. ReplicaRows.Of(Replicas).Select(ReplicaRows.FactsOf)],
         ShardRates = _world.Skew?.RatesAt(_node) ?? [],
@@ -190,6 +219,10 @@ internal sealed class ClusterShell
             case NodePacket.Meta message:
                 Input(() => _cluster.Receive(message.From, message.Kind, message.Body));
                 break;
+            case NodePacket.Goodbye goodbye:
+                Links.Hear(goodbye);
+                _entry.Entry.PeerLost(goodbye.From);
+                break;
             case NodePacket.AskReport:
                 Links.Send(packet.From, new NodePacket.Report(Facts()));
                 break;
@@ -202,6 +235,22 @@ internal sealed class ClusterShell
             default:
                 throw new InvalidOperationException($"no case for {packet.GetType().Name}");
         }
+    }
+
+    private void Close(Action<DepartureVerdict> closed)
+    {
+        See();
+        var verdict = _cluster.Departure;
+        if (verdict.MustWait)
+        {
+            After(BusyInterval, () => Close(closed));
+            return;
+        }
+
+        _world.Trace.Line($"{_node.Name}", $"closes. {verdict.Problem}");
+        Links.AllNodes.ToList().ForEach(peer => Links.Send(peer, new NodePacket.Goodbye(_node.Name, _world.Time.Now)));
+        _node.Crash();
+        closed(verdict);
     }
 
     private void Enter(BootstrapRecord record)
@@ -219,7 +268,23 @@ internal sealed class ClusterShell
         {
             Links.Follow(meta, _entry.Entry.Drained is not null);
         }
+
+        if (_node.IsUp)
+        {
+            _world.Cluster!.Discover(Links);
+        }
     }
+
+    private void See() => _cluster.See(new ClusterView(
+        _node.Clock.Now,
+        Links.There,
+        Links.AllNodes,
+        Links.Clients,
+        MetaReplica?.AsMetaReplica(),
+        _node.Directory.Bootstrap)
+    {
+        Stopping = Links.Stopping,
+    });
 
     private void Direct() => Ask(() => _cluster.Direct(Facts));
 
@@ -246,13 +311,7 @@ internal sealed class ClusterShell
             return;
         }
 
-        _cluster.See(new ClusterView(
-            _node.Clock.Now,
-            Links.There,
-            Links.AllNodes,
-            Links.Clients,
-            MetaReplica?.AsMetaReplica(),
-            _node.Directory.Bootstrap));
+        See();
         input();
         while (_cluster.TryNextEffect(out var effect) && _node.Lives())
         {
@@ -296,6 +355,7 @@ internal sealed class ClusterShell
                 Links.Send(order.From, new NodePacket.HandOver(_node.Name, order.Move));
                 break;
             case ClusterEffect.Arrived:
+                _node.Directory.IsNew = false;
                 break;
             case ClusterEffect.Explain explain:
                 _world.Trace.Line($"{_node.Name}", explain.Text);

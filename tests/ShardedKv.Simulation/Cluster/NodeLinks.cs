@@ -15,7 +15,7 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
 {
     public static readonly TimeSpan HelloInterval = TimeSpan.FromMilliseconds(500);
 
-    private static readonly TimeSpan SilenceMax = 3 * HelloInterval;
+    public static readonly TimeSpan SilenceMax = 3 * HelloInterval;
 
     private readonly SortedDictionary<NodeName, Link> _links = [];
     private ClusterId? _cluster = node.Directory.Bootstrap?.Cluster;
@@ -25,6 +25,10 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
 
     /// <summary>The client nodes whose link is up.</summary>
     public IReadOnlyList<NodeName> Clients => Where(link => link is { IsUp: true, IsClient: true });
+
+    /// <summary>The nodes that are about to stop, which may include this one.</summary>
+    public IReadOnlySet<NodeName> Stopping =>
+        Where(link => link is { IsUp: true, IsStopping: true }).Concat(node.IsStopping ? [node.Name] : []).ToHashSet();
 
     public IReadOnlyCollection<NodeName> All => _links.Keys;
 
@@ -89,6 +93,12 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
             _links.Add(hello.From, link = new Link { IsClient = hello.IsClient });
         }
 
+        if (hello.SentAt < link.StoppedAt)
+        {
+            return false;
+        }
+
+        (link.IsStopping, link.StoppedAt) = (hello.IsStopping, hello.IsStopping ? hello.SentAt : link.StoppedAt);
         if (!link.IsUp)
         {
             Greet(hello.From);
@@ -96,6 +106,13 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
 
         (link.IsUp, link.HeardAt) = (true, world.Time.Now);
         return true;
+    }
+
+    /// <summary>Ends the link at once, without the time of silence.</summary>
+    public void Hear(NodePacket.Goodbye goodbye)
+    {
+        var link = _links[goodbye.From];
+        (link.IsUp, link.StoppedAt) = (false, goodbye.SentAt + TimeSpan.FromTicks(1));
     }
 
     /// <summary>Called once in each <see cref="HelloInterval"/>.</summary>
@@ -121,7 +138,7 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
         }
     }
 
-    private void GreetAll()
+    public void GreetAll()
     {
         foreach (var peer in All)
         {
@@ -130,7 +147,11 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
     }
 
     private void Greet(NodeName peer) =>
-        Send(peer, new NodePacket.Hello(new NodeHello(node.Record, _cluster), IsClient: false));
+        Send(peer, new NodePacket.Hello(new NodeHello(node.Record, _cluster), IsClient: false)
+        {
+            IsStopping = node.IsStopping,
+            SentAt = world.Time.Now,
+        });
 
     private bool IsSilent(Link link) => world.Time.Now - link.HeardAt > SilenceMax;
 
@@ -144,6 +165,11 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
         public bool IsUp { get; set; }
 
         public TimeSpan HeardAt { get; set; }
+
+        public bool IsStopping { get; set; }
+
+        /// <summary>When the peer last said that it stops. Hellos that it sent before are ignored.</summary>
+        public TimeSpan StoppedAt { get; set; }
 
         /// <summary>The incarnation that the cluster knows; null: it does not know the peer.</summary>
         public IncarnationId? Expected { get; set; }

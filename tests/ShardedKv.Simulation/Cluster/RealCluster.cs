@@ -4,8 +4,10 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Deployments;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
+using ShardedKv.Simulation.Deployments;
 using ShardedKv.Simulation.Faults;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;
@@ -26,6 +28,9 @@ internal sealed class RealCluster
     /// <summary>For so long, the controller may place replicas on a new node that has heard nothing yet.</summary>
     private static readonly TimeSpan MissedStatesMax = TimeSpan.FromSeconds(8);
 
+    /// <summary>The product's 30 s and one minute, scaled like the other times of these worlds.</summary>
+    private static readonly TimeSpan RestartMax = TimeSpan.FromSeconds(3), TemporaryGrowsAfter = 2 * RestartMax;
+
     private readonly World _world;
     private readonly ClusterProfile _profile;
     private readonly ClusterOperator _operator;
@@ -38,7 +43,7 @@ internal sealed class RealCluster
     {
         (_world, _profile) = (world, profile);
         var (scenario, members) = (world.Scenario, world.Scenario.Members!);
-        _founders = [.. world.Nodes.Take(scenario.Replicas).Select(node => node.Name)];
+        _founders = [.. world.Nodes.Take(scenario.Founders).Select(node => node.Name)];
         _operator = new ClusterOperator(world, profile, world.Source("cluster operator"));
         Upgrade = new RollingUpgrade(world, world.Source("upgrade"));
         world.Checks.Meta.OldNodes = Upgrade.Old;
@@ -50,8 +55,10 @@ internal sealed class RealCluster
             AwayAfter = TimeSpan.FromSeconds(1),
             SettledAfter = TimeSpan.FromSeconds(1),
             GroupsAuto = members.Even,
+            GrowsAfter = scenario.Deployments is { AreTemporary: true } ? TemporaryGrowsAfter : TimeSpan.Zero,
             Balance = profile.Balance,
         };
+        Deployer = scenario.Deployments is { } deployments ? new Deployer(world, deployments) : null;
         Clients =
         [
             .. world.Regions.Select((region, number) =>
@@ -64,6 +71,9 @@ internal sealed class RealCluster
     public DirectorSettings Settings { get; }
 
     public RollingUpgrade Upgrade { get; }
+
+    /// <summary>Null: all nodes run from the start, and the <see cref="Operator"/> replaces them.</summary>
+    public Deployer? Deployer { get; }
 
     /// <summary>One for each region.</summary>
     public IReadOnlyList<ClientNode> Clients { get; }
@@ -120,6 +130,7 @@ internal sealed class RealCluster
         if (_world.Skew is null)
         {
             _operator.Begin();
+            Deployer?.Begin();
             new Administrators(_world, _world.Source("administrators")).Begin();
         }
     }
@@ -139,10 +150,23 @@ internal sealed class RealCluster
             missesStates = random.Chance(State is null ? 15 : 60) ? random.UpTo(MissedStatesMax) : TimeSpan.Zero;
         }
 
+        // An old version leaves no mark.
+        node.Directory.IsNew &= !Upgrade.Old.Contains(node.Name);
         return new NodeSetup(_bootstrapNodes[node.Name], Upgrade.LevelOf(node), random)
         {
             MissesStatesUntil = _world.Time.Now + missesStates,
+            CommittedVersion = State?.Version ?? 0,
+            Host = HostOf(node),
         };
+    }
+
+    /// <summary>In a deployment, a node that hears nobody finds the current hosts, as it would by discovery.</summary>
+    public void Discover(NodeLinks links)
+    {
+        foreach (var node in Deployer is not null && links.There.Count == 0 ? Deployer.Hosts.Running : [])
+        {
+            links.Connect(node.Name);
+        }
     }
 
     /// <returns>What has yet to happen after the faults; null: nothing.</returns>
@@ -169,9 +193,28 @@ internal sealed class RealCluster
             return $"{behind.Name} follows {behind.Meta} instead of {state}";
         }
 
+        if (Deployer is not null && state.Nodes.Keys.Where(node => _world.NodeOf(node).IsGone).ToList() is [_, ..] gone)
+        {
+            return $"{string.Join(", ", gone)} have departed and are still listed";
+        }
+
         return _operator.Missing()
             ?? _world.Nodes.Where(node => !node.IsGone).Select(MissingAt).FirstOrDefault(text => text is not null)
             ?? NextStep(state);
+    }
+
+    /// <summary>An old version neither succeeds other nodes nor waits before it stops.</summary>
+    private HostTraits HostOf(SimulatedNode node)
+    {
+        var deployments = Upgrade.Old.Contains(node.Name) ? null : _world.Scenario.Deployments;
+        return new HostTraits
+        {
+            IsNew = node.Directory.IsNew,
+            IsRestarted = node.Directory.Bootstrap is not null,
+            IsTemporary = deployments is { AreTemporary: true },
+            HandOverMax = deployments?.HandOverMax ?? TimeSpan.Zero,
+            RestartMax = RestartMax,
+        };
     }
 
     /// <summary>An operator gives an empty node other bootstrap nodes once the founders begin to leave.</summary>
@@ -218,6 +261,7 @@ internal sealed class RealCluster
         }
 
         var (settings, facts) = (Settings with { Holder = state.EpochHolder }, controller.Facts(state));
+        facts = facts with { SteadyFor = TimeSpan.MaxValue };
         var step = (object?)ControllerDirector.Next(state, settings, facts)
             ?? LeaderSpread.Next(state, settings, facts);
         return step is null ? null : $"{step} is to be done";

@@ -23,12 +23,14 @@ internal sealed class RollingUpgrade(World world, SeededRandom random)
             : command;
 
     /// <summary>The nodes that still have the old version.</summary>
-    public SortedSet<NodeName> Old { get; } = world.Scenario.Mixed?.RaiseAt is null
-        ? []
-        : [.. world.Nodes.Take(world.Scenario.Replicas).Select(node => node.Name)];
+    public SortedSet<NodeName> Old { get; } =
+        world.Scenario is { Mixed.RaiseAt: not null } or { Deployments.BeginsWithLastRelease: true }
+            ? [.. world.Nodes.Take(world.Scenario.Founders).Select(node => node.Name)]
+            : [];
 
-    public int LevelOf(SimulatedNode node) =>
-        Old.Contains(node.Name) ? MixedProfile.PreviousLevel : FeatureLevels.Known;
+    public int LevelOf(SimulatedNode node) => !Old.Contains(node.Name) ? FeatureLevels.Known
+        : world.Scenario.Deployments is null ? MixedProfile.PreviousLevel
+        : FeatureLevels.Operators;
 
     /// <param name="raised">Called when all regions know the new level, unless the load has ended by then.</param>
     public void Begin(TimeSpan after, Action raised)

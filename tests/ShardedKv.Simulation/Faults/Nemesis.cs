@@ -12,6 +12,12 @@ internal sealed class Nemesis(World world, SeededRandom random)
     private readonly SeededRandom _random = random;
     private bool _isOn = true;
 
+    /// <summary>Most names of a deployment have no host at any one time.</summary>
+    private IReadOnlyList<SimulatedNode> Victims =>
+        world.Cluster?.Deployer is not null && world.Nodes.Where(node => node.IsUp).ToList() is [_, ..] running
+            ? running
+            : world.Nodes;
+
     public void Begin()
     {
         if (!world.Scenario.Faults.IsEmpty)
@@ -69,7 +75,7 @@ internal sealed class Nemesis(World world, SeededRandom random)
                 LinkFaults.LeadersLink(world, _random, After);
                 break;
             case FaultKind.Restart:
-                var back = _random.Pick(world.Nodes);
+                var back = _random.Pick(Victims);
                 back.Crash();
                 After(50, back.Start);
                 break;
@@ -162,5 +168,5 @@ internal sealed class Nemesis(World world, SeededRandom random)
         }
     });
 
-    private SimulatedNode AnyNode() => LinkFaults.LeaderNode(world, _random) is { } leader && _random.Chance(40) ? leader : _random.Pick(world.Nodes);
+    private SimulatedNode AnyNode() => LinkFaults.LeaderNode(world, _random) is { } leader && _random.Chance(40) ? leader : _random.Pick(Victims);
 }

@@ -8,7 +8,16 @@ namespace ShardedKv.Simulation.Network;
 internal abstract record NodePacket(NodeName From) : Packet(Group: null)
 {
     /// <summary>Keeps a link up.</summary>
-    public sealed record Hello(NodeHello Identity, bool IsClient) : NodePacket(Identity.Node.Name);
+    public sealed record Hello(NodeHello Identity, bool IsClient) : NodePacket(Identity.Node.Name)
+    {
+        public bool IsStopping { get; init; }
+
+        /// <summary>Simulated packets overtake each other, which those of a real connection do not.</summary>
+        public TimeSpan SentAt { get; init; }
+    }
+
+    /// <summary>The sender closes its connection in order.</summary>
+    public sealed record Goodbye(NodeName From, TimeSpan SentAt) : NodePacket(From);
 
     public sealed record Bootstrap(NodeName From, ReadOnlyMemory<byte> Record) : NodePacket(From);
 

@@ -22,6 +22,9 @@ internal sealed class NodeDirectory(IncarnationId incarnation) : IReplicaRecords
     /// <summary>The newest encoded state of the meta group that another node sent; null: none.</summary>
     public ReadOnlyMemory<byte>? SavedMeta { get; set; }
 
+    /// <summary>The node has never been ready with this directory.</summary>
+    public bool IsNew { get; set; } = true;
+
     public IEnumerable<ReplicaDisk> Replicas => _replicas.Values;
 
     IReadOnlyList<HostedReplica> IReplicaRecords.Replicas => [.. _replicas.Values.Select(disk => new HostedReplica(disk.Group, disk.Replica, disk.Initial))];

@@ -54,8 +54,8 @@ internal sealed class SimulatedNode
 
     public bool IsUp { get; private set; }
 
-    /// <summary>It is lost for good, until another comes under its name.</summary>
-    public bool IsGone { get; private set; }
+    /// <summary>Nobody starts it any more, until an operator brings it or another machine of its name.</summary>
+    public bool IsGone { get; set; }
 
     public NodeRecord Record => new(Name, Directory.Incarnation, $"{Name}", "")
     {
@@ -240,7 +240,9 @@ internal sealed class SimulatedNode
     {
         foreach (var shell in Shells.ToArray())
         {
-            foreach (var placed in Meta!.Placements[shell.Disk.Group].Replicas.Where(placed => placed.Node == node))
+            // A founder runs its replica of the meta group before it knows any state.
+            var replicas = Meta?.Placements[shell.Disk.Group].Replicas ?? [];
+            foreach (var placed in replicas.Where(placed => placed.Node == node))
             {
                 shell.Suspect(placed.Replica);
             }

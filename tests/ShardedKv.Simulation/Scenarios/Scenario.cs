@@ -76,6 +76,9 @@ internal sealed record Scenario
     /// <summary>Not null: the clients are members of Akka.Cluster that hold leases.</summary>
     public FailoverProfile? Failover { get; init; }
 
+    /// <summary>Not null: a <see cref="Simulation.Deployments.Deployer"/> decides which nodes run.</summary>
+    public DeploymentProfile? Deployments { get; init; }
+
     /// <summary>Of the ticks of a replica that sleeps; the others are left out.</summary>
     public int SleepTickPercent { get; init; } = 100;
 
@@ -104,6 +107,7 @@ internal sealed record Scenario
     public WorldKind Worlds => this switch
     {
         { Failover: not null } => WorldKind.Failover,
+        { Deployments: not null } => WorldKind.Deployments,
         { LosesMajority: true } => WorldKind.Recovery,
         { Cluster: not null } => WorldKind.Cluster,
         { Mixed: not null } => WorldKind.Mixed,
@@ -117,6 +121,9 @@ internal sealed record Scenario
     public int Backups => (Seed % 8) switch { 1 => 1, 5 => 2, _ => 0 };
 
     public int Nodes => Replicas + Spares;
+
+    /// <summary>How many nodes found the cluster, where the meta group is real.</summary>
+    public int Founders => Deployments?.Founders ?? Replicas;
 
     /// <summary>One of those that a monotonic clock may run at, in per mille of true time.</summary>
     public int ClockRate(SeededRandom random) =>
@@ -137,5 +144,6 @@ internal sealed record Scenario
           operations every {OperationPause.TotalMilliseconds}ms at most: {string.Join(", ", Operations)}
           moves: {Moves?.ToString() ?? "none"}, {HandOffs}
           members: {Members?.ToString() ?? "tended"}{(Cluster is null ? "" : $", {Cluster}")}
+          deployments: {Deployments?.ToString() ?? "none"}
         """;
 }

@@ -22,4 +22,7 @@ internal enum WorldKind
 
     /// <summary>Such clusters, which decide which members of Akka.Cluster are dead.</summary>
     Failover,
+
+    /// <summary>Such clusters, whose hosts an operator adds, replaces and removes.</summary>
+    Deployments,
 }

@@ -1,0 +1,93 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Tests.Members;
+
+namespace ShardedKv.Engine.Tests.Deployments;
+
+/// <summary>How long a stopping node stays.</summary>
+public sealed class DepartureTests
+{
+    private static readonly DepartureVerdict Clean = new(MustWait: false);
+
+    private readonly Fleet fleet = new(nodes: 3, groups: 1);
+
+    [Fact]
+    public void A_temporary_node_stays_until_its_replicas_are_replaced()
+    {
+        fleet.Add(4);
+        var node = Stop(isTemporary: true);
+        Assert.True(node.Node.Departure.MustWait);
+
+        RunWhileStopping();
+        node.Pass();
+
+        Assert.Equal(Clean, node.Node.Departure);
+        Assert.Equal(["n2", "n3", "n4"], fleet.State.Nodes.Keys.Select(name => name.Value));
+    }
+
+    [Theory]
+    [InlineData(true, 25, "hand-over-max (25 s) was too short"), InlineData(false, 0, "no running node can take them")]
+    public void A_temporary_node_that_cannot_hand_over_says_why(bool hasSpare, int seconds, string cause)
+    {
+        if (hasSpare)
+        {
+            fleet.Add(4);
+        }
+
+        var node = Stop(isTemporary: true);
+        node.Pass(seconds);
+
+        Assert.False(node.Node.Departure.MustWait);
+        Assert.Contains(cause, node.Node.Departure.Problem, StringComparison.Ordinal);
+    }
+
+    [Theory, InlineData(false), InlineData(true)]
+    public void No_node_waits_when_all_stop(bool isTemporary)
+    {
+        fleet.Add(4);
+        var node = Stop(isTemporary);
+        node.Stopping.UnionWith(fleet.State.Nodes.Keys);
+
+        node.Pass();
+
+        Assert.False(node.Node.Departure.MustWait);
+    }
+
+    [Fact]
+    public void A_lasting_node_stays_only_while_a_repair_needs_its_vote()
+    {
+        fleet.Add(4);
+        var node = Stop(isTemporary: false);
+        Assert.Equal(Clean, node.Node.Departure);
+
+        fleet.Away("n2", TimeSpan.FromSeconds(1));
+        fleet.Submit(Retirements.DrainOf(new NodeName("n2"), Retirement.IsReplaced, fleet.State)!);
+        node.Pass();
+        Assert.True(node.Node.Departure.MustWait);
+
+        RunWhileStopping();
+        node.Pass();
+        Assert.Equal(Clean, node.Node.Departure);
+    }
+
+    private NodeInFleet Stop(bool isTemporary)
+    {
+        var node = new NodeInFleet(fleet, 1, new HostTraits { IsTemporary = isTemporary });
+        node.Stopping.Add(new NodeName("n1"));
+        node.Pass();
+        return node;
+    }
+
+    private void RunWhileStopping()
+    {
+        HashSet<NodeName> stopping = [new("n1")];
+        while (fleet.Apply(fleet.Next(facts: fleet.Facts with { Stopping = stopping })) is not null)
+        {
+            while (fleet.Follow())
+            {
+                // Each leader takes one step at a time.
+            }
+        }
+    }
+}

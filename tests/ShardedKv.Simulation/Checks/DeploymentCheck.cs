@@ -1,0 +1,108 @@
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Raft;
+using ShardedKv.Simulation.Deployments;
+using ShardedKv.Simulation.Nodes;
+using ShardedKv.Simulation.Time;
+
+namespace ShardedKv.Simulation.Checks;
+
+/// <summary>
+/// A node that was ready never becomes unready for lack of redundancy, and a temporary node that returns does not serve
+/// by an old state. Once the cluster is calm, a restart copies nothing, a temporary node hands over everything, and
+/// the whole cluster stops without waiting.
+/// </summary>
+internal sealed class DeploymentCheck(World world, Hosts hosts)
+{
+    /// <summary>Enough to hand over leaderships and to hear that the others stop too.</summary>
+    private static readonly TimeSpan StopMax = TimeSpan.FromMilliseconds(800);
+
+    /// <summary>A simulated store is copied within this time if nothing fails.</summary>
+    private static readonly TimeSpan CopyMax = TimeSpan.FromSeconds(20);
+
+    private static readonly TimeSpan HealthyMax = TimeSpan.FromSeconds(30);
+
+    private readonly HashSet<IncarnationId> _wereReady = [];
+
+    /// <summary>Called several times a second.</summary>
+    public void Look()
+    {
+        foreach (var node in hosts.Running)
+        {
+            var health = Hosts.HealthOf(node);
+            if (health is NodeHealth.Serving)
+            {
+                _wereReady.Add(node.Directory.Incarnation);
+                Must(
+                    node.Cluster!.Setup is not { Host: { IsTemporary: true, IsRestarted: true } } setup
+                        || node.Meta!.Version >= setup.CommittedVersion,
+                    $"{node.Name} has returned, and serves by a state that is older than its start");
+            }
+            else if (health is NodeHealth.NotServing { Reason: var reason })
+            {
+                Must(
+                    !_wereReady.Contains(node.Directory.Incarnation)
+                        || !reason.Contains("redundancy", StringComparison.Ordinal),
+                    $"{node.Name} was ready, and is now {reason}");
+            }
+        }
+    }
+
+    /// <summary>Called when the faults and the operator's steps have ended.</summary>
+    public void Ended(SeededRandom random)
+    {
+        Settle();
+        var profile = world.Scenario.Deployments!;
+        if (random.Chance(30))
+        {
+            Restart([.. hosts.Running]);
+        }
+        else if (!profile.AreTemporary)
+        {
+            var (node, next) = (random.Pick(hosts.Running), world.Meta.NextReplica);
+            Restart([node]);
+            Must(world.Meta.NextReplica == next, $"replicas are copied although {node.Name} was only restarted");
+        }
+        else if (profile.HandOverMax > CopyMax && hosts.Running.Count > world.Scenario.Replicas)
+        {
+            Shutdown[] shutdowns =
+            [
+                .. random.Shuffled(hosts.Running).Skip(world.Scenario.Replicas)
+                    .Select(node => hosts.Stop(node, isRemoved: true)),
+            ];
+            world.Time.RunUntil(world.Time.Now + CopyMax, () => !hosts.IsAnyStopping);
+            Must(shutdowns.All(one => one.IsClean), "temporary nodes of a calm cluster do not hand over everything");
+            Settle();
+        }
+    }
+
+    private static void Must(bool condition, string sentence)
+    {
+        if (!condition)
+        {
+            throw new PropertyViolation(Property.Deployment, sentence);
+        }
+    }
+
+    private void Restart(List<SimulatedNode> nodes)
+    {
+        nodes.ForEach(node => hosts.Stop(node));
+        Must(
+            world.Time.RunUntil(world.Time.Now + StopMax, () => !hosts.IsAnyStopping),
+            $"the stop of {string.Join(", ", nodes.Select(node => node.Name))} waits for nothing");
+        world.Time.RunUntil(world.Time.Now + StopMax, () => false);
+        nodes.ForEach(node => hosts.Start(node));
+        Settle();
+    }
+
+    private void Settle()
+    {
+        new Settling(world).Run();
+        var end = world.Time.Now + HealthyMax;
+        while (!hosts.AreHealthy)
+        {
+            Must(world.Time.Now < end, "the cluster has nothing left to do, and is not healthy");
+            world.Time.RunUntil(world.Time.Now + StopMax, () => false);
+        }
+    }
+}
