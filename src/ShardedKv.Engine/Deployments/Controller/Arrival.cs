@@ -37,6 +37,7 @@ internal sealed class Arrival(
     private MonotonicTime? askedAt;
     private MonotonicTime now;
     private bool isConfirming;
+    private long? confirmedVersion;
 
     /// <summary>The node has come back although its host was not meant to, and does not know yet whether its replicas
     /// still count.</summary>
@@ -63,7 +64,7 @@ internal sealed class Arrival(
     public void Look(MetaState? meta, ClusterView view, Func<NodeFacts> own)
     {
         now = view.Now;
-        Confirm();
+        Confirm(meta);
         if (shortfall is not null && view.Bootstrap?.Find(self.Name)?.Incarnation == self.Incarnation)
         {
             // A founder succeeds nobody.
@@ -80,13 +81,15 @@ internal sealed class Arrival(
         }
     }
 
-    private void Confirm()
+    /// <summary>The answer alone is not enough, because the node follows a state only after it has saved it.</summary>
+    private void Confirm(MetaState? meta)
     {
-        if (MayHaveBeenReplaced && !isConfirming)
+        MayHaveBeenReplaced &= !(meta?.Version >= confirmedVersion);
+        if (MayHaveBeenReplaced && !isConfirming && confirmedVersion is null)
         {
             isConfirming = true;
             confirmations.Ask(new MonotonicTime(long.MaxValue), answer =>
-                (isConfirming, MayHaveBeenReplaced) = (false, answer is not MetaConfirmation.Confirmed));
+                (isConfirming, confirmedVersion) = (false, (answer as MetaConfirmation.Confirmed)?.State.Version));
         }
     }
 
@@ -132,6 +135,10 @@ internal sealed class Arrival(
         {
             shortfall = $"the cluster to regain its redundancy: {missing}";
         }
+        else if (suspects.FindAll(node => IsUnaccountedFor(node, fresh, meta)) is [_, ..] silent)
+        {
+            shortfall = $"{string.Join(", ", silent)} to answer, or to be taken out of the cluster";
+        }
         else
         {
             readyAt = now;
@@ -162,6 +169,12 @@ internal sealed class Arrival(
     private static bool HasLeft(NodeName node, List<NodeFacts> reports, ClusterView view) =>
         view.Stopping.Contains(node)
         || !reports.Any(report => report.Node == node || report.Heard.Any(heard => heard.Key == node));
+
+    /// <summary>The node is silent or stopping, and not being drained yet. Even if it holds nothing now, the controller
+    /// could still give it a replica, and one more loss would then stop that group.</summary>
+    private bool IsUnaccountedFor(NodeName node, List<NodeFacts> fresh, MetaState meta) =>
+        !fresh.Any(report => report.Node == node && !report.Disk.IsStopping)
+        && settings.ReplaceAfter is not null && Retirements.DrainOf(node, Retirement.IsReplaced, meta) is not null;
 
     private void Arrive()
     {
