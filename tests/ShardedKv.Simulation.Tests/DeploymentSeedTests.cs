@@ -1,0 +1,27 @@
+using System.Globalization;
+using ShardedKv.Simulation.Commands;
+
+namespace ShardedKv.Simulation.Tests;
+
+/// <summary>Worlds whose operator replaces hosts as soon as their health allows it.</summary>
+public sealed class DeploymentSeedTests
+{
+    [Fact]
+    public void The_first_seeds_are_clean() => Run(1, seeds: 3);
+
+    [Trait("Category", "Long")]
+    [Fact]
+    public void Fixed_seeds_are_clean() => Run(4, seeds: 15);
+
+    private static void Run(ulong first, long seeds)
+    {
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        var options = Options.Parse(["--deployments", "--seed", $"{first}", "--seeds", $"{seeds}"]);
+
+        var totals = new Campaign(options, text).Run();
+
+        Assert.True(totals.Failed == 0, text.ToString());
+        Assert.True(totals.Answered > seeds * 20, $"too few requests are answered: {text}");
+        Assert.True(totals.Wipes > seeds && totals.Replaced > seeds * 3, $"too few hosts are replaced: {text}");
+    }
+}
