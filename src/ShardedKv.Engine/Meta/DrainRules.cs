@@ -77,10 +77,7 @@ internal static class DrainRules
 
     /// <summary>All of it was done by an earlier drain, so that asking again changes nothing. Not for the log: it is judged at a node's door alone.</summary>
     public static bool WasDone(MetaState state, Drain drain) =>
-        !drain.Nodes.IsEmpty && drain.Nodes.All(node => !state.Nodes.ContainsKey(node)
-            && (state.Drained.Any(drained => drained.Name == node) || state.Operations.Any(operation =>
-                operation is { Outcome: OperationDone, Body: Drain { Retirement: not null } retired }
-                && retired.Nodes.Contains(node))));
+        !drain.Nodes.IsEmpty && drain.Nodes.All(node => !state.Nodes.ContainsKey(node) && state.Drained.Any(drained => drained.Name == node));
 
     /// <summary>The nodes are of the cluster no more. A retired node is not remembered, so it may join again.</summary>
     public static MetaState Done(MetaState state, Drain drain)

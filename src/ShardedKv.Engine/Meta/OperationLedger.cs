@@ -7,10 +7,6 @@ namespace ShardedKv.Core.Meta;
 /// <summary>The operations of g0's state, from one state to the next.</summary>
 internal static class OperationLedger
 {
-    /// <summary>So many nodes that were replaced in their absence are remembered, so that an operator who goes on to
-    /// drain one hears that this is done. Other retirements leave no trace, however many hosts come and go.</summary>
-    public const int ReplacementsMax = 4;
-
     public static MetaState Submit(MetaState state, SubmitOperation command)
     {
         var operation = new Operation(command.Request, command.Body, [], OperationPending.Instance);
@@ -50,23 +46,19 @@ internal static class OperationLedger
         };
     }
 
+    /// <summary>A retirement leaves no trace, so the state does not grow however many hosts come and go.</summary>
     private static ImmutableArray<Operation> Remembering(ImmutableArray<Operation> others, Operation finished)
     {
-        if (finished.Body is Drain { Retirement: not null } && !IsReplacement(finished))
+        if (finished.Body is Drain { Retirement: not null })
         {
             return others;
         }
 
-        var oldest = IsReplacement(finished) && others.Count(IsReplacement) >= ReplacementsMax
-            ? others.First(IsReplacement)
-            : others.Count(other => !other.IsPending) >= OperationRules.FinishedMax
-                ? others.First(other => !other.IsPending)
-                : null;
+        var oldest = others.Count(other => !other.IsPending) >= OperationRules.FinishedMax
+            ? others.First(other => !other.IsPending)
+            : null;
         return (oldest is null ? others : others.Remove(oldest)).Add(finished);
     }
-
-    private static bool IsReplacement(Operation operation) =>
-        operation is { Outcome: OperationDone, Body: Drain { Retirement: Retirement.IsReplaced } };
 
     private static ImmutableArray<GroupId> Leaving(OperationBody body) => body is Leave leave ? leave.Groups : [];
 }

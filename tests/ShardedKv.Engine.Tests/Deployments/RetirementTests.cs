@@ -14,8 +14,8 @@ public sealed class RetirementTests
     private readonly Fleet fleet = new(nodes: 3, groups: 3);
 
     [Theory]
-    [InlineData(false, 0), InlineData(true, OperationLedger.ReplacementsMax)]
-    public void A_hundred_replaced_nodes_leave_nothing_behind(bool isAbsent, int remembered)
+    [InlineData(false), InlineData(true)]
+    public void A_hundred_replaced_nodes_leave_nothing_behind(bool isAbsent)
     {
         for (var node = 1; node <= 100; node++)
         {
@@ -27,7 +27,7 @@ public sealed class RetirementTests
         var state = fleet.State;
         Assert.Equal(["n101", "n102", "n103"], state.Nodes.Keys.Select(node => node.Value));
         Assert.Equal(
-            (0, remembered, 1, 4),
+            (0, 0, 1, 4),
             (state.Drained.Length, state.Operations.Length, state.Configurations.Length, state.Placements.Count));
         Assert.All(state.Placements.Values, placement => Assert.Equal(3, placement.Replicas.Length));
     }
@@ -37,9 +37,12 @@ public sealed class RetirementTests
     {
         fleet.Add(4);
         Retire(1, Retirement.IsReplaced);
+        var (before, departed) = (fleet.State, new DepartedNodes());
         fleet.Run();
+        departed.Follow(before, fleet.State);
 
-        Assert.True(DrainRules.WasDone(fleet.State, new Drain([new NodeName("n1")])));
+        Assert.True(departed.WasDone(fleet.State, new Drain([new NodeName("n1")])));
+        Assert.False(departed.WasDone(fleet.State, new Drain([new NodeName("n11")])));
         Assert.Null(Registration.Refusal(fleet.State, MetaUnderTest.Node(1)));
     }
 

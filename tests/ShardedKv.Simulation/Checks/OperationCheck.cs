@@ -12,10 +12,13 @@ internal sealed class OperationCheck
 {
     private readonly Dictionary<RequestId, OperationOutcome> _ended = [];
     private readonly HashSet<RequestId> _refused = [];
-    private readonly HashSet<NodeName> _retired = [];
+    private readonly HashSet<NodeName> _departed = [];
+    private IEnumerable<NodeName> _nodes = [];
 
     public void Committed(MetaState state)
     {
+        _departed.UnionWith(_nodes.Where(node => !state.Nodes.ContainsKey(node)));
+        _nodes = state.Nodes.Keys;
         foreach (var operation in state.Operations)
         {
             var (id, body, outcome) = (operation.Id, operation.Body, operation.Outcome);
@@ -30,7 +33,6 @@ internal sealed class OperationCheck
                 {
                     Must(!_refused.Contains(id), id, body, "is carried out after its caller was told of a refusal");
                     Must(HasEffect(operation, done, state), id, body, $"is done at {done.Number} without its effect");
-                    _retired.UnionWith(body is Drain { Retirement: not null } retirement ? retirement.Nodes : []);
                 }
             }
         }
@@ -44,7 +46,7 @@ internal sealed class OperationCheck
         {
             // Draining a node again, or after its retirement, succeeds without a second operation.
             OperationAnswer.Done when body is Drain drain && outcome is not OperationDone =>
-                drain.Nodes.All(node => _retired.Contains(node) || state.Drained.Any(drained => drained.Name == node)),
+                drain.Nodes.All(_departed.Contains),
             OperationAnswer.Done done => outcome == new OperationDone(done.Number),
             OperationAnswer.Refused => outcome is not OperationDone,
             OperationAnswer.Pending => outcome is not null,

@@ -4,7 +4,7 @@ using ShardedKv.Core.Meta;
 namespace ShardedKv.Engine.Deployments;
 
 /// <summary>The nodes that this one has lately seen leave the cluster.</summary>
-/// <remarks>The meta group forgets most nodes that it has retired. A script that stops a node and then drains it must
+/// <remarks>The meta group forgets the nodes that it has retired. A script that stops a node and then drains it must
 /// succeed all the same, whereas a mistyped name must not.</remarks>
 internal sealed class DepartedNodes
 {
