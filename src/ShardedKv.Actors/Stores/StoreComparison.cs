@@ -61,7 +61,8 @@ internal sealed class StoreComparison : IExtension
     {
         if (_system.Settings.HasCluster)
         {
-            (_region, _isStarted) = (region, true);
+            _region = region;
+            _isStarted = true;
             _system.SystemActorOf(Props.Create(() => new Responder(this)), ActorName);
             _ = Task.Run(RunAsync);
         }
