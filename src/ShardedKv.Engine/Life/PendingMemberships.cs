@@ -30,6 +30,12 @@ internal sealed class PendingMemberships(EffectQueue effects)
 
         Answer(change => change.Position.Index <= entry.Index, change =>
         {
+            // A recovery makes another survivor the only member, whatever change its log had begun.
+            if (change.Target != membership && membership.Members.Length == 1)
+            {
+                return new MembershipAnswer.OutcomeOpen();
+            }
+
             Invariant.Holds(
                 change.Target == membership, "an accepted membership change that was not truncated ends at its target");
             return new MembershipAnswer.Done();
