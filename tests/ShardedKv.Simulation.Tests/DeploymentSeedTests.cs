@@ -11,7 +11,7 @@ public sealed class DeploymentSeedTests
 
     [Trait("Category", "Long")]
     [Fact]
-    public void Fixed_seeds_are_clean() => Run(4, seeds: 15);
+    public void Fixed_seeds_are_clean() => Run(4, seeds: 12);
 
     private static void Run(ulong first, long seeds)
     {

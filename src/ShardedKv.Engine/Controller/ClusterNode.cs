@@ -64,7 +64,7 @@ internal sealed class ClusterNode<TAsker>
     public string? Fragility => Meta is null ? null : Redundancy.Warning(Meta, name, view);
 
     /// <summary>Whether this node, which is stopping, may close its replicas now.</summary>
-    public DepartureVerdict Departure => departure.Judge(Meta, view);
+    public DepartureVerdict Departure => departure.Judge(Meta, view, arrival.MayHaveBeenReplaced);
 
     /// <summary>What the balancer is doing; null unless g0 is led here.</summary>
     public string? BalanceState => view.Local is { Leads: not null } ? controller.BalanceState : null;

@@ -42,6 +42,21 @@ public sealed class DepartureTests
         Assert.Contains(cause, node.Node.Departure.Problem, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void A_temporary_node_that_has_just_returned_does_not_trust_its_saved_state()
+    {
+        fleet.Add(4);
+        var node = new NodeInFleet(fleet, 5, new HostTraits { IsTemporary = true, IsRestarted = true });
+        node.Stopping.Add(new NodeName("n5"));
+
+        node.Pass();
+        Assert.True(node.Node.Departure.MustWait);
+
+        node.Pass(25);
+        Assert.False(node.Node.Departure.MustWait);
+        Assert.Contains("before it has learned", node.Node.Departure.Problem, StringComparison.Ordinal);
+    }
+
     [Theory, InlineData(false), InlineData(true)]
     public void No_node_waits_when_all_stop(bool isTemporary)
     {

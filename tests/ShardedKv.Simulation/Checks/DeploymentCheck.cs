@@ -24,6 +24,14 @@ internal sealed class DeploymentCheck(World world, Hosts hosts)
 
     private readonly HashSet<IncarnationId> _wereReady = [];
 
+    /// <summary>Called when a temporary node has stopped without reporting a problem.</summary>
+    public static void HandedOver(World world, SimulatedNode node)
+    {
+        var kept = node.Directory.Replicas.FirstOrDefault(disk =>
+            world.Meta.Placements.GetValueOrDefault(disk.Group)?.Find(disk.Replica) is not null);
+        Must(kept is null, $"{node.Name} is temporary, and stops without a word although {kept} is still placed");
+    }
+
     /// <summary>Called several times a second.</summary>
     public void Look()
     {

@@ -1,6 +1,7 @@
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
+using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Time;
@@ -88,7 +89,15 @@ internal sealed class Hosts
             node.Crash();
         }
 
-        node.Cluster?.Stop(verdict => shutdown.IsClean = verdict.Problem is null);
+        var isTemporary = node.Cluster?.Setup.Host.IsTemporary == true;
+        node.Cluster?.Stop(verdict =>
+        {
+            shutdown.IsClean = verdict.Problem is null;
+            if (shutdown.IsClean && isTemporary)
+            {
+                DeploymentCheck.HandedOver(_world, node);
+            }
+        });
         _world.Time.Every(Look, () =>
         {
             if (node.IsUp && _world.Time.Now < killAt)

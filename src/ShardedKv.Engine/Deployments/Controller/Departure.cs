@@ -28,7 +28,19 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
         }
     }
 
-    public DepartureVerdict Judge(MetaState? meta, ClusterView view)
+    /// <param name="mayBeStale">A temporary node has started again, and its state may lack replicas that it holds.
+    /// </param>
+    public DepartureVerdict Judge(MetaState? meta, ClusterView view, bool mayBeStale)
+    {
+        var hasTime = !(view.Now.Milliseconds - since?.Milliseconds >= host.HandOverMax.TotalMilliseconds);
+        var verdict = JudgeByState(meta, view, hasTime);
+        return !mayBeStale || verdict.Problem is not null ? verdict : new DepartureVerdict(
+            hasTime && view.There.Except(view.Stopping).Any(),
+            "This temporary node stops before it has learned which replicas it has to hand over. "
+            + "It keeps its data, which their groups need if their other nodes are down too.");
+    }
+
+    private DepartureVerdict JudgeByState(MetaState? meta, ClusterView view, bool hasTime)
     {
         if (meta is not { Configurations.IsEmpty: false } || !IsRegistered(meta))
         {
@@ -37,7 +49,6 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
 
         var around = new Surroundings(meta, self.Name, view);
         var held = meta.Placements.Values.Where(placement => placement.Replicas.Any(IsOwn)).ToList();
-        var hasTime = !(view.Now.Milliseconds - since?.Milliseconds >= host.HandOverMax.TotalMilliseconds);
         if (!host.IsTemporary)
         {
             var needed = held.FindAll(group => around.IsBeingRepaired(group) && !around.KeepsMajority(group));
@@ -70,7 +81,8 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
 
     private bool IsOwn(ReplicaPlacement replica) => replica.Node == self.Name && replica.Incarnation == self.Incarnation;
 
-    private bool IsRegistered(MetaState meta) => meta.Nodes.GetValueOrDefault(self.Name)?.Incarnation == self.Incarnation;
+    private bool IsRegistered(MetaState meta) =>
+        meta.Nodes.GetValueOrDefault(self.Name)?.Incarnation == self.Incarnation;
 
     /// <summary>The other nodes as the stopping one sees them.</summary>
     private sealed class Surroundings
@@ -98,7 +110,8 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
         public bool KeepsMajority(Placement placement) => HasMajority(placement, running);
 
         public bool IsBeingRepaired(Placement placement) =>
-            placement.Replicas.Any(replica => replica.IsLeaving || draining.Contains(replica.Node)) && CanMove(placement);
+            placement.Replicas.Any(replica => replica.IsLeaving || draining.Contains(replica.Node))
+            && CanMove(placement);
 
         public bool CanMove(Placement placement)
         {
