@@ -15,7 +15,9 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
     {
         foreach (var group in groups)
         {
-            var goes = group.Placement.Staying.FirstOrDefault(replica => mustGo(replica) && (!group.IsUnderWay || group.IsComing(replica)));
+            // The leader goes last. By then it can hand over to a replica that stays, which spares an election.
+            var goes = group.Placement.Staying.OrderBy(replica => replica.Replica == group.Fact?.Leader)
+                .FirstOrDefault(replica => mustGo(replica) && (!group.IsUnderWay || group.IsComing(replica)));
             if (goes is not null && (group.IsUnderWay || HasRoom(group)) && Place(group.Placement, goes) is { } place)
             {
                 return place;

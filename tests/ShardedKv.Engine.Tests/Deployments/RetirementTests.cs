@@ -87,6 +87,18 @@ public sealed class RetirementTests
         Assert.Equal(["n2", "n3", "n4"], older.State.Nodes.Keys.Select(node => node.Value));
     }
 
+    [Fact]
+    public void Of_several_nodes_that_go_at_once_the_leader_is_replaced_last()
+    {
+        fleet.Add(4);
+        fleet.Add(5);
+        fleet.Submit(new Drain([new NodeName("n1"), new NodeName("n2")]));
+
+        fleet.Apply(fleet.Next());
+
+        Assert.StartsWith("r1@n1 r2@n2- ", fleet.Text(0));
+    }
+
     private void Retire(int node, Retirement cause)
     {
         fleet.Away($"n{node}", TimeSpan.FromSeconds(1));
