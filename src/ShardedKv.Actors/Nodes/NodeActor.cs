@@ -100,7 +100,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 _node.Lose(lost.Node);
                 break;
             case PeerMessage peerMessage:
-                _node.Read(peerMessage);
+                PeerMail.Read(peerMessage, _node, spec, _log);
                 break;
             case NodeDue.Disk:
                 _node.Replicas.Disks.Look();

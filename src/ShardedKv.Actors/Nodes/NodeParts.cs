@@ -151,48 +151,6 @@ internal sealed class NodeParts : IDisposable
         Availability.Look();
     }
 
-    public void Read(PeerMessage peerMessage)
-    {
-        if (Self.YieldedTo is not null)
-        {
-            return;
-        }
-
-        switch (peerMessage.Kind)
-        {
-            case PeerMessageKind.Bootstrap:
-                Entry.Read(peerMessage);
-                break;
-            case PeerMessageKind.Call or PeerMessageKind.CallAnswer:
-                _spec.Calls.Read(peerMessage);
-                break;
-            case PeerMessageKind.ClientLoad:
-                if (!_spec.Clients.Take(peerMessage))
-                {
-                    _log.Warning("Cannot read the load that the client {0} has reported", peerMessage.Peer);
-                }
-
-                break;
-            case PeerMessageKind.StatusQuery:
-                Peers.Tell(peerMessage.Peer, new PeerMessage(peerMessage.Peer, PeerMessageKind.StatusAnswer, OwnReport().Encode()));
-                break;
-            case PeerMessageKind.StatusAnswer:
-                if (Status.Take(peerMessage, Picture) is { } report)
-                {
-                    Cluster.Heard(report);
-                }
-
-                break;
-            default:
-                if (!Replicas.Read(peerMessage) && !Cluster.Read(peerMessage, MetaReplica))
-                {
-                    _log.Warning("Node {0} sent a message of kind {1}, which this version does not know", peerMessage.Peer, peerMessage.Kind);
-                }
-
-                break;
-        }
-    }
-
     /// <summary>Called on each tick of the node.</summary>
     public void LookAround()
     {

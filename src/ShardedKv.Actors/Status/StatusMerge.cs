@@ -56,6 +56,9 @@ internal static class StatusMerge
             return new ClusterStatus(cluster?.Value, 0, nodes, [], []);
         }
 
+        // The link to a node that has left the cluster outlives it for some seconds.
+        nodes = nodes.RemoveAll(
+            node => node is { Reachable: false, Replicas: 0 } && !meta.Nodes.ContainsKey(new NodeName(node.Name)));
         var groups = meta.Placements.Values
             .OrderBy(p => p.Group.Value)
             .Select(p => Group(p, reports) with { IsLeaving = meta.Left.ContainsKey(p.Group) })

@@ -158,6 +158,14 @@ public sealed class StatusMergeTests
             new(default, new Move(new ShardId(1), new GroupId(2)) { Reason = reason }, [], new OperationPending());
     }
 
+    [Fact]
+    public void A_node_that_has_left_the_cluster_is_listed_only_while_it_answers()
+    {
+        var meta = Meta() with { Placements = ImmutableSortedDictionary<GroupId, Placement>.Empty, Configurations = [] };
+
+        Assert.Equal(["n1", "n3"], Merge(meta, Report("n1"), Report("n3")).Nodes.Select(node => node.Name));
+    }
+
     private static ClusterStatus Merge(params NodeReport[] reports) => Merge(Meta(), reports);
 
     private static ClusterStatus Merge(MetaState meta, params NodeReport[] reports) => StatusMerge.Of(

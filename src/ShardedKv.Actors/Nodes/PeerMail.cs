@@ -1,0 +1,53 @@
+using Akka.Event;
+using ShardedKv.Actors.Peers;
+
+namespace ShardedKv.Actors.Nodes;
+
+/// <summary>Hands another node's message to the part of this node that it is for.</summary>
+internal static class PeerMail
+{
+    public static void Read(PeerMessage peerMessage, NodeParts node, NodeSpec spec, ILoggingAdapter log)
+    {
+        if (node.Self.YieldedTo is not null)
+        {
+            return;
+        }
+
+        switch (peerMessage.Kind)
+        {
+            case PeerMessageKind.Bootstrap:
+                node.Entry.Read(peerMessage);
+                break;
+            case PeerMessageKind.Call or PeerMessageKind.CallAnswer:
+                spec.Calls.Read(peerMessage);
+                break;
+            case PeerMessageKind.ClientLoad:
+                if (!spec.Clients.Take(peerMessage))
+                {
+                    log.Warning("Cannot read the load that the client {0} has reported", peerMessage.Peer);
+                }
+
+                break;
+            case PeerMessageKind.StatusQuery:
+                var own = node.OwnReport().Encode();
+                node.Peers.Tell(peerMessage.Peer, new PeerMessage(peerMessage.Peer, PeerMessageKind.StatusAnswer, own));
+                break;
+            case PeerMessageKind.StatusAnswer:
+                if (node.Status.Take(peerMessage, node.Picture) is { } report)
+                {
+                    node.Cluster.Heard(report);
+                }
+
+                break;
+            default:
+                if (!node.Replicas.Read(peerMessage) && !node.Cluster.Read(peerMessage, node.MetaReplica))
+                {
+                    log.Warning(
+                        "Node {0} sent a message of kind {1}, which this version does not know",
+                        peerMessage.Peer, peerMessage.Kind);
+                }
+
+                break;
+        }
+    }
+}
