@@ -165,6 +165,8 @@ public sealed class ShardedKvExtension : IExtension
     /// <summary>Who was heard of last as the group's leader: also one that has only begun. Null: nobody.</summary>
     internal KvLeader? NewestLeader(GroupId group) => _placement.Newest.GetValueOrDefault(group);
 
+    internal bool IsStopping(NodeName node) => _placement.Stopping.Contains(node);
+
     /// <inheritdoc cref="SharedPlacement.ReplicasOf"/>
     internal Address[] ReplicasOf(Key key) => _placement.ReplicasOf(key);
 

@@ -12,6 +12,9 @@ namespace ShardedKv.Cluster;
 /// <param name="MoveLeader">Has a group led from another address, if that can be.</param>
 internal sealed record StoreView(Func<KvPlacement> Placement, Func<GroupId, KvLeader?> NewestLeader, Action<GroupId, NodeName, Address> MoveLeader)
 {
+    /// <summary>Whether a node has said that it is about to stop.</summary>
+    public Func<NodeName, bool> IsStopping { get; init; } = static _ => false;
+
     /// <exception cref="InvalidOperationException">It has none.</exception>
     public static StoreView Of(ActorSystem system)
     {
@@ -33,6 +36,6 @@ internal sealed record StoreView(Func<KvPlacement> Placement, Func<GroupId, KvLe
         }
 
         var node = ShardedKvExtension.Get(system);
-        return new StoreView(() => node.Placement, node.NewestLeader, node.MoveLeader);
+        return new StoreView(() => node.Placement, node.NewestLeader, node.MoveLeader) { IsStopping = node.IsStopping };
     }
 }

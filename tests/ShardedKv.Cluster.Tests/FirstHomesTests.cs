@@ -53,6 +53,15 @@ public sealed class FirstHomesTests
     }
 
     [Fact]
+    public void A_node_that_still_leads_while_it_stops_is_not_waited_for()
+    {
+        var home = _homes.Of(
+            new ShardId(2), Scene.Led("n1 n2 n3"), _ => null, Scene.Members("n1:", "n2:"), Start, node => node.Value == "n3");
+
+        Assert.Equal(Home.Anywhere.Instance, home);
+    }
+
+    [Fact]
     public void A_group_without_a_leader_gets_one_in_a_moment()
     {
         Assert.Equal(Home.NotYet.Instance, Of(2, "n1 n2 -", Start, "n1:", "n2:", "n3:"));

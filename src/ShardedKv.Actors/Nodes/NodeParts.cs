@@ -134,6 +134,7 @@ internal sealed class NodeParts : IDisposable
         Cluster.Greeted(seen.Peer, MetaReplica);
         Availability.Look();
         Replicas.Disks.Hear(seen.Peer.Node, seen.Disk);
+        _spec.Placement.Stopping = Replicas.Disks.Stopping;
         Stop.Look();
     }
 

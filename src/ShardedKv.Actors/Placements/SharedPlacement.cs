@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Raft;
 
@@ -11,6 +12,14 @@ internal sealed class SharedPlacement
     private volatile KvPlacement _now = KvPlacement.Unknown;
     private volatile ImmutableDictionary<GroupId, KvLeader> _newest = ImmutableDictionary<GroupId, KvLeader>.Empty;
     private volatile Func<GroupId, Address[]> _replicas = _ => [];
+    private volatile IReadOnlySet<NodeName> _stopping = ImmutableHashSet<NodeName>.Empty;
+
+    /// <summary>The nodes that have said that they are about to stop. A client node knows none.</summary>
+    public IReadOnlySet<NodeName> Stopping
+    {
+        get => _stopping;
+        set => _stopping = value;
+    }
 
     public KvPlacement Now
     {

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using ShardedKv.Actors.Placements;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Raft;
 
@@ -41,7 +42,15 @@ internal sealed class FirstHomes
     /// placement calls anybody's leadership stable.</param>
     /// <param name="nodes">By their addresses, as in <paramref name="placement"/>.</param>
     /// <param name="now">Since any moment in the past.</param>
-    public Home Of(ShardId shard, KvPlacement placement, Func<GroupId, KvLeader?> newest, IReadOnlyDictionary<Address, EntityNode> nodes, TimeSpan now)
+    /// <param name="isStopping">A node that still leads while it stops has nobody to hand over to until its replicas
+    /// are copied, which takes too long to wait for.</param>
+    public Home Of(
+        ShardId shard,
+        KvPlacement placement,
+        Func<GroupId, KvLeader?> newest,
+        IReadOnlyDictionary<Address, EntityNode> nodes,
+        TimeSpan now,
+        Func<NodeName, bool>? isStopping = null)
     {
         Look(nodes);
         if (placement.Find(shard) is not { } place)
@@ -59,6 +68,7 @@ internal sealed class FirstHomes
         {
             { Hosts: true } => new Home.At(leader.Address),
             _ when newest(place.Group) is { } next && nodes.GetValueOrDefault(next.Address) is { Hosts: true } => new Home.At(next.Address),
+            _ when isStopping?.Invoke((newest(place.Group) ?? leader).Node) == true => Home.Anywhere.Instance,
             { MayHost: false } => Home.Anywhere.Instance,
             null when !Beside.IsData(placement, nodes) => Home.Anywhere.Instance,
 

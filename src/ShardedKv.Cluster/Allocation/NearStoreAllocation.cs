@@ -87,7 +87,7 @@ internal sealed class NearStoreAllocation(StoreView store, KvEntityOptions optio
 
         lock (_homes)
         {
-            return _homes.Of(shard, store.Placement(), store.NewestLeader, NodesWith(regions), Now());
+            return _homes.Of(shard, store.Placement(), store.NewestLeader, NodesWith(regions), Now(), store.IsStopping);
         }
     }
 
