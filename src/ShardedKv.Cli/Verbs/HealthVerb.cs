@@ -61,6 +61,15 @@ internal static class HealthVerb
             answers, (node, answer) => FaultOf(node, isOutside && answer is not NodeAnswer.Answered ? null : answer));
         var (code, text) = Verdict(status, [.. faults.OfType<string>()], nodes.Length);
         await Output.TextAsync(text).ConfigureAwait(false);
+
+        // A node that has not found its cluster yet lists no nodes, not even itself.
+        if (nodes.Length == 0
+            && await cluster.Http.SendAsync(cluster.Nodes.First, Ready, patience, cancellation).ConfigureAwait(false)
+                is NodeAnswer.Answered { IsSuccess: false } waiting)
+        {
+            await Output.LineAsync(waiting.Words).ConfigureAwait(false);
+        }
+
         return (int)code;
     }
 
