@@ -15,7 +15,8 @@ namespace ShardedKv.Hosting.Tests;
 /// <summary>What an application sees of a node that is not ready yet.</summary>
 public sealed class WaitingTests : IDisposable
 {
-    private const string Reason = "waiting for the other bootstrap nodes";
+    private const string Reason = "waiting for the other bootstrap nodes; this node cannot reach n2 at n2:1, n3 at n3:1 "
+        + "(if the cluster has other nodes by now, name one in sharded-kv.bootstrap.nodes or in discovery)";
 
     private static readonly TimeSpan Short = TimeSpan.FromMilliseconds(200);
     private static readonly Key Owner = Key.FromText("owner");

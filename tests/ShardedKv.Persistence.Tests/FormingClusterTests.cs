@@ -71,7 +71,8 @@ public sealed class FormingClusterTests : IAsyncLifetime
     public async Task After_the_start_timeout_a_write_fails_with_what_the_node_waits_for()
     {
         var system = Start(1, "timeout = 200ms, start-timeout = 200ms");
-        Assert.Equal(new NodeHealth.NotServing(Reason), await ShardedKvExtension.Get(system).HealthAsync());
+        var waiting = Assert.IsType<NodeHealth.NotServing>(await ShardedKvExtension.Get(system).HealthAsync());
+        Assert.StartsWith(Reason, waiting.Reason, StringComparison.Ordinal);
 
         var failure = await FailureOfAWriteAsync(system);
         var health = await Akka.Persistence.Persistence.Instance.Apply(system)
