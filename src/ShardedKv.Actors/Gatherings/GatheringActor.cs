@@ -92,10 +92,9 @@ internal sealed class GatheringActor(
                 if (_post.Open(text) is var (from, read))
                 {
                     _lookout?.Heard(from);
-                    if (read is GatheringMessage.Greeting { Cluster.IsEmpty: false })
+                    if (read is GatheringMessage.Greeting { Cluster.IsEmpty: false } greeting)
                     {
-                        // All the nodes that this one knows may have been replaced.
-                        _node?.Tell(new NodesFound([from]));
+                        _lookout?.Greeted(from, greeting);
                     }
 
                     _gathering.Read(from, read, clock.Now);
@@ -145,6 +144,9 @@ internal sealed class GatheringActor(
                 case GatheringEffect.Keep keep:
                     directory.SaveGathering(GatheringWire.Encode(keep.Record));
                     break;
+                case GatheringEffect.Send { Message: GatheringMessage.Greeting greeting } send:
+                    _post.Send(send.Address, greeting with { Store = _lookout?.Cluster?.Value });
+                    break;
                 case GatheringEffect.Send send:
                     _post.Send(send.Address, send.Message);
                     break;
@@ -162,9 +164,10 @@ internal sealed class GatheringActor(
         Timers.CancelAll();
         _log.Info(
             "The bootstrap nodes are {0}", string.Join(", ", nodes.Select(node => $"{node.Name}@{node.Address}")));
+        var isFounder = directory.Bootstrap is null && nodes.Contains(_self);
         _node = start(nodes);
         Context.Watch(_node);
-        _lookout = new PeerLookout(_post, _node);
+        _lookout = new PeerLookout(_post, _node, isFounder);
         Timers.StartPeriodicTimer(Due.Search, Due.Search, SearchPace.Tick);
     }
 

@@ -45,6 +45,12 @@ internal sealed class EntryWork(
         CarryOut();
     }
 
+    public void Take(OtherClusterFound found)
+    {
+        entry.Discovered(found.Cluster);
+        CarryOut();
+    }
+
     public void StopListening()
     {
         entry.StopListening();

@@ -134,6 +134,9 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case SearchMessage search:
                 _node.Connections.Take(search, _node.Self);
                 break;
+            case OtherClusterFound other when _node.IsOpen:
+                _node.Entry.Take(other);
+                break;
             case NodesFound found when _node.IsOpen:
                 _node.Connections.Take(found, _node.Self, _node.Replicas.Hosted());
                 break;

@@ -109,6 +109,7 @@ internal sealed class PeerConnections(
                 {
                     Peers = [.. present.Select(peer => new FirstNode(peer.Node, default, peer.Address))],
                     HasCluster = self.Cluster is not null,
+                    Cluster = self.YieldedTo is null ? self.Cluster : null,
                 });
                 break;
             case SearchMessage.Found found when missing.Contains(found.Node):

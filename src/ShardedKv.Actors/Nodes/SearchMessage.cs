@@ -27,7 +27,13 @@ internal sealed record Presence(bool IsPeerMissing, IReadOnlyList<string> Addres
     public ImmutableArray<FirstNode> Peers { get; init; } = [];
 
     public bool HasCluster { get; init; }
+
+    /// <summary>Null if the node has no cluster, or one that has yielded.</summary>
+    public ClusterId? Cluster { get; init; }
 }
+
+/// <summary>To a node that has lately founded its cluster: discovery lists running nodes of another one.</summary>
+internal sealed record OtherClusterFound(ClusterId Cluster) : IDeadLetterSuppression;
 
 /// <summary>To a node or client: nodes that belong to a cluster, or are about to.</summary>
 internal sealed record NodesFound(ImmutableArray<FirstNode> Nodes) : IDeadLetterSuppression;

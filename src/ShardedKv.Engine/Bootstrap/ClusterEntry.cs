@@ -143,6 +143,16 @@ internal sealed class ClusterEntry
         return calledBy == call.Cluster;
     }
 
+    /// <summary>This node has lately founded its cluster, and discovery now lists running nodes of another one. It had
+    /// hidden them until then, so the younger cluster yields.</summary>
+    public void Discovered(ClusterId other)
+    {
+        if (YieldedTo is null && Record is { } record && ClusterAges.IsOlder(other, than: record.Cluster))
+        {
+            Yield(other);
+        }
+    }
+
     /// <summary>A peer says that its cluster has yielded to another.</summary>
     public void PeerYielded(ClusterId? cluster, ClusterId to)
     {

@@ -29,6 +29,9 @@ internal abstract record GatheringMessage
         /// <summary>The cluster exists already, and the list has the sender and the nodes that it is connected to.
         /// Otherwise the list has the founders. Earlier releases neither send nor read this.</summary>
         public bool IsFormed { get; init; }
+
+        /// <summary>The ID of the sender's cluster. Null if it has none yet, or runs an earlier release.</summary>
+        public Guid? Store { get; init; }
     }
 
     public sealed record Prepare(Ballot Ballot) : GatheringMessage;

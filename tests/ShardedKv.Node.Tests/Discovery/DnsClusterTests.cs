@@ -51,6 +51,26 @@ public sealed class DnsClusterTests : IAsyncLifetime
     }
 
     [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_cluster_that_was_founded_while_the_name_hid_an_older_one_stops_when_it_is_listed()
+    {
+        _dns.Enter("skv", "127.0.0.1 127.0.0.2");
+        NodeHost[] first = [await StartAsync("n1", "127.0.0.1", 2), await StartAsync("n2", "127.0.0.2", 2)];
+        await ReadyAsync(first);
+        await WriteAsync(first[0]);
+        _dns.Enter("skv", "127.0.0.3 127.0.0.4");
+        NodeHost[] second = [await StartAsync("n3", "127.0.0.3", 2), await StartAsync("n4", "127.0.0.4", 2)];
+        await ReadyAsync(second);
+
+        _dns.Enter("skv", "127.0.0.1 127.0.0.2 127.0.0.3 127.0.0.4");
+
+        await UnreadyAsync(second[0], "this node has stopped serving");
+        await UnreadyAsync(second[1], "this node has stopped serving");
+        await AssertWrittenAsync(first[0]);
+        await AssertWrittenAsync(first[1]);
+    }
+
+    [Fact]
     public async Task A_node_returns_at_a_new_address_under_the_name_in_its_data_directory()
     {
         _dns.Enter("skv", "127.0.0.1 127.0.0.2");
