@@ -14,6 +14,9 @@ internal sealed class SendingStream : WaitingStream
     private static readonly TimeSpan CancellationCheck = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan ThreadIdleMax = TimeSpan.FromSeconds(5);
 
+    [ThreadStatic]
+    private static Lock? _writerLock;
+
     // Monitor.Wait needs a plain object.
     private readonly object _gate = new();
     private Unsent? _unsent;
@@ -21,6 +24,10 @@ internal sealed class SendingStream : WaitingStream
 
     public SendingStream(Socket socket)
         : base(socket) => socket.Blocking = false;
+
+    /// <summary>A writer holds this lock of its thread from its write until it awaits the result. A write that
+    /// completed while the await was being set up would continue on the thread pool.</summary>
+    public static Lock WriterLock => _writerLock ??= new Lock();
 
     public override ValueTask WriteAsync(ReadOnlyMemory<byte> buffer, CancellationToken cancellationToken = default)
     {
@@ -38,7 +45,7 @@ internal sealed class SendingStream : WaitingStream
             return ValueTask.CompletedTask;
         }
 
-        var unsent = new Unsent(buffer, cancellationToken);
+        var unsent = new Unsent(buffer, WriterLock, cancellationToken);
         return TryHandOver(unsent) ? new ValueTask(unsent.Sent.Task) : base.WriteAsync(buffer, cancellationToken);
     }
 
@@ -79,6 +86,10 @@ internal sealed class SendingStream : WaitingStream
             try
             {
                 SendAll(unsent.Bytes.Span, unsent.Cancellation);
+
+                // Waits until the writer awaits the result.
+                unsent.WriterLock.Enter();
+                unsent.WriterLock.Exit();
                 unsent.Sent.SetResult();
             }
             catch (OperationCanceledException)
@@ -118,7 +129,7 @@ internal sealed class SendingStream : WaitingStream
         }
     }
 
-    private sealed record Unsent(ReadOnlyMemory<byte> Bytes, CancellationToken Cancellation)
+    private sealed record Unsent(ReadOnlyMemory<byte> Bytes, Lock WriterLock, CancellationToken Cancellation)
     {
         public TaskCompletionSource Sent { get; } = new();
     }

@@ -125,6 +125,7 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
 
     private void Flush()
     {
+        using var writing = SendingStream.WriterLock.EnterScope();
         var flush = pipe.Output.FlushAsync();
         if (flush.IsCompletedSuccessfully)
         {
