@@ -10,6 +10,7 @@ namespace ShardedKv.Cli.Tests.Access;
 
 /// <summary>The program and the .NET client against real nodes that use TLS and require a login.</summary>
 [Trait("Category", "Long")]
+[Collection(Skv.RealNodes)]
 public sealed class SecureClusterTests : IClassFixture<SecureCluster>, IDisposable
 {
     private readonly Skv _skv = new();

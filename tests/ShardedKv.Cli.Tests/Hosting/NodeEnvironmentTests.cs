@@ -10,6 +10,7 @@ namespace ShardedKv.Cli.Tests.Hosting;
 
 /// <summary>Signals, terminals, disks and health checks, which only a real process has.</summary>
 [Trait("Category", "Long")]
+[Collection(Skv.RealNodes)]
 public sealed class NodeEnvironmentTests : IDisposable
 {
     private readonly Skv _skv = new();

@@ -11,6 +11,7 @@ namespace ShardedKv.Cli.Tests.Operations;
 
 /// <summary>skv drains clusters of four founders, whose real nodes run in this process.</summary>
 [Trait("Category", "Long")]
+[Collection(Skv.RealNodes)]
 public sealed class RealDrainTests
 {
     [Fact]

@@ -6,7 +6,13 @@ namespace ShardedKv.Cli.Tests.Processes;
 /// <summary>The built program, in a process and a folder of its own, as a shell runs it.</summary>
 internal sealed class Skv : IDisposable
 {
-    private static readonly TimeSpan EndMax = TimeSpan.FromSeconds(30);
+    /// <summary>The test classes of this collection start real nodes. They run one after another, because the gate runs
+    /// another project's tests beside them.</summary>
+    public const string RealNodes = nameof(RealNodes);
+
+    /// <summary>Only ends a run that hangs. A script can start the program a dozen times, and on a crowded machine each
+    /// start with TLS takes seconds.</summary>
+    private static readonly TimeSpan EndMax = TimeSpan.FromMinutes(3);
 
     public string Folder { get; } = Directory.CreateTempSubdirectory("skv-shell-").FullName;
 
