@@ -60,6 +60,11 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         hasNews = true;
     }
 
+    /// <summary>Forgets the reports of nodes that have left. A node hears reports whenever it collects the status, so
+    /// this is needed even where the meta group is not led.</summary>
+    public void ForgetDeparted(MetaState meta, IEnumerable<NodeName> others) =>
+        reports.Keep(node => node == self || meta.Nodes.ContainsKey(node) || others.Contains(node));
+
     /// <summary>As <see cref="GroupReports.IsElsewhere"/>; for where g0 is led.</summary>
     public bool IsElsewhere(NodeRecord node, IEnumerable<NodeName> others) => reports.IsElsewhere(node, others.Append(self));
 

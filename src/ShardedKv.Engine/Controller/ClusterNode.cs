@@ -86,6 +86,7 @@ internal sealed class ClusterNode<TAsker>
         }
 
         operations.Departed.Follow(Meta, meta);
+        controller.ForgetDeparted(meta, view.There);
         Meta = meta;
         if (view.Local is { Leads: not null })
         {

@@ -28,6 +28,7 @@ public sealed class StateComparison(ReplicaId self)
 
         there[replica] = checkpoint;
         Forget(replica);
+        ForgetFormerMembers(members);
         return Judge(checkpoint.At, there, members);
     }
 
@@ -62,11 +63,23 @@ public sealed class StateComparison(ReplicaId self)
         var its = reports.Where(at => at.Value.ContainsKey(replica)).Select(at => at.Key).ToList();
         foreach (var at in its.Take(its.Count - CheckpointsMax))
         {
-            reports[at].Remove(replica);
-            if (reports[at].Count == 0)
-            {
-                reports.Remove(at);
-            }
+            Remove(at, replica);
+        }
+    }
+
+    private void ForgetFormerMembers(Membership members)
+    {
+        var former = reports.SelectMany(at => at.Value.Keys.Select(replica => (At: at.Key, Replica: replica)))
+            .Where(report => report.Replica != self && !members.HasMember(report.Replica)).ToList();
+        former.ForEach(report => Remove(report.At, report.Replica));
+    }
+
+    private void Remove(LogIndex at, ReplicaId replica)
+    {
+        reports[at].Remove(replica);
+        if (reports[at].Count == 0)
+        {
+            reports.Remove(at);
         }
     }
 }

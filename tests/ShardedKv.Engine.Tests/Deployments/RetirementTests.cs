@@ -33,6 +33,25 @@ public sealed class RetirementTests
     }
 
     [Fact]
+    public void Only_the_first_of_a_hundred_overlapping_hosts_adds_a_group()
+    {
+        var growing = new Fleet(nodes: 3, groups: 3, auto: true);
+        var sizes = new List<(int Groups, int Configurations, int Operations)>();
+
+        for (var node = 1; node <= 100; node++)
+        {
+            growing.Add(node + 3);
+            growing.Run();
+            growing.Die(node);
+            growing.Run();
+            sizes.Add((growing.State.DataGroups().Length, growing.State.Configurations.Length,
+                growing.State.Operations.Length));
+        }
+
+        Assert.Equal(4, Assert.Single(sizes.Distinct()).Groups);
+    }
+
+    [Fact]
     public void A_retired_node_may_join_again_and_an_operator_may_drain_it_afterwards()
     {
         fleet.Add(4);

@@ -65,6 +65,7 @@ internal sealed class Arrival(
     {
         now = view.Now;
         Confirm(meta);
+        ForgetOldReports(view);
         if (shortfall is not null && view.Bootstrap?.Find(self.Name)?.Incarnation == self.Incarnation)
         {
             // A founder succeeds nobody.
@@ -146,7 +147,7 @@ internal sealed class Arrival(
         }
     }
 
-    private List<NodeFacts> FreshReports(ClusterView view)
+    private void ForgetOldReports(ClusterView view)
     {
         foreach (var (node, (_, at)) in reports)
         {
@@ -155,7 +156,10 @@ internal sealed class Arrival(
                 reports.Remove(node);
             }
         }
+    }
 
+    private List<NodeFacts> FreshReports(ClusterView view)
+    {
         // A hello is newer than a report.
         return
         [
