@@ -7,7 +7,8 @@ namespace ShardedKv.Client;
 /// <param name="Nodes">
 /// The http or https address of at least one node, including the path prefix under which the store is served, if any.
 /// The client tries them in order, starting with the key's leader or else the one that answered last, and discovers
-/// the cluster's other nodes if these fail.
+/// the cluster's other nodes if these fail. If one of them is a node's address as the cluster announces it, a client
+/// that is in use also learns of new nodes every few seconds, so that it follows a rollout.
 /// </param>
 public sealed record KvClientOptions(IReadOnlyList<Uri> Nodes)
 {

@@ -131,7 +131,8 @@ public sealed class ShortcutTests : IAsyncLifetime
             await Task.WhenAll(Keys.Select(key => client.AskAsync(new Get(key))));
         }
 
-        Assert.Equal(["/v1/kv"], _network.Paths.Distinct());
+        // On a slow machine the client also asks for the list of nodes, and whether the node is alive.
+        Assert.Equal(["/v1/kv"], _network.Paths.Except(["/v1/addresses", "/healthz/live"]));
     }
 
     [Fact]

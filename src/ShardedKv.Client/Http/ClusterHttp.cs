@@ -11,18 +11,22 @@ internal sealed class ClusterHttp : IDisposable
     private readonly Shortcuts _shortcuts;
     private volatile bool _waitsForConnection;
 
+    /// <param name="time">Decides when the list of nodes is updated. Null is the system's clock.</param>
     /// <exception cref="ArgumentException">A header or the handler cannot be used.</exception>
-    public ClusterHttp(KvClientOptions options)
+    public ClusterHttp(KvClientOptions options, TimeProvider? time = null)
     {
         _waitsForConnection = options.WaitsForFirstConnection;
         Http = new NodeHttp(options);
         Nodes = new KnownNodes(Http, options.Nodes, asksForStatus: options.LearnsLeaders || !options.IdentifiesUser);
+        Updates = new NodeUpdates(Http, Nodes, time ?? TimeProvider.System);
         _shortcuts = new Shortcuts(Http, Nodes.Given, options, TimeProvider.System);
     }
 
     public NodeHttp Http { get; }
 
     public KnownNodes Nodes { get; }
+
+    public NodeUpdates Updates { get; }
 
     /// <summary>Asks until an attempt settles it, or the time has run out.</summary>
     /// <param name="first">Null: the node that helped last.</param>
@@ -37,8 +41,8 @@ internal sealed class ClusterHttp : IDisposable
         var began = time.GetTimestamp();
         var (node, pause) = (first ?? Nodes.First, PauseFirst);
 
-        // A single address is asked again until the time is over, so the learned ones get their turn anyway.
-        var unasked = Nodes.Only is null ? Nodes.All : Nodes.Given;
+        // A load balancer is asked again until the time is over, so the learned addresses get their turn anyway.
+        var unasked = Nodes.Only is null || Nodes.IsFollowing ? Nodes.All : Nodes.Given;
         for (var asked = 1; ; asked++)
         {
             var isLast = unasked.Count == 0 || (unasked is [var last] && last == node);
@@ -86,9 +90,9 @@ internal sealed class ClusterHttp : IDisposable
                         await Nodes.RefreshAsync(left - pause, cancellation).ConfigureAwait(false);
                     }
 
-                    // Learned addresses may all be out of date, so the given ones come first.
+                    // Learned addresses may all be out of date, so the given ones come first unless they have left.
                     var next = Nodes.After(node);
-                    var isInTurn = unasked.Count == 0 || (unasked.Contains(next) && Nodes.Given.Contains(next));
+                    var isInTurn = unasked.Count == 0 || (unasked.Contains(next) && Nodes.ComesFirst(next));
                     node = isInTurn ? next : unasked[0];
                     break;
             }
@@ -114,6 +118,7 @@ internal sealed class ClusterHttp : IDisposable
 
                 var answer = await _shortcuts.SendAsync(attempt.Node, next, attempt.Left, cancellation).ConfigureAwait(false);
                 next = request;
+                Updates.After(attempt.Node, answer);
                 if (answer is NodeAnswer.Answered && !_waitsForConnection)
                 {
                     _waitsForConnection = true;

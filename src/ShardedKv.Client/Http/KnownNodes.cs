@@ -23,13 +23,22 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
     private volatile bool _asksForStatus = asksForStatus;
     private long _refreshedAt;
 
+    /// <summary>The given addresses that <see cref="Follow"/> has ever seen in the cluster's list.</summary>
+    private volatile Uri[] _givenNodes = [];
+
+    /// <summary>Those of them that are no longer in the list.</summary>
+    private volatile Uri[] _departed = [];
+
     public IReadOnlyList<Uri> Given => _given;
 
-    /// <summary>The given addresses, followed by the learned ones.</summary>
+    /// <summary>The given addresses, followed by the learned ones, and last the given nodes that have left.</summary>
     public IReadOnlyList<Uri> All => _all;
 
     /// <summary>The given address, if there is exactly one.</summary>
     public Uri? Only => _given is [var only] ? only : null;
+
+    /// <summary>A given address has turned out to be a node's own, so it is no load balancer.</summary>
+    public bool IsFollowing => _givenNodes.Length > 0;
 
     public int Count => _all.Length;
 
@@ -47,13 +56,40 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
 
     public void Prefer(Uri node) => _first = node;
 
-    /// <summary>A learned address has not helped: later requests begin with a given one again.</summary>
+    public bool ComesFirst(Uri node) => _given.Contains(node) && !_departed.Contains(node);
+
+    /// <summary>An address has not helped. Later requests begin with the next node, or with a given address again if
+    /// that may be a load balancer.</summary>
     public void Avoid(Uri node)
     {
-        if (_first == node && !_given.Contains(node))
+        if (_first != node)
+        {
+            return;
+        }
+
+        if (IsFollowing)
+        {
+            _first = After(node) is var next && !_departed.Contains(next) ? next : _all[0];
+        }
+        else if (!_given.Contains(node))
         {
             _first = _given[0];
         }
+    }
+
+    /// <summary>Takes the cluster's list before any node has failed, unless that could bypass a load balancer. An
+    /// address that the cluster has never announced counts as one. Calls must not overlap.</summary>
+    /// <returns><see cref="IsFollowing"/>.</returns>
+    public bool Follow(NodeAddressesDocument list)
+    {
+        var announced = AddressesIn(list);
+        _givenNodes = [.. _givenNodes.Union(_given.Intersect(announced))];
+        if (IsFollowing && announced.Length > 0)
+        {
+            Replace(announced);
+        }
+
+        return IsFollowing;
     }
 
     public Uri After(Uri node)
@@ -125,9 +161,7 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
             return false;
         }
 
-        var announced = list.Addresses
-            .Select(text => NodeAddress.TryParse(text ?? "", out var address) ? NodeAddress.RootOf(address) : null);
-        _all = [.. _given.Concat(announced.OfType<Uri>().Where(MayAsk)).Distinct()];
+        Replace(AddressesIn(list));
         return true;
     }
 
@@ -142,7 +176,21 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
             return false;
         }
 
-        _all = [.. _given.Concat(_map.Addresses.Where(MayAsk)).Distinct()];
+        Replace([.. _map.Addresses.Where(MayAsk)]);
         return true;
+    }
+
+    private Uri[] AddressesIn(NodeAddressesDocument list) =>
+    [
+        .. list.Addresses
+            .Select(text => NodeAddress.TryParse(text ?? "", out var address) ? NodeAddress.RootOf(address) : null)
+            .OfType<Uri>().Where(MayAsk),
+    ];
+
+    private void Replace(Uri[] announced)
+    {
+        // A host that is gone may drop packets, so that each attempt there takes seconds.
+        var departed = _departed = [.. _givenNodes.Except(announced)];
+        _all = [.. _given.Except(departed).Union(announced).Union(departed)];
     }
 }

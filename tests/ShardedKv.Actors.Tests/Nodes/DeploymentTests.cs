@@ -21,10 +21,13 @@ public sealed class DeploymentTests
     private static readonly TimeSpan StatusWait = TimeSpan.FromSeconds(1);
 
     [Fact]
-    public async Task A_rollout_with_new_names_and_empty_disks_replaces_every_node_and_keeps_the_keys()
+    public async Task A_rollout_with_new_names_and_empty_disks_replaces_every_node_and_keeps_keys_and_clients()
     {
         await using var cluster = await StartThreeOfAsync(6);
         await WriteAsync(cluster, 0, "first");
+        var client = await cluster.ClientAsync();
+        await TestCluster.UntilAsync(() => Task.FromResult(client.ReplicasOf(KeyOf(0)).Length == 3));
+        var first = client.ReplicasOf(KeyOf(0));
 
         for (var old = 0; old < 3; old++)
         {
@@ -34,6 +37,12 @@ public sealed class DeploymentTests
             var status = await cluster[old + 3].StatusAsync(StatusWait);
             Assert.All(status.Groups, group => Assert.Equal(3, group.Replicas.Count(replica =>
                 !gone.Contains(replica.Node) && replica.Role is "leader" or "follower")));
+            if (old == 2)
+            {
+                // The client's settings name only the first three nodes, and it hears of new ones once a second.
+                await TestCluster.UntilAsync(() => Task.FromResult(client.ReplicasOf(KeyOf(0)).Except(first).Any()));
+            }
+
             await cluster.StopAsync(old);
             Directory.Delete(cluster.DirectoryOf(old), recursive: true);
         }
@@ -41,6 +50,7 @@ public sealed class DeploymentTests
         await ReadAsync(cluster, 5, "first");
         await WriteAsync(cluster, 4, "second");
         await ReadAsync(cluster, 3, "second");
+        Assert.Equal("second", TextOf(await client.Store.AskAsync(new Get(KeyOf(0)), TestCluster.Patience)));
     }
 
     [Fact]
