@@ -26,7 +26,7 @@ public static class KvSharding
     /// <param name="messages">Maps messages to entities, and entities to keys.</param>
     /// <returns>
     /// The region. It accepts messages at once, and buffers up to <c>akka.cluster.sharding.buffer-size</c> of them
-    /// until the store has formed its cluster.
+    /// until the store has formed its cluster, and until the journal serves if one remembers the entities.
     /// </returns>
     /// <exception cref="InvalidOperationException">
     /// The actor system does not run Akka.Cluster, or the store has not been started in it.
@@ -39,18 +39,31 @@ public static class KvSharding
         var (store, sharding) = Begin(system, typeName, messages);
         var settings = options.Complete(ClusterShardingSettings.Create(system));
         var stores = StoreComparison.Get(system);
-        if (settings.Role is not { Length: > 0 } role || Akka.Cluster.Cluster.Get(system).SelfRoles.Contains(role))
+        var hosts = settings.Role is not { Length: > 0 } role
+            || Akka.Cluster.Cluster.Get(system).SelfRoles.Contains(role);
+        if (hosts)
         {
             stores.UsesEntities(typeName);
+            _ = RegionStart.StartReplicatorAsync(sharding, settings);
         }
 
-        return Open(system, typeName, store, settings, placement => WhileClearAsync(stores, () => sharding.StartAsync(
+        return Open(system, typeName, store, settings, async placement =>
+        {
+            if (hosts)
+            {
+                await RegionStart.WaitForJournalAsync(system, typeName, settings, stores.Refused).ConfigureAwait(false);
+            }
+
+            return await WhileClearAsync(stores, () => StartRegionAsync(placement)).ConfigureAwait(false);
+        });
+
+        Task<IActorRef> StartRegionAsync(KvPlacement placement) => sharding.StartAsync(
             typeName,
             entityProps,
             settings,
             new NearStoreExtractor(messages, placement),
             new NearStoreAllocation(store, options, settings.Role, sharding.DefaultShardAllocationStrategy(settings)),
-            options.HandOffStopMessage)));
+            options.HandOffStopMessage);
     }
 
     /// <summary>

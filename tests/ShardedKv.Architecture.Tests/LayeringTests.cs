@@ -18,7 +18,7 @@ public sealed class LayeringTests
         ["ShardedKv.Extensions"] = ["ShardedKv.Core"],
         ["ShardedKv.Storage"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine"],
         ["ShardedKv.Actors"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Hocon", "Akka.Streams", .. ActorRuntime],
-        ["ShardedKv.Cluster"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Cluster.Sharding", "Akka.Coordination", "Akka.Remote", "Akka.Cluster.Tools", "Akka.DistributedData", "Akka.Hosting", "Akka.DependencyInjection"],
+        ["ShardedKv.Cluster"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Cluster.Sharding", "Akka.Coordination", "Akka.Remote", "Akka.Cluster.Tools", "Akka.DistributedData", "Akka.Hosting", "Akka.DependencyInjection", "Akka.Persistence"],
         ["ShardedKv.Hosting"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Discovery", "Akka.Hosting", "Akka.DependencyInjection"],
         ["ShardedKv.Persistence"] = ["ShardedKv.Core", "ShardedKv.Actors", "Akka", "Akka.Streams", "Akka.Persistence", "Akka.Persistence.Query", "Akka.Persistence.Hosting", "Akka.Hosting"],
         ["ShardedKv.S3"] = ["ShardedKv.Storage", "ShardedKv.Actors"],

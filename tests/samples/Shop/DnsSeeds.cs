@@ -5,7 +5,6 @@ using Akka.Cluster.Hosting;
 using Akka.Discovery;
 using Akka.Event;
 using Akka.Hosting;
-using ShardedKv.Actors;
 
 namespace Shop;
 
@@ -13,7 +12,6 @@ namespace Shop;
 /// rollout that changes every address.</summary>
 internal static class DnsSeeds
 {
-    private static readonly TimeSpan StorePause = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan JoinPause = TimeSpan.FromSeconds(2);
 
     /// <param name="bootstrap">The store's settings <c>Service</c> and <c>Total</c>. Without a service, this method
@@ -39,13 +37,7 @@ internal static class DnsSeeds
 
     private static async Task JoinAsync(ActorSystem system, string service, int founders)
     {
-        // Shard regions start when the store's map is known. A member without them holds up the shard coordinators.
         var cluster = Cluster.Get(system);
-        while (!cluster.IsTerminated && ShardedKvExtension.Get(system).Placement.Number.Value == 0)
-        {
-            await Task.Delay(StorePause);
-        }
-
         for (; !cluster.IsTerminated && cluster.State.Members.IsEmpty; await Task.Delay(JoinPause))
         {
             try
