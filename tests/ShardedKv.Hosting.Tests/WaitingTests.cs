@@ -141,7 +141,37 @@ public sealed class WaitingTests : IDisposable
         await using var host = await TestHost.StartAsync(_ => { }, services => services.AddShardedKvStore());
 
         await FailsWithAsync("call WithShardedKv", () => StoreOf(host).WaitUntilReadyAsync(Short));
-        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => StoreOf(host).WaitUntilReadyAsync(TimeSpan.Zero));
+        await Assert.ThrowsAsync<ArgumentOutOfRangeException>(() => StoreOf(host).WaitUntilReadyAsync(-Short));
+    }
+
+    [Fact]
+    public async Task A_timeout_of_zero_checks_once()
+    {
+        var other = new Replying(new Unavailable("no leader"), new NotFound());
+        await using var first = await StartAsync(1);
+        await first.HealthAsync(entry => entry.Description == Reason);
+
+        await FailsWithAsync("The store is not ready: no leader", () => other.WaitUntilReadyAsync(TimeSpan.Zero));
+        await FailsWithAsync(
+            $"The store is not ready: {Reason}", () => StoreOf(first).WaitUntilReadyAsync(TimeSpan.Zero));
+        await other.WaitUntilReadyAsync(TimeSpan.Zero);
+    }
+
+    [Fact]
+    public async Task A_timeout_of_zero_returns_on_a_node_that_serves()
+    {
+        await using var host = await TestHost.StartAsync(
+            akka => akka.AddSetup(_network.NodeSetup("n1:1")).WithShardedKv(options =>
+            {
+                (options.NodeName, options.DataDirectory) = ("n1", _folder["n1"]);
+                (options.Bootstrap, options.Groups) = (KvBootstrap.Nodes("n1@n1:1"), 1);
+            }),
+            services => services.AddShardedKvStore());
+        await host.HealthyAsync();
+
+        await StoreOf(host).WaitUntilReadyAsync(TimeSpan.Zero);
+
+        Assert.IsType<Done>(await host.AskAsync(Write));
     }
 
     [Fact]

@@ -8,40 +8,50 @@ public static class KvReadiness
 {
     private static readonly Key ProbeKey = Key.FromText("ready");
 
+    /// <summary>The time for the one read of a caller who does not want to wait.</summary>
+    private static readonly TimeSpan SingleReadMax = TimeSpan.FromSeconds(1);
+
     /// <summary>
     /// Waits until the store serves requests. A new node may do so before its health check passes, because that check
     /// also waits until the cluster can lose another node.
     /// </summary>
     /// <remarks>A node or client node is asked for its health. Any other store, such as the HTTP client, is ready when
     /// it answers a read of the key <c>ready</c>.</remarks>
-    /// <param name="timeout">How long to wait. Null waits until <paramref name="cancellation"/> is cancelled.</param>
+    /// <param name="timeout">
+    /// How long to wait. Null waits until <paramref name="cancellation"/> is cancelled. Zero checks once, and gives a
+    /// read one second.
+    /// </param>
     /// <exception cref="KvUnavailableException">
     /// The time is over, or the node has ended. The message says what the store waits for, or why it has ended.
     /// </exception>
     /// <exception cref="KvRejectedException">The read was refused, for example for lack of rights.</exception>
-    /// <exception cref="ArgumentOutOfRangeException">The timeout is zero or negative, and not infinite.</exception>
+    /// <exception cref="ArgumentOutOfRangeException">The timeout is negative, and not infinite.</exception>
     /// <exception cref="OperationCanceledException"><paramref name="cancellation"/> was cancelled.</exception>
     public static async Task WaitUntilReadyAsync(
         this IKvStore store, TimeSpan? timeout = null, CancellationToken cancellation = default)
     {
         var view = KvStore.Of(store);
         var limit = timeout is null || timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout.Value;
-        ArgumentOutOfRangeException.ThrowIfLessThanOrEqual(limit, TimeSpan.Zero, nameof(timeout));
+        ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero, nameof(timeout));
         cancellation.ThrowIfCancellationRequested();
         var backoff = new Backoff(limit);
-        while (await CheckAsync(view, Shorter(backoff.Left, view.Timeout), cancellation).ConfigureAwait(false)
+        while (await CheckAsync(view, Shorter(CheckTime(), view.Timeout), cancellation).ConfigureAwait(false)
             is { } unready)
         {
             if (unready.IsFinal || backoff.NextPause() is not { } pause)
             {
-                var message = unready.IsFinal
-                    ? $"The store will not become ready: {unready.Reason}"
+                var message = unready.IsFinal ? $"The store will not become ready: {unready.Reason}"
+                    : limit == TimeSpan.Zero ? $"The store is not ready: {unready.Reason}"
                     : $"The store is not ready after {limit.TotalSeconds:0.###} s: {unready.Reason}";
                 throw new KvUnavailableException(message, new Unavailable(unready.Reason));
             }
 
             await Task.Delay(pause, cancellation).ConfigureAwait(false);
         }
+
+        // Even a single check needs time for its answer. A node gives that without waiting to become ready.
+        TimeSpan CheckTime() =>
+            limit > TimeSpan.Zero ? backoff.Left : view.Whole is IReportsReadiness ? view.Timeout : SingleReadMax;
     }
 
     /// <inheritdoc cref="IReportsReadiness.IsStarting"/>
