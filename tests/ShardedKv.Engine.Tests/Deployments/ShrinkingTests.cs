@@ -35,6 +35,63 @@ public sealed class ShrinkingTests
         Assert.NotNull(OperationRules.FaultOnSubmission(fleet.State, DrainOf(3)));
     }
 
+    [Theory]
+    [InlineData(4, new[] { 1 }, "r2,r3,r4")]
+    [InlineData(5, new[] { 5 }, "r1,r2,r3,r4")]
+    [InlineData(5, new[] { 1, 4 }, "r2,r3,r5")]
+    public void Founders_that_have_vanished_leave_the_cluster(int founders, int[] vanished, string voters)
+    {
+        var fleet = new Fleet(nodes: founders, groups: 1, founders: founders);
+        var before = fleet.State.Placements;
+        Array.ForEach(vanished, node => fleet.Away($"n{node}", TimeSpan.FromMinutes(9)));
+        fleet.Run();
+        Assert.Equal(before, fleet.State.Placements);
+
+        fleet.Die(vanished);
+        fleet.Run();
+
+        Assert.Equal(voters, fleet.MembersOf(0));
+        Assert.Equal(founders - vanished.Length, fleet.State.Nodes.Count);
+        Assert.Empty(fleet.State.Operations);
+    }
+
+    [Fact]
+    public void A_founder_that_has_vanished_is_replaced_if_a_node_is_free()
+    {
+        var fleet = new Fleet(nodes: 5, groups: 1, founders: 4);
+
+        fleet.Die(4);
+        fleet.Run();
+
+        Assert.Equal("r1@n1 r2@n2 r3@n3 r8@n5", fleet.Text(0));
+        Assert.Equal(4, fleet.State.Nodes.Count);
+    }
+
+    [Fact]
+    public void The_meta_group_never_shrinks_below_three_by_itself()
+    {
+        var fleet = new Fleet(nodes: 3, groups: 1);
+        fleet.Submit(new Join([[new NodeName("n1")]]));
+        fleet.Submit(new Leave([new GroupId(1)]));
+        fleet.Run();
+        Assert.Equal([1, 0, 0], fleet.Held());
+
+        fleet.Die(3);
+
+        Assert.Empty(fleet.Run());
+    }
+
+    [Fact]
+    public void A_vanished_voter_of_the_meta_group_holds_back_the_feature_level()
+    {
+        var fleet = new Fleet(nodes: 4, groups: 1, founders: 4, level: FeatureLevels.Deployments - 1);
+        var levels = fleet.State.Nodes.Keys.Take(3).ToDictionary(node => node, _ => FeatureLevels.Known);
+
+        fleet.Die(4);
+
+        Assert.Null(fleet.Next(facts: fleet.Facts with { FeatureLevels = levels }));
+    }
+
     [Fact]
     public void The_meta_group_keeps_its_size_until_all_nodes_are_upgraded()
     {

@@ -164,10 +164,9 @@ internal sealed class Deployer
         var node = _random.Pick(Hosts.Running);
         yield return Ended(Hosts.Stop(node, isKilled: _random.Chance(30), isRemoved: true));
 
-        // Only a drain tells the meta group that it is to shrink. Otherwise the drain merely saves time.
+        // The drain merely saves time.
         var isWanted = _random.Chance(50);
-        while (Hosts.Status is not { } status || (status.Nodes.ContainsKey(node.Name)
-            && (isWanted || status.Placements[MetaState.MetaGroup].Staying.Count() > Hosts.Running.Count)))
+        while (Hosts.Status is not { } status || (isWanted && status.Nodes.ContainsKey(node.Name)))
         {
             OperationAnswer? answer = null;
             _world.Cluster!.Operator.Submit(new Drain([node.Name]), final => answer = final);

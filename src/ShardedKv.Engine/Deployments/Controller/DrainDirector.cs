@@ -9,6 +9,10 @@ namespace ShardedKv.Engine.Deployments;
 /// <summary>The controller's steps that end drains, and that retire nodes which have left for good.</summary>
 internal static class DrainDirector
 {
+    /// <summary>Only an operator's drain makes the meta group smaller, because it could then lose no further node.
+    /// </summary>
+    private const int MetaReplicasMin = 3;
+
     /// <summary>Ends a drain before it moves anything: one that is impossible, or the retirement of a running node.
     /// </summary>
     public static FinishOperation? Refusal(MetaState state, DirectorSettings settings, ControllerFacts facts)
@@ -39,16 +43,30 @@ internal static class DrainDirector
         }
 
         return state.FeatureLevel < FeatureLevels.Deployments ? null : facts.GoneFor.Keys.Order()
-            .Where(node => HasLeftForGood(state, settings, facts, node))
+            .Where(node => IsLongGone(state, settings, facts, node)
+                && state.Placements.Values.All(placement => !Holds(node, placement) || CanShrink(state, placement)))
             .Select(node => Retirements.DrainOf(node, Retirement.IsReplaced, state)).OfType<Drain>()
             .Select(drain => new SubmitOperation(StepId.Of(state, $"retire {drain.Nodes[0]}", state.Version), drain))
             .FirstOrDefault();
     }
 
-    /// <summary>The node has been away for so long that its replicas were replaced. The nodes that a recovery has given
-    /// up stay, so that the operator sees what is missing.</summary>
+    /// <summary>The node has been away for so long that its replicas were replaced.</summary>
+    /// <remarks>A founder that still votes in the meta group does not count, although that group could shrink. It
+    /// could return with an older version, and would then vote on a log that it cannot apply.</remarks>
     public static bool HasLeftForGood(MetaState state, DirectorSettings settings, ControllerFacts facts, NodeName node) =>
+        IsLongGone(state, settings, facts, node) && DrainRules.IsDone(state, new Drain([node]));
+
+    /// <summary>The nodes that a recovery has given up stay, so that the operator sees what is missing.</summary>
+    private static bool IsLongGone(MetaState state, DirectorSettings settings, ControllerFacts facts, NodeName node) =>
         facts.GoneFor.TryGetValue(node, out var gone) && gone >= settings.ReplaceAfter
-        && state.Nodes.TryGetValue(node, out var record) && record.Incarnation != RecoveryRecord.NoDirectory
-        && DrainRules.IsDone(state, new Drain([node]));
+        && state.Nodes.TryGetValue(node, out var record) && record.Incarnation != RecoveryRecord.NoDirectory;
+
+    private static bool Holds(NodeName node, Placement placement) =>
+        placement.Replicas.Any(replica => replica.Node == node);
+
+    /// <summary>Whether <see cref="ReplicaDrops"/> may take a replica away without a successor. The voter that goes is
+    /// dead, so the smaller group survives as many further losses as before.</summary>
+    private static bool CanShrink(MetaState state, Placement placement) =>
+        !placement.Replicas.Any(replica => replica.IsLeaving)
+        && placement.Replicas.Length > Math.Max(MetaReplicasMin, DrainRules.ReplicasNeeded(state, placement));
 }
