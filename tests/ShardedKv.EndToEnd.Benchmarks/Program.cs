@@ -197,6 +197,16 @@ switch (args)
     case ["rollouts", .. var rest] when RolloutOptions.Read(rest) is { } options:
         return await RolloutsRun.RunAsync(options, Console.Out);
 
+    case ["replacements", .. var rest] when Count(rest, otherwise: 100, max: 1_000) is { } nodes:
+        {
+            using var folder = new TestFolder(Environment.CurrentDirectory);
+            return await ReplacementsRun.RunAsync(nodes, folder.Path, Console.Out);
+        }
+
+    case [PassingNodes.Command, var data, var port]:
+        await PassingNodes.RunAsync(new ReplacementCluster(data, int.Parse(port, CultureInfo.InvariantCulture)));
+        return 0;
+
     case [ShopInsider.Command]:
         ShopProcess.Run([ShopInsider.Setting], ShopInsider.Obey);
         return 0;
@@ -231,7 +241,7 @@ switch (args)
             LargeValueMeasurement.Usage, GapsMeasurement.Usage, BankOptions.Usage, MixedRun.Usage,
             StartsMeasurement.Usage, EntitiesMeasurement.Usage, ShopsMeasurement.Usage, FailoverOptions.Usage,
             IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, RolloutOptions.Usage,
-            JournalComparison.Usage,
+            ReplacementsRun.Usage, JournalComparison.Usage,
             CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage,
             BalanceMeasurement.Usage, TopKeysMeasurement.Usage));
         return 1;
