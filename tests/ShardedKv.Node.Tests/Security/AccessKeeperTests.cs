@@ -136,6 +136,10 @@ public sealed class AccessKeeperTests
         Assert.Contains("'skv token revoke b --and-older'", refusal, StringComparison.Ordinal);
         Assert.Equal("c", Assert.Single((await keeper.ApplyAsync(cleared, AddRole)).Tokens).Id);
         Assert.Throws<RefusalException>(() => UserChanges.RevokeTokenAndOlder(full, "c", Now));
+        Assert.Contains(
+            "Repeat the change that was refused",
+            Assert.Throws<RefusalException>(() => UserChanges.RevokeTokenAndOlder(cleared, "b", Now)).Message,
+            StringComparison.Ordinal);
     }
 
     private static async Task<string?> RefusalAsync(AccessKeeper keeper, AccessState state) =>

@@ -67,7 +67,9 @@ internal static class UserChanges
     /// that is ahead cannot add to them.</summary>
     public static AccessState RevokeTokenAndOlder(AccessState state, string id, DateTimeOffset now)
     {
-        var last = ExistingToken(state, id).Expires;
+        var last = state.Tokens.FirstOrDefault(token => token.Id == id)?.Expires ?? throw RefusalException.Conflict(
+            "Nothing was revoked. No token has this id; it may have been deleted since a refusal named it. "
+            + "Repeat the change that was refused. If it still needs room, its refusal names another token.");
         return last <= now
             ? state with { Tokens = state.Tokens.RemoveAll(token => token.Expires <= last) }
             : throw RefusalException.Conflict(
