@@ -27,6 +27,8 @@ internal sealed class StoreComparison : IExtension
     /// <summary>Members may begin to use a journal later, and those that were silent may answer.</summary>
     private static readonly TimeSpan RepeatAfter = TimeSpan.FromSeconds(10);
 
+    private static readonly TimeSpan RegionsInterval = TimeSpan.FromMilliseconds(500);
+
     private readonly ExtendedActorSystem _system;
     private readonly ClusterMembers _members;
     private readonly Lock _lock = new();
@@ -65,6 +67,7 @@ internal sealed class StoreComparison : IExtension
             _isStarted = true;
             _system.SystemActorOf(Props.Create(() => new Responder(this)), ActorName);
             _ = Task.Run(RunAsync);
+            _ = StopRegionsAsync();
         }
     }
 
@@ -123,6 +126,18 @@ internal sealed class StoreComparison : IExtension
             }
 
             await Task.Delay(_isSettled ? RepeatAfter : Pause).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Entities on a refused member could never recover, whenever their region is started.</summary>
+    private async Task StopRegionsAsync()
+    {
+        await Refused.ConfigureAwait(false);
+        var regions = new ShardRegions(_system);
+        while (!_system.WhenTerminated.IsCompleted)
+        {
+            regions.StopAll();
+            await Task.Delay(RegionsInterval).ConfigureAwait(false);
         }
     }
 
