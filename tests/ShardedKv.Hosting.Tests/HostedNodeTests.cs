@@ -56,7 +56,8 @@ public sealed class HostedNodeTests
         var network = new LinkNetwork();
 
         await using var first = await TestHost.StartNodeAsync(network, folder, 1);
-        var alone = await first.HealthAsync();
+        var alone = await first.HealthAsync(
+            entry => entry.Description!.Contains("cannot reach", StringComparison.Ordinal));
         await using var second = await TestHost.StartNodeAsync(network, folder, 2);
         await using var third = await TestHost.StartNodeAsync(network, folder, 3);
         await Task.WhenAll(first.HealthyAsync(), second.HealthyAsync(), third.HealthyAsync());

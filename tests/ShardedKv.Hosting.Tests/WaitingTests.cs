@@ -35,7 +35,7 @@ public sealed class WaitingTests : IDisposable
             system.ActorOf(Props.Create(() => new Listener(lines.Writer))), typeof(LogEvent)));
         var ready = StoreOf(first).WaitUntilReadyAsync();
 
-        var warning = await LineAsync("This node is not ready after");
+        var warning = await LineAsync("This node is not ready after", end: Reason);
         var wasReady = ready.IsCompleted;
         await using var second = await StartAsync(2);
         await using var third = await StartAsync(3);
@@ -46,11 +46,12 @@ public sealed class WaitingTests : IDisposable
         Assert.IsType<Info>(await LineAsync("This node is ready after"));
         Assert.IsType<Done>(await first.AskAsync(Write));
 
-        async Task<LogEvent> LineAsync(string start)
+        async Task<LogEvent> LineAsync(string start, string end = "")
         {
             using var patience = new CancellationTokenSource(TestHost.Patience);
             return await lines.Reader.ReadAllAsync(patience.Token)
-                .FirstAsync(line => $"{line.Message}".StartsWith(start, StringComparison.Ordinal));
+                .FirstAsync(line => $"{line.Message}".StartsWith(start, StringComparison.Ordinal)
+                    && $"{line.Message}".EndsWith(end, StringComparison.Ordinal));
         }
     }
 

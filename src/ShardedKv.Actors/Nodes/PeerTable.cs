@@ -11,6 +11,9 @@ internal sealed class PeerTable(NodeClock clock)
 {
     private const int NamedMax = 10;
 
+    /// <summary>An ordinary first connection is made sooner.</summary>
+    private static readonly TimeSpan ConnectingMax = TimeSpan.FromSeconds(2);
+
     private readonly Dictionary<NodeName, Peer> _peers = [];
 
     // Replicas look into it from their own threads.
@@ -31,8 +34,9 @@ internal sealed class PeerTable(NodeClock clock)
         .Select(p => $"communicates with {p.Key} through Akka.Remote, which is slower: {p.Value.Detour}"))
         is { Length: > 0 } detour ? detour : null;
 
-    /// <summary>Whom this node has tried, in words; null if any node is connected, or none is known.</summary>
-    public string? Isolation => Nodes.Any() && There.Count == 0
+    /// <summary>Whom this node has tried, in words; null if any node is connected, or none has had time to answer.
+    /// </summary>
+    public string? Isolation => There.Count == 0 && Silent(ConnectingMax).Intersect(AllNodes).Any()
         ? "this node cannot reach "
             + string.Join(", ", Nodes.Take(NamedMax).Select(p => $"{p.Key} at {p.Value.Address}"))
             + " (if the cluster has other nodes by now, name one in sharded-kv.bootstrap.nodes or in discovery)"

@@ -1,0 +1,31 @@
+using Akka.Actor;
+using ShardedKv.Actors.Nodes;
+using ShardedKv.Core.Configurations;
+
+namespace ShardedKv.Node.Tests.Discovery;
+
+public sealed class UnreachedPeerTests
+{
+    [Fact]
+    public void A_peer_is_not_called_unreachable_before_it_has_had_time_to_answer()
+    {
+        var time = new SetTime();
+        var peers = new PeerTable(new NodeClock(time));
+        peers.Add(new NodeName("n2"), ActorRefs.Nobody, "host2:9080");
+
+        var atFirst = peers.Isolation;
+        time.Seconds = 3;
+
+        Assert.Null(atFirst);
+        Assert.StartsWith("this node cannot reach n2 at host2:9080", peers.Isolation, StringComparison.Ordinal);
+    }
+
+    private sealed class SetTime : TimeProvider
+    {
+        public long Seconds { get; set; }
+
+        public override long TimestampFrequency => 1;
+
+        public override long GetTimestamp() => Seconds;
+    }
+}
