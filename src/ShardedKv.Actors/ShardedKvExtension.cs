@@ -99,7 +99,9 @@ public sealed class ShardedKvExtension : IExtension
             var found = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             NodesFound = search is null ? Task.CompletedTask : found.Task;
             _node = search is { } gathering
-                ? system.SystemActorOf(GatheringActor.Of(gathering, settings.Node, directory, clock, region, end, StartWith), GatheringActor.ActorName)
+                ? system.SystemActorOf(
+                    GatheringActor.Of(gathering, settings.Node, directory, clock, region, end, Probe(), StartWith),
+                    GatheringActor.ActorName)
                 : Start(settings);
             Access = new ReplicatedAccess(this, _node, condition.Access, calls);
             Inspector = new NodeInspector(this, DecidedSettings.Of(system), calls, clients);
@@ -110,6 +112,8 @@ public sealed class ShardedKvExtension : IExtension
             Store = new RegionStore(Partitions, system, settings.Region.Deadline, _readiness);
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
             ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
+
+            LinkProbe? Probe() => opened is null ? null : new LinkProbe(opened.Links, settings, system, clock);
 
             IActorRef StartWith(ImmutableArray<FirstNode> first)
             {

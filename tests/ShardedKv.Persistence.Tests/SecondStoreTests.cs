@@ -1,5 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
+using Akka.Cluster.Hosting;
+using Akka.Cluster.Sharding;
 using Akka.Event;
 using Akka.Hosting;
 using Akka.Persistence;
@@ -97,12 +99,57 @@ public sealed class SecondStoreTests : IAsyncLifetime
 
         await RefusesAsync(1, "could not reach it");
         await RefusesAsync(4, "could not reach it");
+        await UntilAsync(async () => (await Store(4).StatusAsync(Patience)).Nodes is [var founder, _]
+            && founder.Reachable && founder.Fault?.Contains("stopped serving", StringComparison.Ordinal) == true);
         await StopAsync(1);
         Array.ForEach(["n2:1", "n3:1", "n4:1"], other => network.Cut("n1:1", other));
         await StartNodeAsync(1);
         await RefusesAsync(1, "could not reach it");
         Assert.NotEmpty(Directory.GetDirectories(Path.Combine(_root, "n1", "stores")));
         Assert.IsType<Found>(await Store(2).Store.AskAsync(new Get(Owner), Patience));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_cluster_of_three_stops_when_the_original_disk_of_its_founder_comes_back()
+    {
+        var network = new LinkNetwork();
+        var (disk, unmounted) = (Path.Combine(_root, "n1"), Path.Combine(_root, "unmounted"));
+        Task StartNodeAsync(int node) =>
+            StartAsync(node, KvBootstrap.Nodes("n1@n1:1"), "", akka => akka.AddSetup(network.NodeSetup($"n{node}:1")));
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(StartNodeAsync));
+        await GrownAsync(replicas: 3);
+        await Task.WhenAll(Enumerable.Range(1, 3).ToList().Select(StopAsync));
+        Directory.Move(disk, unmounted);
+        await Task.WhenAll(StartNodeAsync(1), StartNodeAsync(4), StartNodeAsync(5));
+        await GrownAsync(replicas: 3);
+        await StopAsync(1);
+        Directory.Delete(disk, recursive: true);
+        Directory.Move(unmounted, disk);
+
+        await Task.WhenAll(Enumerable.Range(1, 3).Select(StartNodeAsync));
+
+        await RefusesAsync(4, "could not reach it");
+        await RefusesAsync(5, "could not reach it");
+        Assert.IsType<Found>(await Store(1).Store.AskAsync(new Get(Owner), Patience));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_refused_member_stops_its_plain_shard_region_and_the_older_one_hosts_all_entities()
+    {
+        var messages = HashCodeMessageExtractor.Create(maxNumberOfShards: 8, message => $"{message}");
+        await StartMembersAsync(akka => akka.WithShardedKvPersistence()
+            .WithShardRegion<Locator>("orders", _ => Props.Create(() => new Locator()), messages, new ShardOptions()));
+        await Task.WhenAll(RecoverAsync(1), RecoverAsync(2));
+        var regions = Enumerable.Range(1, 2).Select(node => ActorRegistry.For(SystemOf(node)).Get<Locator>()).ToList();
+
+        await JoinAsync();
+
+        await regions[1].WatchAsync().WaitAsync(Patience);
+        var hosts = await Task.WhenAll(Enumerable.Range(0, 8).Select(id => regions[0].Ask<string>($"{id}", Patience)));
+        Assert.Equal([$"{Akka.Cluster.Cluster.Get(SystemOf(1)).SelfAddress}"], hosts.Distinct());
+        await RefusesAsync(2, "of the same Akka cluster uses store");
     }
 
     [Fact]
@@ -223,6 +270,12 @@ public sealed class SecondStoreTests : IAsyncLifetime
                 logged.TrySetResult();
             }
         }
+    }
+
+    private sealed class Locator : UntypedActor
+    {
+        protected override void OnReceive(object message) =>
+            Sender.Tell($"{Akka.Cluster.Cluster.Get(Context.System).SelfAddress}");
     }
 
     private sealed class Entity : ReceivePersistentActor

@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
@@ -12,10 +14,12 @@ namespace ShardedKv.Actors.Gatherings;
 
 /// <summary>Stands for the node until its first nodes are found (<see cref="Gathering"/>), then starts it and passes on what it is told. It answers those that look for the cluster
 /// later, and searches for the node's missing peers.</summary>
+/// <param name="probe">Null if the node has no links.</param>
 /// <param name="start">The node with these first nodes.</param>
 #pragma warning disable CA1001 // What an actor holds is disposed of in PostStop.
 internal sealed class GatheringActor(
-    GatheringOptions options, NodeName node, DataDirectory directory, NodeClock clock, IActorRef region, NodeEnd end, Func<ImmutableArray<FirstNode>, IActorRef> start)
+    GatheringOptions options, NodeName node, DataDirectory directory, NodeClock clock, IActorRef region, NodeEnd end,
+    LinkProbe? probe, Func<ImmutableArray<FirstNode>, IActorRef> start)
     : UntypedActor, IWithTimers
 #pragma warning restore CA1001
 {
@@ -23,24 +27,40 @@ internal sealed class GatheringActor(
 
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
 
+    /// <summary>Most contacts answer the greeting within this time, and need no probe.</summary>
+    private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
+
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly FirstNode _self = new(node, directory.Incarnation, GatheringPost.AddressOf(Context.System));
+    private readonly HeldQueries _queries = new(clock);
     private Gathering _gathering = null!;
     private GatheringPost _post = null!;
     private IActorRef? _node;
     private PeerLookout? _lookout;
+    private ClusterLookout? _others;
 
     public ITimerScheduler Timers { get; set; } = null!;
 
+    private string Waiting =>
+        $"waiting for {_gathering.WaitingFor}{(_post.Failure is null ? "" : $"; {_post.Failure}")}";
+
+    private string NotReady => $"this node is not ready: {Waiting}";
+
     public static Props Of(
-        GatheringOptions options, NodeName node, DataDirectory directory, NodeClock clock, IActorRef region, NodeEnd end, Func<ImmutableArray<FirstNode>, IActorRef> start) =>
-        Props.Create(() => new GatheringActor(options, node, directory, clock, region, end, start)).WithDispatcher(NodeActor.Dispatcher);
+        GatheringOptions options, NodeName node, DataDirectory directory, NodeClock clock, IActorRef region,
+        NodeEnd end, LinkProbe? probe, Func<ImmutableArray<FirstNode>, IActorRef> start) =>
+        Props.Create(() => new GatheringActor(options, node, directory, clock, region, end, probe, start))
+            .WithDispatcher(NodeActor.Dispatcher);
 
     protected override void PreStart()
     {
         _post = new GatheringPost(Context, options, _self, _log);
         _gathering = new Gathering(_self, options.Total, Kept(), directory.Bootstrap is not null, clock.Now);
         Timers.StartPeriodicTimer(Due.Look, Due.Look, TimeSpan.Zero, LookInterval);
+        if (!options.MayListOtherStores)
+        {
+            Timers.StartPeriodicTimer(Due.Probe, Due.Probe, ProbeInterval);
+        }
     }
 
     protected override void PostStop()
@@ -76,17 +96,29 @@ internal sealed class GatheringActor(
                 _post.LookUp();
                 _gathering.Look(_post.Contacts, clock.Now);
                 CarryOut();
+                _queries.AnswerOverdue(NotReady);
+                break;
+            case Due.Probe:
+                Probe(_gathering.Unanswered);
+                break;
+            case ConnectionSpeaks answer:
+                answer.Connection.Dispose();
+                Probed(answer.Hello);
+                break;
+            case ConnectionOver:
                 break;
             case Due.Search:
                 _lookout!.Tick();
                 break;
             case Presence presence:
                 _lookout!.Take(presence);
+                _others!.Take(presence);
                 _gathering.Follow(presence.Peers, presence.HasCluster);
                 break;
             case ContactsFound found:
                 _post.Take(found);
                 _lookout?.AskAround();
+                _others?.AskAround();
                 break;
             case string text:
                 if (_post.Open(text) is var (from, read))
@@ -95,6 +127,7 @@ internal sealed class GatheringActor(
                     if (read is GatheringMessage.Greeting { Cluster.IsEmpty: false } greeting)
                     {
                         _lookout?.Greeted(from, greeting);
+                        _others?.Greeted(from, greeting);
                     }
 
                     _gathering.Read(from, read, clock.Now);
@@ -109,7 +142,16 @@ internal sealed class GatheringActor(
                 _node.Forward(message);
                 break;
             case HealthQuery:
-                Sender.Tell(new NodeHealth.NotServing($"waiting for {_gathering.WaitingFor}{(_post.Failure is null ? "" : $"; {_post.Failure}")}"));
+                Sender.Tell(new NodeHealth.NotServing(Waiting));
+                break;
+            case OperationQuery query:
+                _queries.Hold(query, query.Wait, Sender, NotReady);
+                break;
+            case ConfirmedMetaQuery query:
+                _queries.Hold(query, query.Wait, Sender, NotReady);
+                break;
+            case ExportQuery:
+                Sender.Tell(new ExportAnswer.Later($"This node is {Waiting}."));
                 break;
             case StatusQuery:
                 Sender.Tell(ClusterStatus.Unknown);
@@ -130,6 +172,27 @@ internal sealed class GatheringActor(
         }
     }
 
+    private void Probe(IEnumerable<string> addresses) => probe?.Ask(addresses, Self);
+
+    private void Probed(PeerWire.Hello answer)
+    {
+        if (answer.AsCall() is not { } member)
+        {
+            return;
+        }
+
+        if (_others is not null)
+        {
+            _others.Probed(answer, member.Cluster);
+            return;
+        }
+
+        var from = new FirstNode(member.From, answer.Identity.Incarnation, answer.Identity.Address);
+        var greeting = new GatheringMessage.Greeting(options.Total, [from], IsAnswer: true) { IsFormed = true };
+        _gathering.Read(from, greeting, clock.Now);
+        CarryOut();
+    }
+
     private GatheringRecord Kept() =>
         directory.Bootstrap is { } cluster ? GatheringRecord.None with { Decided = [.. cluster.Members.Select(member => new FirstNode(member.Name, member.Incarnation, member.Address))] }
         : directory.LoadGathering() is { } text ? GatheringWire.DecodeRecord(text)
@@ -145,7 +208,7 @@ internal sealed class GatheringActor(
                     directory.SaveGathering(GatheringWire.Encode(keep.Record));
                     break;
                 case GatheringEffect.Send { Message: GatheringMessage.Greeting greeting } send:
-                    _post.Send(send.Address, greeting with { Store = _lookout?.Cluster?.Value });
+                    _post.Send(send.Address, _others?.Complete(greeting, send.Address) ?? greeting);
                     break;
                 case GatheringEffect.Send send:
                     _post.Send(send.Address, send.Message);
@@ -164,10 +227,11 @@ internal sealed class GatheringActor(
         Timers.CancelAll();
         _log.Info(
             "The bootstrap nodes are {0}", string.Join(", ", nodes.Select(node => $"{node.Name}@{node.Address}")));
-        var isFounder = directory.Bootstrap is null && nodes.Contains(_self);
         _node = start(nodes);
         Context.Watch(_node);
-        _lookout = new PeerLookout(_post, _node, isFounder);
+        _lookout = new PeerLookout(_post, _node);
+        _others = new ClusterLookout(_post, options, _node, Probe, _log);
+        _queries.PassTo(_node);
         Timers.StartPeriodicTimer(Due.Search, Due.Search, SearchPace.Tick);
     }
 
@@ -181,6 +245,7 @@ internal sealed class GatheringActor(
     private enum Due
     {
         Look,
+        Probe,
         Search,
     }
 }

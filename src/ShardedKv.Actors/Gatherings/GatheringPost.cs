@@ -30,6 +30,9 @@ internal sealed class GatheringPost(IActorContext context, GatheringOptions opti
         return $"{address.Host}:{address.Port}";
     }
 
+    /// <summary>Whether the last look-up has succeeded and has returned this address.</summary>
+    public bool Lists(string address) => Failure is null && Contacts.Contains(address);
+
     /// <summary>The owner gets a <see cref="ContactsFound"/>. While one look-up is under way there is no second.</summary>
     public void LookUp()
     {

@@ -7,29 +7,19 @@ namespace ShardedKv.Actors.Gatherings;
 
 /// <summary>Searches for the missing peers of a running node or client, for as long as any is missing.</summary>
 /// <param name="node">The actor that has the links.</param>
-/// <param name="isFounder">The node has just founded its cluster. Discovery may have hidden an existing one from it, so
-/// it goes on looking for a while.</param>
-internal sealed class PeerLookout(GatheringPost post, IActorRef node, bool isFounder = false)
+internal sealed class PeerLookout(GatheringPost post, IActorRef node)
 {
-    /// <summary>An hour. After that, no wrong clock in another cluster can make this one pass for the younger.
-    /// </summary>
-    private const int FounderTicksMax = 7_200;
-
     private readonly SearchPace _pace = new();
     private IReadOnlyList<string> _present = [];
-    private int _founderTicks = isFounder ? FounderTicksMax : 0;
-
-    /// <inheritdoc cref="Presence.Cluster"/>
-    public ClusterId? Cluster { get; private set; }
+    private ClusterId? _cluster;
 
     /// <summary>Call once per <see cref="SearchPace.Tick"/>. The calling actor gets a <see cref="Presence"/>.</summary>
     public void Tick() => node.Tell(new SearchMessage.WhoIsMissing());
 
     public void Take(Presence presence)
     {
-        (_present, Cluster) = (presence.Addresses, presence.Cluster);
-        var isFounderDue = _founderTicks > 0 && --_founderTicks % SearchPace.PauseTicksMax == 0;
-        if (_pace.IsDue(presence.IsPeerMissing) || isFounderDue)
+        (_present, _cluster) = (presence.Addresses, presence.Cluster);
+        if (_pace.IsDue(presence.IsPeerMissing))
         {
             post.LookUp();
         }
@@ -48,14 +38,9 @@ internal sealed class PeerLookout(GatheringPost post, IActorRef node, bool isFou
     /// </summary>
     public void Greeted(FirstNode from, GatheringMessage.Greeting greeting)
     {
-        if (Cluster is not { } own || greeting.Store is not { } other || other == own.Value)
+        if (_cluster is not { } own || greeting.Store is not { } other || other == own.Value)
         {
             node.Tell(new NodesFound([from]));
-        }
-        else if (_founderTicks > 0 && greeting.Cluster.Length > 1 && post.Contacts.Contains(from.Address))
-        {
-            // A node without peers may be a leftover of a cluster that was given up.
-            node.Tell(new OtherClusterFound(new ClusterId(other)));
         }
     }
 

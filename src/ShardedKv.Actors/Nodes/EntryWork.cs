@@ -45,9 +45,9 @@ internal sealed class EntryWork(
         CarryOut();
     }
 
-    public void Take(OtherClusterFound found)
+    public void Take(OtherClusterFound found, long timeOfDay)
     {
-        entry.Discovered(found.Cluster);
+        entry.Discovered(found.Cluster, timeOfDay);
         CarryOut();
     }
 
@@ -58,9 +58,9 @@ internal sealed class EntryWork(
     }
 
     /// <returns>As <see cref="ClusterEntry.Called"/>.</returns>
-    public bool Take(ClusterCall call)
+    public bool Take(ClusterCall call, long timeOfDay)
     {
-        var joins = entry.Called(call);
+        var joins = entry.Called(call, timeOfDay);
         CarryOut();
         return joins;
     }

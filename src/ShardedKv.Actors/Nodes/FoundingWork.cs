@@ -2,11 +2,13 @@ using Akka.Actor;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Core.Bootstrap;
 
 namespace ShardedKv.Actors.Nodes;
 
 /// <summary>Keeps an emptied first bootstrap node from founding a second cluster. On that node it times the listening.
-/// On the others it calls that node after it has left the cluster, when no link calls it any more.</summary>
+/// On the others it calls that node after it has left the cluster, when no link calls it any more. If it has
+/// founded one and its original disk comes back, it objects to the calls of that cluster.</summary>
 /// <param name="isListed">The settings list the bootstrap nodes. With discovery, an empty node asks by itself.</param>
 internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerScheduler timers, bool isListed)
 {
@@ -18,12 +20,24 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
 
     private static readonly TimeSpan ListenInterval = TimeSpan.FromMilliseconds(20);
     private static readonly TimeSpan CallInterval = TimeSpan.FromMilliseconds(200);
-    private static readonly TimeSpan ConnectMax = TimeSpan.FromSeconds(1);
 
+    private readonly long _timeAtZero = spec.Clock.Wall - spec.Clock.Now.Milliseconds;
     private long? _begunAt;
 
     // Its result is the time from which the next call may be made.
     private Task<long> _call = Task.FromResult(0L);
+
+    /// <summary>Milliseconds since 1970. It ignores later changes of the clock, which would make a cluster that this
+    /// process has founded look old.</summary>
+    public long TimeOfDay => _timeAtZero + Now;
+
+    /// <summary>This node's cluster is more than a leftover without a majority. A drained node has no replica
+    /// that could tell, so a peer that runs is enough for it.</summary>
+    public bool IsClusterWorking => node.Entry.Entry.Copied is null && (node.Replicas.Replicas.KnowsLeader
+        || (node.Entry.Entry.Drained is not null && node.Meta is { } meta
+            && node.Peers.There.Any(meta.Nodes.ContainsKey)));
+
+    private bool MayCall => _call.IsCompletedSuccessfully && Now >= _call.Result;
 
     private long Now => spec.Clock.Now.Milliseconds;
 
@@ -43,7 +57,7 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
             && first.Name != spec.Settings.Node && !node.Peers.Contains(first.Name)
             && door.Links.AddressOf(first.Address) is { } address)
         {
-            if (_call.IsCompletedSuccessfully && Now >= _call.Result)
+            if (MayCall)
             {
                 _call = CallAsync(door.Links, address, HelloTo(first));
             }
@@ -55,9 +69,34 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
     /// <summary>Somebody says hello who may be of a cluster that this node does not belong to.</summary>
     public void Hear(PeerWire.Hello hello)
     {
-        if (node.IsOpen && hello.AsCall() is { } call && node.Entry.Take(call))
+        if (hello.AsCall() is not { } call)
+        {
+            return;
+        }
+
+        // An earlier release does not say whom it expects, but it has dialled this address. That means little with
+        // discovery, where addresses pass from one store to another.
+        if (isListed && call.Callee is null)
+        {
+            call = call with { CalleeAddress = node.Self.Address };
+        }
+
+        if (node.IsOpen && node.Entry.Take(call, TimeOfDay))
         {
             node.Connections.Meet(hello.Identity, node.Self, node.Replicas.Hosted());
+        }
+        else if (isListed && node.Entry.Entry.Objects(call))
+        {
+            ObjectTo(call, hello.Identity.LinkAddress);
+        }
+    }
+
+    private void ObjectTo(ClusterCall call, string address)
+    {
+        if (MayCall && IsClusterWorking && address.Length > 0 && spec.Door is { } door)
+        {
+            var objection = new PeerWire.Hello(node.Self, 0, 0) { Callee = call.From, ObjectedAt = TimeOfDay };
+            _call = CallAsync(door.Links, address, objection);
         }
     }
 
@@ -88,22 +127,10 @@ internal sealed class FoundingWork(NodeSpec spec, NodeParts node, ITimerSchedule
         };
     }
 
-    /// <summary>The connection ends by itself, because no link lets it in.</summary>
     private async Task<long> CallAsync(ILinkTransport links, string address, PeerWire.Hello hello)
     {
-        using var patience = new CancellationTokenSource(ConnectMax);
-        LinkPipe? pipe = null;
-        try
-        {
-            pipe = await links.ConnectAsync(address, patience.Token).ConfigureAwait(false);
-            new PeerConnection(pipe, isOwn: true, spec.Settings.Peer, () => Now).Begin(ActorRefs.Nobody, hello);
-            return Now + PauseAfterAnswerMilliseconds;
-        }
-        catch (Exception)
-        {
-            // That nobody answers is the normal case.
-            pipe?.Dispose();
-            return Now;
-        }
+        var call = new SingleCall(links, spec.Settings.Peer, () => Now);
+        var isAnswered = await call.TryAsync(address, hello, ActorRefs.Nobody).ConfigureAwait(false);
+        return Now + (isAnswered ? PauseAfterAnswerMilliseconds : 0);
     }
 }

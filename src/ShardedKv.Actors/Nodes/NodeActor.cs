@@ -132,10 +132,10 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
                 _node.Connections.Greet(speaks, _node.Self, _node.Replicas.Hosted(), isOpen);
                 break;
             case SearchMessage search:
-                _node.Connections.Take(search, _node.Self);
+                _node.Connections.Take(search, _node.Self, _node.Founding.TimeOfDay, _node.Founding.IsClusterWorking);
                 break;
             case OtherClusterFound other when _node.IsOpen:
-                _node.Entry.Take(other);
+                _node.Entry.Take(other, _node.Founding.TimeOfDay);
                 break;
             case NodesFound found when _node.IsOpen:
                 _node.Connections.Take(found, _node.Self, _node.Replicas.Hosted());

@@ -54,7 +54,8 @@ internal sealed class NodeParts : IDisposable
                 ClusterAges.NewId(Guid.NewGuid(), clock.Wall), directory.Path,
                 listens: spec.Door?.Links is TcpLinks, YieldedMark.Read(directory.Path)),
             directory, Peers, _log, Enter, Withdraw, Yield);
-        Founding = new FoundingWork(spec, this, timers, isListed: DecidedSettings.GatheringOf(context.System) is null);
+        var isListed = DecidedSettings.GatheringOf(context.System) is null && settings.Dns is null;
+        Founding = new FoundingWork(spec, this, timers, isListed);
         _stores = StoreComparison.Get(context.System);
         Connections = new PeerConnections(context, settings, clock, region, Peers, spec.Door?.Links, _log)
         {

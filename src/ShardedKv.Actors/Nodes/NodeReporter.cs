@@ -21,7 +21,7 @@ internal sealed class NodeReporter(NodeSpec spec)
             FeatureLevel = FeatureLevels.Known,
             ReplicasWanted = spec.Settings.GroupsAuto ? spec.Settings.ReplicationFactor : 0,
             Heard = node.Peers.Heard,
-            Fault = spec.Fence.Now.Fault,
+            Fault = self.YieldedTo is null ? spec.Fence.Now.Fault : node.Entry.Entry.Copied,
             Detour = node.Peers.Detour,
             CertificateWarning = spec.Condition.Certificates.Warning,
             SecurityWarning = spec.Condition.Ports.Text,

@@ -92,7 +92,9 @@ internal sealed class PeerConnections(
         }
     }
 
-    public void Take(SearchMessage message, PeerIdentity self)
+    /// <param name="timeOfDay">As in <see cref="Presence"/>.</param>
+    /// <param name="isClusterWorking">As in <see cref="Presence"/>.</param>
+    public void Take(SearchMessage message, PeerIdentity self, long timeOfDay = 0, bool isClusterWorking = false)
     {
         var present = peers.Heard
             .Select(row => (Node: new NodeName(row.Node), row.Address))
@@ -110,6 +112,8 @@ internal sealed class PeerConnections(
                     Peers = [.. present.Select(peer => new FirstNode(peer.Node, default, peer.Address))],
                     HasCluster = self.Cluster is not null,
                     Cluster = self.YieldedTo is null ? self.Cluster : null,
+                    TimeOfDay = timeOfDay,
+                    IsClusterWorking = isClusterWorking,
                 });
                 break;
             case SearchMessage.Found found when missing.Contains(found.Node):

@@ -8,7 +8,9 @@ internal static class PeerMail
 {
     public static void Read(PeerMessage peerMessage, NodeParts node, NodeSpec spec, ILoggingAdapter log)
     {
-        if (node.Self.YieldedTo is not null)
+        // The nodes of a cluster that has yielded still tell operators that they run, and why they do not serve.
+        var hasYielded = node.Self.YieldedTo is not null;
+        if (hasYielded && peerMessage.Kind is not (PeerMessageKind.StatusQuery or PeerMessageKind.StatusAnswer))
         {
             return;
         }
@@ -33,7 +35,7 @@ internal static class PeerMail
                 node.Peers.Tell(peerMessage.Peer, new PeerMessage(peerMessage.Peer, PeerMessageKind.StatusAnswer, own));
                 break;
             case PeerMessageKind.StatusAnswer:
-                if (node.Status.Take(peerMessage, node.Picture) is { } report)
+                if (node.Status.Take(peerMessage, node.Picture) is { } report && !hasYielded)
                 {
                     node.Cluster.Heard(report);
                 }

@@ -30,10 +30,16 @@ internal sealed record Presence(bool IsPeerMissing, IReadOnlyList<string> Addres
 
     /// <summary>Null if the node has no cluster, or one that has yielded.</summary>
     public ClusterId? Cluster { get; init; }
+
+    /// <inheritdoc cref="FoundingWork.TimeOfDay"/>
+    public long TimeOfDay { get; init; }
+
+    /// <inheritdoc cref="FoundingWork.IsClusterWorking"/>
+    public bool IsClusterWorking { get; init; }
 }
 
-/// <summary>To a node that has lately founded its cluster: discovery lists running nodes of another one.</summary>
-internal sealed record OtherClusterFound(ClusterId Cluster) : IDeadLetterSuppression;
+/// <summary>To a node: discovery lists working nodes of another cluster.</summary>
+internal sealed record OtherClusterFound(OtherCluster Cluster) : IDeadLetterSuppression;
 
 /// <summary>To a node or client: nodes that belong to a cluster, or are about to.</summary>
 internal sealed record NodesFound(ImmutableArray<FirstNode> Nodes) : IDeadLetterSuppression;

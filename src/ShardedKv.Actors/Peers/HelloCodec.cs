@@ -31,6 +31,7 @@ internal static class HelloCodec
         JournalWriteMs = (uint)hello.Disk.WriteTime.TotalMilliseconds,
         IsStopping = hello.Disk.IsStopping,
         IsClient = hello.Identity.IsClient,
+        ObjectedAt = hello.ObjectedAt ?? 0,
         Callee = hello.Callee?.Value ?? "",
         CalleeAddress = hello.CalleeAddress,
         YieldedTo = hello.Identity.YieldedTo is { } to ? ByteString.CopyFrom(to.Value.ToByteArray()) : ByteString.Empty,
@@ -65,6 +66,7 @@ internal static class HelloCodec
             hello.Link,
             hello.KnownLink)
         {
+            ObjectedAt = hello.ObjectedAt == 0 ? null : hello.ObjectedAt,
             Callee = hello.Callee.Length == 0 ? null : new NodeName(hello.Callee),
             CalleeAddress = hello.CalleeAddress,
             First = hello.FirstIncarnation.IsEmpty ? null : new NameClaim(new IncarnationId(new Guid(hello.FirstIncarnation.Span)), hello.FirstAddress),

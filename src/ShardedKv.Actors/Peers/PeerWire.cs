@@ -36,9 +36,17 @@ internal abstract record PeerWire : IDeadLetterSuppression
         /// <summary>As in <see cref="ClusterCall"/>.</summary>
         public string CalleeAddress { get; init; } = "";
 
+        /// <summary>As in <see cref="ClusterCall"/>.</summary>
+        public long? ObjectedAt { get; init; }
+
         /// <returns>Null unless the sender is a node of a cluster that goes on.</returns>
         public ClusterCall? AsCall() => Identity is { Cluster: { } cluster, IsClient: false, YieldedTo: null }
-            ? new ClusterCall(Identity.Node, cluster, Callee) { CalleeAddress = CalleeAddress, Leads = !Leads.IsEmpty }
+            ? new ClusterCall(Identity.Node, cluster, Callee)
+            {
+                CalleeAddress = CalleeAddress,
+                Leads = !Leads.IsEmpty,
+                ObjectedAt = ObjectedAt,
+            }
             : null;
     }
 

@@ -76,6 +76,12 @@ internal static class HealthVerb
     /// <param name="faults">A line for each node that is not ready.</param>
     internal static (ExitCode Code, string Text) Verdict(ClusterStatus status, IReadOnlyList<string> faults, int nodes)
     {
+        if (Outage.HasYielded(status))
+        {
+            string[] reasons = [$"unavailable: 0 of {nodes} nodes are ready", .. Outage.Lines(status), .. faults, ""];
+            return (ExitCode.Unavailable, string.Join(Environment.NewLine, reasons));
+        }
+
         var leaderless = string.Join(", ", Serving.Leaderless(status));
         var incomplete = string.Join(", ", Serving.Incomplete(status).Concat(
             status.Recovery?.ShortGroups.Select(group => $"g{group} has too few replicas") ?? []));

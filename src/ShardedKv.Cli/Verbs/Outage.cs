@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Status;
+using ShardedKv.Core.Bootstrap;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -8,6 +9,11 @@ internal static class Outage
     /// <returns>Such as "2 of 3 nodes are down. Start n2 or n3."; nothing if no node is down.</returns>
     public static IEnumerable<string> Lines(ClusterStatus status)
     {
+        if (HasYielded(status))
+        {
+            return ["This cluster was created by accident beside an older one, and has stopped serving."];
+        }
+
         if (status.Recovery is { IsUnfinished: true })
         {
             return ["A recovery is unfinished. If none is running, run `skv recover` again. Keep the lost nodes off."];
@@ -44,6 +50,10 @@ internal static class Outage
 
         return [line];
     }
+
+    /// <summary>Neither starting nodes nor a recovery helps such a cluster.</summary>
+    public static bool HasYielded(ClusterStatus status) =>
+        status.Nodes.Any(node => node.Self && YieldReason.Is(node.Fault));
 
     /// <summary>Whether the nodes that are down have most replicas of some group.</summary>
     public static bool LacksMajority(ClusterStatus status) =>

@@ -10,6 +10,8 @@ internal static class ClusterAges
 {
     private const int Version = 8;
     private const long TimeMask = (1L << 48) - 1;
+    private const long NewMillisecondsMax = 3_600_000;
+    private const long ClockSlackMilliseconds = 60_000;
 
     /// <param name="founded">Milliseconds since 1970.</param>
     public static ClusterId NewId(Guid random, long founded)
@@ -23,7 +25,38 @@ internal static class ClusterAges
 
     public static bool IsOlder(ClusterId cluster, ClusterId than) => FoundedAt(cluster) < FoundedAt(than);
 
-    private static long FoundedAt(ClusterId cluster) => cluster.Value.Version == Version
+    /// <summary>The cluster was founded within the last hour. Weaker evidence suffices to stop such a cluster.
+    /// </summary>
+    /// <param name="now">Milliseconds since 1970.</param>
+    public static bool IsNew(ClusterId cluster, long now) =>
+        IsDated(cluster) && now - FoundedAt(cluster) is > -ClockSlackMilliseconds and < NewMillisecondsMax;
+
+    /// <summary>Whether this node's cluster must stop serving because of the other one.</summary>
+    /// <remarks>The IDs alone would let a newcomer whose clock is behind pass for the older. So each cluster's age is
+    /// also measured by its own clock. A cluster that an earlier release has founded never yields.</remarks>
+    /// <param name="now">Milliseconds since 1970.</param>
+    public static bool MustYield(ClusterId own, OtherCluster other, long now)
+    {
+        var isNew = IsNew(own, now);
+        if (own == other.Id || !IsDated(own) || !(isNew || other.IsMutual))
+        {
+            return false;
+        }
+
+        if (!IsDated(other.Id) || other.TimeOfDay is not { } otherNow)
+        {
+            return IsOlder(other.Id, than: own);
+        }
+
+        var othersLead = otherNow - FoundedAt(other.Id) - (now - FoundedAt(own));
+        return IsOlder(other.Id, than: own)
+            ? othersLead > -ClockSlackMilliseconds
+            : isNew && othersLead > ClockSlackMilliseconds;
+    }
+
+    private static bool IsDated(ClusterId cluster) => cluster.Value.Version == Version;
+
+    private static long FoundedAt(ClusterId cluster) => IsDated(cluster)
         ? BinaryPrimitives.ReadInt64BigEndian(cluster.Value.ToByteArray(bigEndian: true).AsSpan(8)) & TimeMask
         : -1;
 }

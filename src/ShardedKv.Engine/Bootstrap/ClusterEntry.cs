@@ -114,8 +114,9 @@ internal sealed class ClusterEntry
         }
     }
 
+    /// <param name="now">Milliseconds since 1970.</param>
     /// <returns>True if this node joins the caller's cluster, and so needs a link to the caller.</returns>
-    public bool Called(ClusterCall call)
+    public bool Called(ClusterCall call, long now)
     {
         if (YieldedTo is not null || (call.Callee ?? self.Name) != self.Name)
         {
@@ -124,7 +125,11 @@ internal sealed class ClusterEntry
 
         if (Record is { } record)
         {
-            if (IsAccident(record, call))
+            if (call.ObjectedAt is not null && first.IndexOf(call.From) == 0)
+            {
+                Discovered(new OtherCluster(call.Cluster, call.ObjectedAt, IsMutual: true), now);
+            }
+            else if (IsAccident(record, call, now))
             {
                 Yield(call.Cluster);
             }
@@ -143,13 +148,17 @@ internal sealed class ClusterEntry
         return calledBy == call.Cluster;
     }
 
-    /// <summary>This node has lately founded its cluster, and discovery now lists running nodes of another one. It had
-    /// hidden them until then, so the younger cluster yields.</summary>
-    public void Discovered(ClusterId other)
+    /// <summary>Whether to object to this call. A process that has founded its cluster knows that it came later.
+    /// </summary>
+    public bool Objects(ClusterCall call) => Copied is null && Record is { } record && record.Cluster != candidate
+        && first.IndexOf(self.Name) == 0 && call.MistakesForItsOwn(self, record.Cluster);
+
+    /// <param name="now">Milliseconds since 1970.</param>
+    public void Discovered(OtherCluster other, long now)
     {
-        if (YieldedTo is null && Record is { } record && ClusterAges.IsOlder(other, than: record.Cluster))
+        if (YieldedTo is null && Record is { } record && ClusterAges.MustYield(record.Cluster, other, now))
         {
-            Yield(other);
+            Yield(other.Id);
         }
     }
 
@@ -340,12 +349,14 @@ internal sealed class ClusterEntry
     /// Only the younger cluster may yield, because the calls go the other way when the original disk comes back. While
     /// the founding process runs, that needs no clock: whoever else knew a node here knew it earlier. A cluster of
     /// several nodes does not yield to one without leaders, such as a forgotten node of a cluster that was rebuilt.
+    /// An earlier release does not say whom it calls, so only a new cluster takes that for evidence.
     /// </remarks>
-    private bool IsAccident(BootstrapRecord record, ClusterCall call)
+    private bool IsAccident(BootstrapRecord record, ClusterCall call, long now)
     {
-        var isFounder = record.Members is [var founder, ..] && founder.Incarnation == self.Incarnation;
-        var isInItsPlace = call.Cluster != record.Cluster && call.Callee is not null
-            && call.CalleeAddress == self.Address;
+        var isFounder = record.Members is [var founder, ..] && founder.Incarnation == self.Incarnation
+            && founder.Address == self.Address;
+        var isInItsPlace = call.Cluster != record.Cluster && call.CalleeAddress == self.Address
+            && (call.Callee is not null || ClusterAges.IsNew(record.Cluster, now));
         var isYounger = record.Cluster == candidate || ClusterAges.IsOlder(call.Cluster, than: record.Cluster);
         var isAlone = record.Members.Length == 1 && Meta is { Nodes.Count: 1 };
         return isFounder && isInItsPlace && isYounger && (call.Leads || isAlone);
@@ -354,12 +365,7 @@ internal sealed class ClusterEntry
     private void Yield(ClusterId to)
     {
         YieldedTo = to;
-        Copied =
-            $"this node's cluster was created on an empty data directory while the existing cluster {to} could not "
-            + "reach it, so this node has stopped serving. What was written here is not in the existing cluster, and "
-            + $"stays in {directory}. Move that directory away and restart this node, which then joins the existing "
-            + "cluster; raise sharded-kv.bootstrap.listen-for if that cluster takes long to reach it. To keep the new "
-            + "cluster instead, stop the other one's nodes, and restart this one's without their YIELDED files";
+        Copied = YieldReason.Of(to, directory);
         effects.Enqueue(new ClusterYields(to, Copied));
     }
 

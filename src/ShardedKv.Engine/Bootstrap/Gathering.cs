@@ -52,6 +52,10 @@ internal sealed class Gathering
     /// <summary>What is missing, in words for an operator; null: nothing.</summary>
     public string? WaitingFor { get; private set; } = GatheringSight.FirstLook;
 
+    /// <summary>The contacts that must be asked in another way whether they have a cluster, because a node with a
+    /// fixed list answers no greeting.</summary>
+    public IEnumerable<string> Unanswered => _record.Decided.IsEmpty ? _sight.Unanswered : [];
+
     private bool IsFormed => _isMember || _hasEntered || _record.IsFormed;
 
     /// <summary>Call now and then once the node runs.</summary>
@@ -66,7 +70,7 @@ internal sealed class Gathering
         _sight.Forget(now);
         if (!_isFound)
         {
-            _sight.Contacts = [.. contacts];
+            _sight.See([.. contacts], now);
             foreach (var address in _sight.Contacts.Concat(_sight.Others.Select(node => node.Address)).Concat(_record.Decided.Select(node => node.Address))
                 .Where(address => address != _self.Address).Distinct(StringComparer.Ordinal).Order(StringComparer.Ordinal))
             {

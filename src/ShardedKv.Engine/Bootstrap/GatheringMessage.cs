@@ -32,6 +32,12 @@ internal abstract record GatheringMessage
 
         /// <summary>The ID of the sender's cluster. Null if it has none yet, or runs an earlier release.</summary>
         public Guid? Store { get; init; }
+
+        /// <summary>The sender's time, in milliseconds since 1970. Null unless its cluster works.</summary>
+        public long? TimeOfDay { get; init; }
+
+        /// <summary>The sender's discovery lists the recipient.</summary>
+        public bool ListsRecipient { get; init; }
     }
 
     public sealed record Prepare(Ballot Ballot) : GatheringMessage;

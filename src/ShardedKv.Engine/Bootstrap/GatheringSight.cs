@@ -18,7 +18,11 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
     private Heard? _namesake;
 
     /// <summary>Where nodes may be, <c>host:port</c>; empty before the first look.</summary>
-    public ImmutableArray<string> Contacts { get; set; } = [];
+    public ImmutableArray<string> Contacts { get; private set; } = [];
+
+    /// <summary>Where nodes may be that have not answered. They could know of a cluster.</summary>
+    public IEnumerable<string> Unanswered => Contacts
+        .Where(address => address != self.Address && _heard.Values.All(heard => heard.Node.Address != address));
 
     /// <summary>Who has been heard, in the order of their names.</summary>
     public IEnumerable<FirstNode> Others => _heard.Values.Select(heard => heard.Node);
@@ -31,6 +35,13 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
 
     /// <returns>Null: it has not been heard.</returns>
     public FirstNode? Find(NodeName name) => _heard.GetValueOrDefault(name)?.Node;
+
+    /// <summary>The time for answers counts from the first result of discovery, however late that comes.</summary>
+    public void See(ImmutableArray<string> contacts, MonotonicTime now)
+    {
+        _changed = Contacts.IsEmpty ? now : _changed;
+        Contacts = contacts;
+    }
 
     /// <param name="stated">The nodes that there are at the first start, as this one's settings have it.</param>
     public void Hear(FirstNode node, int stated, MonotonicTime now)
@@ -95,8 +106,7 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
 
     private bool IsQuiet(MonotonicTime now) => now.Milliseconds - _changed.Milliseconds >= Gathering.Margin.TotalMilliseconds;
 
-    /// <returns>Where a node may be that has not answered: it could know of a cluster. Null: all have.</returns>
-    private string? Silent() => Contacts.FirstOrDefault(address => address != self.Address && _heard.Values.All(heard => heard.Node.Address != address));
+    private string? Silent() => Unanswered.FirstOrDefault();
 
     /// <param name="Total">As the node states it.</param>
     private sealed record Heard(FirstNode Node, MonotonicTime At, int Total);

@@ -35,6 +35,9 @@ internal static class ClusterContacts
         return new GatheringOptions(total, _ => Task.FromResult<IReadOnlyList<string>>([.. cluster.State.Members
             .Where(member => member.Status is MemberStatus.Joining or MemberStatus.WeaklyUp or MemberStatus.Up && (role is null || member.HasRole(role)))
             .Select(member => member.Address).Union(seeds)
-            .Select(address => $"{address.Host}:{address.Port}")]));
+            .Select(address => $"{address.Host}:{address.Port}")]))
+        {
+            MayListOtherStores = role is null,
+        };
     }
 }

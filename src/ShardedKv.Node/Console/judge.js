@@ -15,6 +15,11 @@ const hasMajorities = (status, down) => status.groups.every(group =>
 
 /** @returns {string | null} Such as "2 of 3 nodes are down. Start n2 or n3."; null if no node is down. */
 export function outageOf(status) {
+  const yielded = "this node's cluster was created on an empty data directory";
+  if (status.nodes.some(node => node.self && node.fault?.startsWith(yielded))) {
+    return 'This cluster was created by accident beside an older one, and has stopped serving.';
+  }
+
   if (status.recovery?.isUnfinished) {
     return 'A recovery is unfinished. If none is running, run `skv recover` again. Keep the lost nodes off.';
   }

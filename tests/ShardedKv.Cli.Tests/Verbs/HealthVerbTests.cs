@@ -1,5 +1,7 @@
 using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Tests.Operations;
+using ShardedKv.Cli.Tests.Processes;
+using ShardedKv.Core.Bootstrap;
 using ShardedKv.Testing.Servers;
 using ShardedKv.Cli.Verbs;
 
@@ -70,6 +72,32 @@ public class HealthVerbTests
         node.Status = _ => Statuses.Settled with { Nodes = [stopping] };
 
         Assert.Equal(1, await RunAsync(node, "health"));
+    }
+
+    [Fact]
+    public async Task A_node_without_a_cluster_says_what_it_waits_for()
+    {
+        await using var node = await ControllerInProcess.StartAsync();
+        node.Health = new NodeHealth.NotServing("waiting for more nodes");
+        using var skv = new Skv();
+
+        var (code, output, _) = await skv.RunAsync(["health", "--timeout", "60s", "--address", node.HttpAddress]);
+
+        Assert.Equal(4, code);
+        Assert.Contains("waiting for more nodes", output.Split('\n')[1], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Nobody_is_told_to_start_or_recover_the_nodes_of_a_cluster_that_has_yielded()
+    {
+        var self = new NodeRow("n4", null, null, true, true) { Fault = YieldReason.Of(default, "/data") };
+        var status = Leaderless with { Nodes = [new NodeRow("n1", null, null, false, false), self] };
+
+        Assert.Equal(
+            (ExitCode.Unavailable, "unavailable: 0 of 2 nodes are ready\n"
+                + "This cluster was created by accident beside an older one, and has stopped serving.\n"
+                + "n1: away\nn4: stopped\n"),
+            HealthVerb.Verdict(status, ["n1: away", "n4: stopped"], 2));
     }
 
     [Fact]

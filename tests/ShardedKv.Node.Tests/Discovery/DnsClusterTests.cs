@@ -1,12 +1,17 @@
 using System.Collections.Concurrent;
+using System.Text;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
 using Akka.Event;
 using Hocon;
 using ShardedKv.Actors;
+using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Exports;
 using ShardedKv.Client;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Hosting;
 using ShardedKv.Node.Security;
@@ -52,7 +57,7 @@ public sealed class DnsClusterTests : IAsyncLifetime
 
     [Fact]
     [Trait("Category", "Long")]
-    public async Task A_cluster_that_was_founded_while_the_name_hid_an_older_one_stops_when_it_is_listed()
+    public async Task A_cluster_that_was_founded_while_the_name_hid_an_older_one_stops_and_its_writes_can_be_saved()
     {
         _dns.Enter("skv", "127.0.0.1 127.0.0.2");
         NodeHost[] first = [await StartAsync("n1", "127.0.0.1", 2), await StartAsync("n2", "127.0.0.2", 2)];
@@ -61,6 +66,10 @@ public sealed class DnsClusterTests : IAsyncLifetime
         _dns.Enter("skv", "127.0.0.3 127.0.0.4");
         NodeHost[] second = [await StartAsync("n3", "127.0.0.3", 2), await StartAsync("n4", "127.0.0.4", 2)];
         await ReadyAsync(second);
+        await WriteAsync(second[0], "erin");
+        await Task.WhenAll(second.Select(host => host.StopAsync()));
+        second = [await StartAsync("n3", "127.0.0.3", 2), await StartAsync("n4", "127.0.0.4", 2)];
+        await ReadyAsync(second);
 
         _dns.Enter("skv", "127.0.0.1 127.0.0.2 127.0.0.3 127.0.0.4");
 
@@ -68,6 +77,76 @@ public sealed class DnsClusterTests : IAsyncLifetime
         await UnreadyAsync(second[1], "this node has stopped serving");
         await AssertWrittenAsync(first[0]);
         await AssertWrittenAsync(first[1]);
+
+        // These are the steps in recovery.md.
+        await Task.WhenAll(second.Select(host => host.StopAsync()));
+        Array.ForEach(["n3", "n4"], name => File.Delete(Path.Combine(_folder.Sub(name), "YIELDED")));
+        var apart = Listing($"n3@127.0.0.3:{_port + 1}", $"n4@127.0.0.4:{_port + 1}")
+            + $"akka.remote.dot-netty.tcp.port = {_port + 1}";
+        second = [await StartAsync("n3", "127.0.0.3", 2, apart), await StartAsync("n4", "127.0.0.4", 2, apart)];
+        await AssertWrittenAsync(second[1], "erin");
+    }
+
+    /// <summary>Akka.Remote would drop a message to the IP address of this member, which announces a host name.
+    /// </summary>
+    [Fact]
+    public async Task A_new_node_with_the_name_joins_a_cluster_that_still_has_a_list()
+    {
+        var list = Listing($"n1@localhost:{_port}") + "akka.remote.dot-netty.tcp.public-hostname = localhost";
+        var listed = await StartAsync("n1", "127.0.0.1", 1, list);
+        await ReadyAsync(listed);
+        await WriteAsync(listed);
+        _dns.Enter("skv", "127.0.0.1 127.0.0.2");
+
+        var added = await StartAsync("n2", "127.0.0.2", 1);
+
+        await AssertWrittenAsync(added);
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_new_cluster_stops_when_the_name_reveals_an_older_one_that_answers_no_greeting()
+    {
+        var list = Listing($"n1@127.0.0.1:{_port}", $"n2@127.0.0.2:{_port}");
+        NodeHost[] listed =
+            [await StartAsync("n1", "127.0.0.1", 1, list), await StartAsync("n2", "127.0.0.2", 1, list)];
+        await ReadyAsync(listed);
+        await WriteAsync(listed[0]);
+        _dns.Enter("skv", "127.0.0.3");
+        var added = await StartAsync("n3", "127.0.0.3", 1);
+        await ReadyAsync(added);
+
+        _dns.Enter("skv", "127.0.0.1 127.0.0.2 127.0.0.3");
+
+        await UnreadyAsync(added, "this node has stopped serving");
+        await AssertWrittenAsync(listed[1]);
+    }
+
+    [Fact]
+    public async Task Operators_are_told_what_a_node_without_a_cluster_waits_for_and_a_patient_one_is_served()
+    {
+        const string reason = "waiting for the first result of node discovery";
+        using var system = SystemWith($$"""
+            sharded-kv {
+              node { name = n1, data-directory = "{{_folder.Sub("n1")}}" }
+              bootstrap { dns-name = skv, node-count = 1 }
+              shards = 4
+            }
+            akka.remote.dot-netty.tcp.port = {{_port}}
+            """);
+        var node = ShardedKvExtension.Get(system);
+        var patient = node.ConfirmedMetaAsync(TimeSpan.FromMinutes(1));
+
+        var change = await node.ChangeAsync(RequestId.FromText("k"), new Drain([new NodeName("n9")]), TimeSpan.Zero);
+        var record = await node.ConfirmedMetaAsync(TimeSpan.Zero);
+        var export = await node.ExportAsync(new ShardId(0), TimeSpan.FromMinutes(1));
+        _dns.Enter("skv", "127.0.0.1");
+
+        Assert.Contains(reason, Assert.IsType<OperationAnswer.Unknown>(change).Reason, StringComparison.Ordinal);
+        Assert.Contains(reason, Assert.IsType<MetaConfirmation.NotConfirmed>(record).Reason, StringComparison.Ordinal);
+        Assert.Contains(reason, Assert.IsType<ExportAnswer.Later>(export).Reason, StringComparison.Ordinal);
+        Assert.IsType<MetaConfirmation.Confirmed>(await patient);
+        await node.StopAsync();
     }
 
     [Fact]
@@ -151,18 +230,21 @@ public sealed class DnsClusterTests : IAsyncLifetime
     private static Task UnreadyAsync(NodeHost host, string reason) => SecuredNodes.UntilAsync(
         async () => (await host.UnreadyReasonAsync())?.Contains(reason, StringComparison.Ordinal) == true);
 
-    private static async Task WriteAsync(NodeHost host)
+    private static string Listing(params string[] nodes) => "sharded-kv.bootstrap { dns-name = \"\", "
+        + $"node-count = \"\", nodes = [\"{string.Join("\", \"", nodes)}\"] }}\n";
+
+    private static async Task WriteAsync(NodeHost host, string owner = "dave")
     {
         using var client = new KvClient(new KvClientOptions([host.HttpAddress]));
-        Assert.IsType<Done>(await client.Store.AskAsync(new Put(Owner, "dave"u8.ToArray())));
+        Assert.IsType<Done>(await client.Store.AskAsync(new Put(Owner, Encoding.UTF8.GetBytes(owner))));
     }
 
-    private static async Task AssertWrittenAsync(NodeHost host)
+    private static async Task AssertWrittenAsync(NodeHost host, string owner = "dave")
     {
         await ReadyAsync(host);
         using var client = new KvClient(new KvClientOptions([host.HttpAddress]));
         var found = Assert.IsType<Found>(await client.Store.AskAsync(new Get(Owner)));
-        Assert.Equal("dave"u8.ToArray(), found.Value.ToArray());
+        Assert.Equal(Encoding.UTF8.GetBytes(owner), found.Value.ToArray());
     }
 
     private ActorSystem SystemWith(string settings)

@@ -29,6 +29,8 @@ internal sealed class FoundingWorld(ulong seed)
 
     private FoundingNode Founder => _nodes[0];
 
+    private long Wall => (long)(_now + _wallAhead).TotalMilliseconds;
+
     /// <exception cref="PropertyViolation">Two clusters serve, or the established one has stopped.</exception>
     public void Run()
     {
@@ -54,7 +56,7 @@ internal sealed class FoundingWorld(ulong seed)
         RunFor(seconds: 2, restarts: isClockBehind ? _nodes[1..] : _nodes);
 
         // The volume had only failed to mount.
-        if (isCutOff && !isClockBehind && joiners.Length < 2 && _random.Chance(40))
+        if (isCutOff && !isClockBehind && _random.Chance(40))
         {
             Founder.Disk = original;
             Start(Founder);
@@ -151,9 +153,14 @@ internal sealed class FoundingWorld(ulong seed)
         {
             peer.Entry!.PeerYielded(state.Cluster, established);
         }
-        else if (peer.Entry!.Called(call) && !peer.Contacts.Contains(node))
+        else if (peer.Entry!.Called(call, Wall) && !peer.Contacts.Contains(node))
         {
             peer.Contacts.Add(node);
+        }
+        else if (peer.Entry.Objects(call) && HasMajority(peer))
+        {
+            node.Entry.Called(new ClusterCall(peer.Name, peer.Serves!.Value, node.Name) { ObjectedAt = Wall }, Wall);
+            CarryOut(node);
         }
 
         CarryOut(peer);
@@ -191,7 +198,7 @@ internal sealed class FoundingWorld(ulong seed)
 
     private void Start(FoundingNode node)
     {
-        var candidate = ClusterAges.NewId(NewId(), (long)(_now + _wallAhead).TotalMilliseconds);
+        var candidate = ClusterAges.NewId(NewId(), Wall);
         node.Entry = new ClusterEntry(
             node.Record, [Founder.Name], node.Disk.Bootstrap, candidate, "/data", listens: true, node.Disk.YieldedTo);
         node.StartedAt = _now;

@@ -78,7 +78,9 @@ public sealed class ControllerInProcess : IStoreDoor, IAsyncDisposable
 
     public Task<ExportAnswer> ExportAsync(ShardId shard, TimeSpan deadline) => Task.FromResult<ExportAnswer>(new ExportAnswer.NoSuchShard());
 
-    public Task<NodeHealth> HealthAsync() => Task.FromResult<NodeHealth>(new NodeHealth.Serving());
+    public NodeHealth Health { get; set; } = new NodeHealth.Serving();
+
+    public Task<NodeHealth> HealthAsync() => Task.FromResult(Health);
 
     public byte[] Metrics() => [];
 

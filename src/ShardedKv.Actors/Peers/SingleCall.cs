@@ -1,0 +1,32 @@
+using Akka.Actor;
+using ShardedKv.Actors.Links;
+
+namespace ShardedKv.Actors.Peers;
+
+/// <summary>Says one hello at another node's link port. The connection ends by itself, because no link lets it in.
+/// </summary>
+/// <param name="clock">Monotonic milliseconds, from any thread.</param>
+internal sealed class SingleCall(ILinkTransport links, PeerSettings settings, Func<long> clock)
+{
+    private static readonly TimeSpan ConnectMax = TimeSpan.FromSeconds(1);
+
+    /// <param name="listener">Gets the answer as <see cref="ConnectionSpeaks"/>.</param>
+    /// <returns>False if no connection was made.</returns>
+    public async Task<bool> TryAsync(string address, PeerWire.Hello hello, IActorRef listener)
+    {
+        using var patience = new CancellationTokenSource(ConnectMax);
+        LinkPipe? pipe = null;
+        try
+        {
+            pipe = await links.ConnectAsync(address, patience.Token).ConfigureAwait(false);
+            new PeerConnection(pipe, isOwn: true, settings, clock).Begin(listener, hello);
+            return true;
+        }
+        catch (Exception)
+        {
+            // That nobody answers is the normal case.
+            pipe?.Dispose();
+            return false;
+        }
+    }
+}

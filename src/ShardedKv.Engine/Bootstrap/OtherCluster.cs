@@ -1,0 +1,9 @@
+using ShardedKv.Core.Configurations;
+
+namespace ShardedKv.Core.Bootstrap;
+
+/// <summary>A working cluster has answered where this node's settings or discovery expect its own.</summary>
+/// <param name="TimeOfDay">By the clock of the node that has answered, in milliseconds since 1970. Null if it does not
+/// say.</param>
+/// <param name="IsMutual">That node expects its own cluster here too, so this is more than a stale address.</param>
+internal sealed record OtherCluster(ClusterId Id, long? TimeOfDay, bool IsMutual);
