@@ -32,7 +32,13 @@ public static class KvSharding
     /// The actor system does not run Akka.Cluster, or the store has not been started in it.
     /// </exception>
     /// <exception cref="ArgumentOutOfRangeException">An option is outside its range.</exception>
-    public static IActorRef Start(ActorSystem system, string typeName, Func<string, Props> entityProps, KvEntityMessages messages, KvEntityOptions? options = null)
+    public static IActorRef Start(ActorSystem system, string typeName, Func<string, Props> entityProps, KvEntityMessages messages, KvEntityOptions? options = null) =>
+        StartAmong(Task.Delay(RegionStart.OtherRegionsTime), system, typeName, entityProps, messages, options);
+
+    /// <param name="otherRegions">Completes when the application has started its other shard regions.</param>
+    internal static IActorRef StartAmong(
+        Task otherRegions, ActorSystem system, string typeName, Func<string, Props> entityProps,
+        KvEntityMessages messages, KvEntityOptions? options)
     {
         ArgumentNullException.ThrowIfNull(entityProps);
         options ??= new KvEntityOptions();
@@ -44,7 +50,7 @@ public static class KvSharding
         if (hosts)
         {
             stores.UsesEntities(typeName);
-            _ = RegionStart.StartReplicatorAsync(sharding, settings);
+            _ = RegionStart.StartReplicatorAsync(otherRegions, sharding, settings);
         }
 
         return Open(system, typeName, store, settings, async placement =>

@@ -73,8 +73,14 @@ public static class KvShardingHosting
         ArgumentNullException.ThrowIfNull(createMessages);
         var options = new KvEntityOptions();
         configure?.Invoke(options);
-        return builder.WithSharding().WithActors((system, registry, resolver) => registry.Register<TKey>(
-            KvSharding.Start(system, typeName, entityProps(system, registry, resolver), createMessages(system), options)));
+
+        // Akka.Hosting runs the startup tasks after it has started all actors.
+        var started = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        return builder.WithSharding()
+            .WithActors((system, registry, resolver) => registry.Register<TKey>(KvSharding.StartAmong(
+                started.Task, system, typeName, entityProps(system, registry, resolver), createMessages(system),
+                options)))
+            .AddStartup((_, _) => { started.TrySetResult(); });
     }
 
     /// <summary>

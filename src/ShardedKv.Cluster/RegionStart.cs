@@ -9,6 +9,9 @@ namespace ShardedKv.Cluster;
 /// <summary>What a member that hosts entities does before it starts their shard region.</summary>
 internal static class RegionStart
 {
+    /// <summary>Without Akka.Hosting, an application gets this long to start its other shard regions.</summary>
+    public static readonly TimeSpan OtherRegionsTime = TimeSpan.FromSeconds(1);
+
     /// <summary>After this the region starts anyway, so that it forwards messages and logs what fails.</summary>
     private static readonly TimeSpan JournalWaitMax = TimeSpan.FromMinutes(5);
 
@@ -24,8 +27,12 @@ internal static class RegionStart
     /// without a backoff, which leaves nothing else behind. The real region cannot start early, because it would be
     /// given shards. A region without entities would leave a cluster singleton that older members do not have.</para>
     /// </remarks>
-    public static async Task StartReplicatorAsync(ClusterSharding sharding, ClusterShardingSettings settings)
+    /// <param name="otherRegions">These go first, because the first region decides whether the replicator keeps
+    /// remembered entities on disk.</param>
+    public static async Task StartReplicatorAsync(
+        Task otherRegions, ClusterSharding sharding, ClusterShardingSettings settings)
     {
+        await otherRegions.ConfigureAwait(false);
         Task refused = sharding.StartAsync(
             "sharded-kv-replicator",
             Props.Empty,
