@@ -67,6 +67,20 @@ public sealed class FailoverTests
 
     [Trait("Category", "Long")]
     [Fact]
+    public async Task A_member_that_has_left_accuses_nobody_of_having_died()
+    {
+        await using var node = await TestMember.StartNodeAsync(akka => akka.WithShardedKvFailover(Timeout));
+        await using var client = await node.StartClientAsync(akka => akka.WithShardedKvFailover(Timeout));
+        var member = Actors.Failover.SystemMember.Get(client.System);
+        await TestMember.UntilAsync(() => Task.FromResult(member.Fellows.Count == 1));
+
+        await client.Cluster.LeaveAsync().WaitAsync(TestMember.Patience);
+
+        await TestMember.UntilAsync(() => Task.FromResult(member.Fellows.Count == 0));
+    }
+
+    [Trait("Category", "Long")]
+    [Fact]
     public async Task A_member_that_an_operator_downs_cannot_write_once_its_successor_has_read()
     {
         await using var node = await TestMember.StartNodeAsync(akka => akka.WithShardedKvFailover(Timeout));

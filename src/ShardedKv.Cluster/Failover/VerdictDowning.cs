@@ -60,6 +60,9 @@ internal sealed class VerdictDowning : IDowningProvider
         {
             _member.Declared -= _wake;
             _member.CatchUpWithCluster = null;
+
+            // A temporary node lives on after it has left Akka.Cluster, and no longer hears who else leaves in order.
+            _member.PeersAre([]);
             cluster.Unsubscribe(Self);
         }
 
