@@ -85,6 +85,11 @@ internal sealed class RolloutsRun(RolloutOptions options, ShopDeployment shops, 
         }
 
         await StageAsync("Scaling to six", () => shops.AddAsync(ShopDeployment.Size, isTemporary: true));
+        if (options.Spreads)
+        {
+            await StageAsync("Spreading the shards", () => shops.Serving[0].AskAsync("spread"));
+        }
+
         await StageAsync("Scaling to three", async () =>
         {
             foreach (var together in Enumerable.Range(0, ShopDeployment.Size).Chunk(options.ScaleInBy))
@@ -112,15 +117,18 @@ internal sealed class RolloutsRun(RolloutOptions options, ShopDeployment shops, 
     {
         foreach (var (name, from, to) in _stages)
         {
-            await output.WriteLineAsync($"{name}: the longest wait was {LongestWait(from, to).TotalSeconds:f1} s.");
+            var (start, length) = LongestWait(from, to);
+            var began = DateTime.UtcNow - Stopwatch.GetElapsedTime(start);
+            await output.WriteLineAsync($"{name}: the longest wait was {length.TotalSeconds:f1} s, from {began:T}.");
         }
 
         // A wait can span two stages.
-        var longest = LongestWait(_stages[0].From, _stages[^1].To);
+        var longest = LongestWait(_stages[0].From, _stages[^1].To).Length;
         await output.WriteLineAsync($"The longest wait of all, with its retries, was {longest.TotalSeconds:f1} s.");
         return longest > WaitMax ? [$"A customer has waited more than {WaitMax.TotalSeconds} s."] : [];
 
-        TimeSpan LongestWait(long from, long to) => customers.Max(customer => customer.LongestGap(from, to));
+        (long Start, TimeSpan Length) LongestWait(long from, long to) =>
+            customers.SelectMany(customer => customer.Gaps(from, to)).MaxBy(gap => gap.Length);
     }
 
     private async Task MeasureAsync(string when)

@@ -13,6 +13,14 @@ internal sealed class ShopHost : IDisposable
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromMilliseconds(200);
     private static readonly HttpClient Http = NodeHttp.Client(TimeSpan.FromSeconds(5));
 
+    /// <summary>Up to six hosts share the machine's cores. As in skv, idle threads therefore do not spin, and only
+    /// methods with 1,024 calls are compiled again.</summary>
+    private static readonly Dictionary<string, string> SharingCores = new()
+    {
+        ["DOTNET_ThreadPool_UnfairSemaphoreSpinLimit"] = "0",
+        ["DOTNET_TC_CallCountThreshold"] = "0x400",
+    };
+
     private readonly Channel<string> _answers = Channel.CreateBounded<string>(1);
     private readonly Process _process;
     private readonly TextWriter _log;
@@ -32,7 +40,7 @@ internal sealed class ShopHost : IDisposable
             RedirectStandardError = true,
             Environment = { ["Urls"] = $"{address}", ["Store__NodeName"] = name, ["Store__DataDirectory"] = _disk },
         };
-        foreach (var (key, value) in settings)
+        foreach (var (key, value) in SharingCores.Concat(settings))
         {
             start.Environment[key] = value;
         }

@@ -21,6 +21,7 @@ internal sealed class ShopInsider : ExtensionIdProvider<ShopInsider>, IExtension
     private const int EventsOfMegabyte = 1_000_000 / EventBytes;
     private const int EventsAtOnce = 100;
     private const int SecondsToForgetMax = 15;
+    private const int CalmChecks = 3;
 
     private static readonly TimeSpan StatusWait = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan AskMax = TimeSpan.FromSeconds(60);
@@ -35,6 +36,7 @@ internal sealed class ShopInsider : ExtensionIdProvider<ShopInsider>, IExtension
         {
             Console.WriteLine(Answer + line.Split(' ') switch
             {
+                ["spread"] => await SpreadAsync(),
                 [var verb, var count] =>
                     await CountAsync(int.Parse(count, CultureInfo.InvariantCulture), verb == "fill"),
                 _ => await MeasureAsync(),
@@ -69,6 +71,22 @@ internal sealed class ShopInsider : ExtensionIdProvider<ShopInsider>, IExtension
             Interlocked.Add(ref whole, events == EventsOfMegabyte ? 1 : 0);
         });
         return $"{whole}";
+    }
+
+    /// <summary>Waits until each node has a group with shards, and nothing moves any more.</summary>
+    private static async Task<string> SpreadAsync()
+    {
+        var node = ShardedKvExtension.Get(_system);
+        for (var calm = 0; calm < CalmChecks; await Task.Delay(StatusWait))
+        {
+            var status = await node.StatusAsync(StatusWait);
+            var isSpread = status is { PlannedNumber: null, PendingOperations: 0 }
+                && status.Shards.DistinctBy(shard => shard.Group).Count() == status.Nodes.Length
+                && status.Groups.All(group => group.Frozen.IsEmpty && group.Replicas.Length == ShopDeployment.Size);
+            calm = isSpread ? calm + 1 : 0;
+        }
+
+        return "Done";
     }
 
     private static async Task<string> MeasureAsync()

@@ -50,10 +50,13 @@ internal abstract class Customer(Uri[] shops, int number)
     }
 
     /// <summary>The longest time without an answer between the two timestamps.</summary>
-    public TimeSpan LongestGap(long from, long to)
+    public TimeSpan LongestGap(long from, long to) => Gaps(from, to).Max(gap => gap.Length);
+
+    /// <summary>The times without an answer between the two timestamps.</summary>
+    public IEnumerable<(long Start, TimeSpan Length)> Gaps(long from, long to)
     {
         long[] times = [from, .. _answers.Where(at => at > from && at < to), to];
-        return times.Zip(times.Skip(1), Stopwatch.GetElapsedTime).Max();
+        return times.Zip(times.Skip(1), (start, end) => (start, Stopwatch.GetElapsedTime(start, end)));
     }
 
     /// <returns>False: it was no answer, and the same has to be asked again.</returns>
