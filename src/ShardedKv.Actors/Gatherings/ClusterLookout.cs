@@ -35,12 +35,14 @@ internal sealed class ClusterLookout(
     }
 
     /// <summary>Adds what another cluster needs in order to tell which of the two must yield.</summary>
-    public GatheringMessage.Greeting Complete(GatheringMessage.Greeting greeting, string recipient) => greeting with
-    {
-        Store = _own.Cluster?.Value,
-        TimeOfDay = _own.IsClusterWorking ? _own.TimeOfDay : null,
-        ListsRecipient = post.Lists(recipient),
-    };
+    public GatheringMessage.Greeting Complete(GatheringMessage.Greeting greeting, string recipient, long runsFor) =>
+        greeting with
+        {
+            Store = _own.Cluster?.Value,
+            TimeOfDay = _own.IsClusterWorking ? _own.TimeOfDay : null,
+            RunsFor = runsFor,
+            ListsRecipient = post.Lists(recipient),
+        };
 
     /// <summary>Call after each look-up. Only a new cluster probes, because no other would act on the answer.</summary>
     public void AskAround()
@@ -74,7 +76,8 @@ internal sealed class ClusterLookout(
         _untold.Remove(from.Address);
         if (greeting.TimeOfDay is not null)
         {
-            Report(new OtherCluster(new ClusterId(store), greeting.TimeOfDay, greeting.ListsRecipient), from.Address);
+            var other = new OtherCluster(new ClusterId(store), greeting.TimeOfDay, greeting.ListsRecipient);
+            Report(other with { RunsFor = greeting.RunsFor }, from.Address);
         }
     }
 
@@ -100,7 +103,8 @@ internal sealed class ClusterLookout(
         if (!options.MayListOtherStores && _logged.Count < LoggedMax && _logged.Add(other.Id))
         {
             log.Warning(
-                "Discovery lists a node of cluster {0} at {1}, but this node belongs to cluster {2}",
+                "Discovery lists a node of cluster {0} at {1}, but this node belongs to cluster {2}. "
+                + "If clients can reach both, stop the one that should not run",
                 other.Id, address, own);
         }
     }

@@ -208,7 +208,8 @@ internal sealed class GatheringActor(
                     directory.SaveGathering(GatheringWire.Encode(keep.Record));
                     break;
                 case GatheringEffect.Send { Message: GatheringMessage.Greeting greeting } send:
-                    _post.Send(send.Address, _others?.Complete(greeting, send.Address) ?? greeting);
+                    _post.Send(
+                        send.Address, _others?.Complete(greeting, send.Address, clock.Now.Milliseconds) ?? greeting);
                     break;
                 case GatheringEffect.Send send:
                     _post.Send(send.Address, send.Message);

@@ -38,7 +38,10 @@ internal static class ClusterAges
     public static bool MustYield(ClusterId own, OtherCluster other, long now)
     {
         var isNew = IsNew(own, now);
-        if (own == other.Id || !IsDated(own) || !(isNew || other.IsMutual))
+
+        // A cluster that was given up and is started again must not stop the one that has taken its place.
+        var wasOverlooked = other.IsMutual && !(other.RunsFor < now - FoundedAt(own) - ClockSlackMilliseconds);
+        if (own == other.Id || !IsDated(own) || !(isNew || wasOverlooked))
         {
             return false;
         }

@@ -36,6 +36,9 @@ internal abstract record GatheringMessage
         /// <summary>The sender's time, in milliseconds since 1970. Null unless its cluster works.</summary>
         public long? TimeOfDay { get; init; }
 
+        /// <summary>For how many milliseconds the sender has been running.</summary>
+        public long RunsFor { get; init; }
+
         /// <summary>The sender's discovery lists the recipient.</summary>
         public bool ListsRecipient { get; init; }
     }

@@ -122,12 +122,20 @@ public sealed class SecondClusterTests
     }
 
     [Fact]
-    public void A_cluster_that_an_earlier_release_founded_never_yields_to_discovery_and_wins_once_it_is_upgraded()
+    public void A_cluster_that_an_earlier_release_founded_never_yields_to_discovery()
     {
         Assert.False(ClusterAges.MustYield(Released, new OtherCluster(Own, Later, IsMutual: true), Later));
         Assert.True(ClusterAges.MustYield(Own, new OtherCluster(Released, Later, IsMutual: true), Later));
         Assert.True(ClusterAges.MustYield(Own, new OtherCluster(Released, null, IsMutual: false), Soon));
         Assert.False(ClusterAges.MustYield(Own, new OtherCluster(Released, null, IsMutual: false), Later));
+    }
+
+    [Theory, InlineData(5 * Minute, false), InlineData(29 * Day, false), InlineData(31 * Day, true)]
+    public void An_established_cluster_yields_only_to_a_node_that_was_running_at_its_founding(long runsFor, bool yields)
+    {
+        var other = new OtherCluster(Call.Cluster, Later, IsMutual: true) { RunsFor = runsFor };
+
+        Assert.Equal(yields, ClusterAges.MustYield(Own, other, Later));
     }
 
     [Fact]
