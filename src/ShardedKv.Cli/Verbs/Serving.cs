@@ -19,7 +19,9 @@ internal static class Serving
     public static IEnumerable<string> Incomplete(ClusterStatus status) =>
         from @group in status.Groups
         let wanted = @group.Replicas.Count(replica => !replica.IsLeaving)
-        let whole = @group.Replicas.Count(replica => replica.Role is "leader" or "follower" or "candidate")
+        let whole = @group.Replicas.Count(replica => replica.Role is "leader" or "follower" or "candidate"
+            // Without a leader, a new replica has received nothing and does not know that it is a learner.
+            && (replica.Applied is not null || @group.LeaderNode is not null))
         where whole < wanted
         select $"g{@group.Group} has {whole} of {wanted} copies";
 

@@ -133,6 +133,20 @@ public class HealthVerbTests
     }
 
     [Fact]
+    public void A_new_replica_that_no_leader_has_reached_is_no_copy()
+    {
+        var status = With(
+            new ReplicaRow(4, "n1", null, null, null, null) { IsLeaving = true },
+            new ReplicaRow(5, "n2", null, null, null, null),
+            new ReplicaRow(6, "n3", "candidate", 2, 7, 6),
+            new ReplicaRow(7, "n4", "follower", null, null, null));
+
+        Assert.Equal(
+            ["g1 has 1 of 3 copies"],
+            Serving.Incomplete(status with { Groups = [status.Groups[1] with { LeaderNode = null }] }));
+    }
+
+    [Fact]
     public async Task A_status_ends_with_what_a_client_would_meet_and_its_parts_are_lists()
     {
         await using var node = await ControllerInProcess.StartAsync();
