@@ -16,6 +16,7 @@ internal sealed class NodeReporter(NodeSpec spec)
         return new(spec.Settings.Node.Value, self.HttpAddress, self.Address, ReplicaRows.Of(node.Replicas.Replicas))
         {
             RefusesWrites = !disks.Own.HasRoom,
+            RefusesCopies = node.Replicas.Room.RefusesCopies,
             IsStopping = disks.Own.IsStopping,
             JournalWriteMilliseconds = (long)disks.Own.WriteTime.TotalMilliseconds,
             FeatureLevel = FeatureLevels.Known,

@@ -48,7 +48,7 @@ internal sealed class ReplicaHost : IDisposable
         _scrubs = new ScrubRounds(settings.Scrub, clock);
         _node = new NodeReplicas<IActorRef>(
             settings.Node, directory.Incarnation, _records, UnsyncedJournal.IsMarked(directory.Path), hasServer: settings.Journal == JournalKind.PostgreSql);
-        var room = new DiskRoom(settings.Node.Value, settings.DiskFreeBytesMin);
+        var room = Room = new DiskRoom(settings.Node.Value, settings.DiskFreeBytesMin);
         var engines = new StoreEngines(settings.Engine, directory, room, log);
         _starter = new ReplicaStarter(context, settings, _records, clock, region, peers, meter, room, engines);
         _liveness = new LivenessWatch(
@@ -60,6 +60,8 @@ internal sealed class ReplicaHost : IDisposable
     public LocalReplicas<IActorRef> Replicas => _node.Replicas;
 
     public DiskMonitor Disks { get; }
+
+    public DiskRoom Room { get; }
 
     public Liveness Liveness => _liveness.Rules;
 

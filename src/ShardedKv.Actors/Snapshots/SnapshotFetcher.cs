@@ -58,6 +58,7 @@ internal sealed class SnapshotFetcher(
         }
         catch (StoreException failure) when (failure.InnerException is NoRoomException noRoom)
         {
+            room.NoteRefusedCopy();
             FailAfterPause(noRoom.Message);
         }
         catch (Exception failure) when (failure is StoreException or IOException or UnauthorizedAccessException)

@@ -10,6 +10,9 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>Its disk is full: it takes no writes.</summary>
     public bool RefusesWrites { get; init; }
 
+    /// <inheritdoc cref="Storage.Snapshots.DiskRoom.RefusesCopies"/>
+    public bool RefusesCopies { get; init; }
+
     /// <summary>The node is about to stop, and is to lead nothing any more.</summary>
     public bool IsStopping { get; init; }
 

@@ -11,7 +11,11 @@ internal static class ReportedFacts
 {
     public static NodeFacts Of(NodeReport report) => new(new NodeName(report.Node))
     {
-        Disk = new DiskReport(!report.RefusesWrites, TimeSpan.FromMilliseconds(report.JournalWriteMilliseconds)) { IsStopping = report.IsStopping },
+        Disk = new DiskReport(!report.RefusesWrites, TimeSpan.FromMilliseconds(report.JournalWriteMilliseconds))
+        {
+            IsStopping = report.IsStopping,
+            RefusesCopies = report.RefusesCopies,
+        },
         FeatureLevel = report.FeatureLevel,
         ReplicasWanted = report.ReplicasWanted,
         Heard = [.. report.Heard.Select(heard => KeyValuePair.Create(new NodeName(heard.Node), heard.Address))],

@@ -37,6 +37,7 @@ internal static class StatusMerge
                 IsDraining = meta?.Draining().Contains(n.Node) ?? false,
                 IsBeingReplaced = meta is not null && IsBeingReplaced(meta, n.Node),
                 IsStopping = report?.IsStopping ?? false,
+                RefusesCopies = report?.RefusesCopies ?? false,
                 IsDrained = meta is not null && !meta.Nodes.ContainsKey(n.Node) && meta.Drained.Any(drained => drained.Name == n.Node),
                 IsDiskFull = report?.RefusesWrites ?? false,
                 Fault = report?.Fault,

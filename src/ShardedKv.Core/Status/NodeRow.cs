@@ -26,6 +26,9 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
     /// <summary>True if the node has begun to shut down.</summary>
     public bool IsStopping { get; init; }
 
+    /// <summary>True if the node's disk has had no room for a copy of a group in the last five minutes.</summary>
+    public bool RefusesCopies { get; init; }
+
     /// <summary>True if the node has been drained and can be stopped. It is listed for as long as it runs.</summary>
     public bool IsDrained { get; init; }
 

@@ -29,6 +29,7 @@ public static class MemberDirector
         return (MetaCommand?)Removal(state, settings, groups)
             ?? changes.Instead(loads.IsLost)
             ?? changes.Instead(replica => loads.IsDraining(replica.Node))
+            ?? changes.Roomier()
             ?? new ReplicaDrops(state, settings, facts, loads).Next(groups)
             ?? (MetaCommand?)changes.Missing()
             ?? (settings.GroupsAuto && facts.SteadyFor >= settings.GrowsAfter ? changes.Evening() : null);

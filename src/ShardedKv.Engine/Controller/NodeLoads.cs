@@ -48,6 +48,11 @@ internal sealed class NodeLoads
     /// <inheritdoc cref="ControllerFacts.IsRunning"/>
     public bool IsRunning(NodeName node) => facts.IsRunning(node);
 
+    /// <summary>The node runs, and no copy has lately been too large for its disk.</summary>
+    public bool TakesCopies(NodeName node) => IsRunning(node) && !RefusesCopies(node);
+
+    public bool RefusesCopies(NodeName node) => facts.Disks.GetValueOrDefault(node).RefusesCopies;
+
     /// <summary>The replica will not come back: its node is gone for too long, or lost the data directory that had it.</summary>
     public bool IsLost(ReplicaPlacement replica) =>
         !state.Nodes.TryGetValue(replica.Node, out var node) || node.Incarnation != replica.Incarnation
@@ -76,11 +81,12 @@ internal sealed class NodeLoads
     }
 
     /// <summary>Where a replica beside <paramref name="others"/> goes: to as many zones as can be, then where the fewest replicas are, then by name. A node that
-    /// names no zone is one by itself. A node that has only just gone away comes last.</summary>
+    /// names no zone is one by itself. A node that has only just gone away, or had no room for a copy, comes last.</summary>
     /// <returns>Null when there is no such node.</returns>
     public NodeRecord? Best(IReadOnlyCollection<NodeRecord> others, Func<NodeRecord, bool> may) => Usable
         .Where(may)
         .OrderBy(node => !IsRunning(node.Name))
+        .ThenBy(node => RefusesCopies(node.Name))
         .ThenBy(node => InZoneOf(node, others))
         .ThenBy(node => HeldBy(node.Name))
         .FirstOrDefault();

@@ -27,6 +27,15 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
         return null;
     }
 
+    /// <summary>Instead of a replica whose copy does not fit on its node, if another node can take it.</summary>
+    public PlaceReplica? Roomier() => groups
+        .Where(group => group.Fact is not null && loads.Usable.Any(node =>
+            loads.TakesCopies(node.Name) && !Has(group.Placement, node)))
+        .SelectMany(group => group.Placement.Staying
+            .Where(replica => group.IsComing(replica) && loads.RefusesCopies(replica.Node))
+            .Select(replica => Place(group.Placement, replica)))
+        .FirstOrDefault(place => place is not null);
+
     /// <summary>For the first group that has too few, while there is a node that has none of it.</summary>
     public PlaceReplica? Missing() => groups
         .Where(group => MayChange(group) && group.Placement.Staying.Count() < SizeOf(group)
@@ -42,7 +51,7 @@ internal sealed class PlacementChanges(MetaState state, DirectorSettings setting
         var on = groups.Where(group => MayChange(group) && NodeLoads.IsBalanced(state, group.Placement.Group))
             .SelectMany(group => group.Placement.Staying.Select(replica => (group.Placement, Replica: replica)))
             .ToLookup(placed => placed.Replica.Node);
-        var emptiestFirst = loads.Usable.Where(node => loads.IsRunning(node.Name))
+        var emptiestFirst = loads.Usable.Where(node => loads.TakesCopies(node.Name))
             .OrderBy(node => loads.HeldBy(node.Name)).ToArray();
         foreach (var from in loads.Usable.OrderByDescending(node => loads.HeldBy(node.Name)))
         {

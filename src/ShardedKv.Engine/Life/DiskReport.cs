@@ -15,6 +15,9 @@ public readonly record struct DiskReport(bool HasRoom, TimeSpan WriteTime)
     /// <summary>The node is about to stop: its groups are better led elsewhere, whatever the disks are like. It takes writes as before.</summary>
     public bool IsStopping { get; init; }
 
+    /// <summary>A copy of a group has lately not fit. Only the controller is told.</summary>
+    internal bool RefusesCopies { get; init; }
+
     /// <summary>Matters only while the disk has no room.</summary>
     internal ReserveLevel Reserve { get; init; }
 

@@ -12,7 +12,11 @@ internal sealed class DiskRoom(string node, long reserveBytes, Func<string, long
 {
     public static readonly DiskRoom Unlimited = new("", 0);
 
+    /// <summary>A replica that still waits for its copy tries again much sooner.</summary>
+    private const long RefusalMilliseconds = 5 * 60_000;
+
     private readonly Lock gate = new();
+    private long refusesCopiesUntil;
 
     // Claimed, and not yet written.
     private long promised;
@@ -21,6 +25,12 @@ internal sealed class DiskRoom(string node, long reserveBytes, Func<string, long
         : this(node, reserveBytes, StoreFile.FreeBytes)
     {
     }
+
+    /// <summary>A copy of a group that this node was to receive has lately not fit.</summary>
+    public bool RefusesCopies => Environment.TickCount64 < Volatile.Read(ref refusesCopiesUntil);
+
+    public void NoteRefusedCopy() =>
+        Volatile.Write(ref refusesCopiesUntil, Environment.TickCount64 + RefusalMilliseconds);
 
     /// <param name="path">Of a file on the same disk, in a directory that exists.</param>
     /// <param name="purpose">Follows "to" in the message, such as "export shard 3".</param>

@@ -106,6 +106,7 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
         var refused = Assert.IsType<StoreEvent.NotInstalled>(await NextAsync(news));
 
         Assert.True(refused.LacksRoom);
+        Assert.True(_room.RefusesCopies);
         Assert.Contains("to receive a copy of group g1", refused.Reason);
         await AssertNothingStagedAsync(group);
     }

@@ -1,6 +1,8 @@
+using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Tests.Members;
@@ -153,6 +155,29 @@ public sealed class ShrinkingTests
         Assert.Equal(["n1", "n3", "n4"], fleet.State.Nodes.Keys.Select(node => node.Value));
         Assert.Equal("r10@n3 r11@n4 r12@n1", fleet.Text(3));
         Assert.Equal("r10,r11,r12", fleet.MembersOf(3));
+    }
+
+    [Fact]
+    public void A_copy_that_does_not_fit_on_its_node_goes_to_another_as_soon_as_there_is_one()
+    {
+        // g1 is on n1, n2 and n3, so its replica on n3 can only go to n4.
+        var fleet = new Fleet(nodes: 4, groups: 1);
+        fleet.Idle.Add(new GroupId(1));
+        var drain = fleet.Submit(DrainOf(3));
+        fleet.Run();
+        var disks = ImmutableDictionary<NodeName, DiskReport>.Empty
+            .Add(new NodeName("n4"), DiskReport.Fine with { RefusesCopies = true });
+        Assert.Null(fleet.Next(facts: fleet.Facts with { Disks = disks }));
+
+        fleet.Add(5);
+        Assert.Null(fleet.Next());
+        fleet.Apply(fleet.Next(facts: fleet.Facts with { Disks = disks }));
+        fleet.Idle.Clear();
+        fleet.Run();
+
+        Assert.IsType<OperationDone>(fleet.State.OperationOf(drain)!.Outcome);
+        Assert.Equal(
+            ["n1", "n2", "n5"], fleet.State.Placements[new GroupId(1)].Replicas.Select(replica => replica.Node.Value));
     }
 
     [Fact]

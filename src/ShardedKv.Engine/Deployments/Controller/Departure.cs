@@ -68,7 +68,8 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
 
         var isMoving = isPossible && held.Any(around.CanMove);
         var cause = isMoving
-            ? $"sharded-kv.node.hand-over-max ({host.HandOverMax.TotalSeconds:0.#} s) was too short"
+            ? $"sharded-kv.node.hand-over-max ({host.HandOverMax.TotalSeconds:0.#} s) was too short, "
+                + "or a node that is to take them lacks disk space"
             : "no running node can take them, or too many other nodes are down";
         return new DepartureVerdict(
             hasTime && isMoving,

@@ -92,6 +92,8 @@ internal static class StatusNotes
             [nameof(NodeRow.IsBeingReplaced)] = new(
                 "True if the cluster has begun that by itself, because the node has left or is stopping for good."),
             [nameof(NodeRow.IsStopping)] = new("True if the node has begun to shut down."),
+            [nameof(NodeRow.RefusesCopies)] = new(
+                "True if the node's disk has had no room for a copy of a group in the last five minutes."),
             [nameof(NodeRow.IsDrained)] = new("True if the node was drained and can be stopped."),
             [nameof(NodeRow.IsDiskFull)] = new(
                 "True if the node's disk has less free space than sharded-kv.disk.free-bytes-min."),
