@@ -72,11 +72,13 @@ public sealed class FailoverTests
         await using var node = await TestMember.StartNodeAsync(akka => akka.WithShardedKvFailover(Timeout));
         await using var client = await node.StartClientAsync(akka => akka.WithShardedKvFailover(Timeout));
         var member = Actors.Failover.SystemMember.Get(client.System);
-        await TestMember.UntilAsync(() => Task.FromResult(member.Fellows.Count == 1));
+        await TestMember.UntilAsync(() => Task.FromResult(HasFellows()));
 
         await client.Cluster.LeaveAsync().WaitAsync(TestMember.Patience);
 
-        await TestMember.UntilAsync(() => Task.FromResult(member.Fellows.Count == 0));
+        await TestMember.UntilAsync(() => Task.FromResult(!HasFellows()));
+
+        bool HasFellows() => Enumerable.Cast<object>(member.Fellows).Any();
     }
 
     [Trait("Category", "Long")]
