@@ -110,7 +110,7 @@ internal static class HealthVerb
             .. StatusTable.Pending(status),
             .. status.Nodes.Where(node => node.Detour is not null).Select(node => $"{node.Name} {node.Detour}"),
             .. status.Nodes.Where(node => node.RefusesCopies)
-                .Select(node => $"warning: {node.Name}: a copy of a group did not fit on its disk; its log has the sizes"),
+                .Select(node => $"warning: {node.Name}: a copy of a group did not fit on its disk; see its log"),
             .. status.Nodes.Where(node => node.CertificateWarning is not null)
                 .Select(node => $"warning: {node.Name}: {node.CertificateWarning}"),
             .. status.Nodes.Where(node => node.SecurityWarning is not null)
