@@ -59,7 +59,8 @@ public sealed class LostMajorityTests
         Assert.Equal(lost.Select(node => $"n{node + 1}"), plan.LostNodes.Select(node => node.Value));
         Assert.IsType<RecoveryAnswer.Refused>(await at.RecoverAsync(plan with { ShardsAtRisk = [] }, wait));
 
-        Assert.IsType<RecoveryAnswer.Recovered>(await at.RecoverAsync(plan, wait));
+        var answer = await at.RecoverAsync(plan, wait);
+        Assert.True(answer is RecoveryAnswer.Recovered, $"{answer}");
 
         await cluster.MetaAsync(lost[0], state => state.Placements.Values.All(placed => placed.Replicas.Length == 3)
             && state.Recovery is not null);

@@ -123,8 +123,11 @@ internal sealed class RecoveryRun
         var meta = survivors.Meta;
         var behind = survivors.Nodes.Where(node => RecoveryRecord.IsLater(meta, node.Meta))
             .Select(node => node.Node.Name).ToList();
+
+        // Any replica may tell. A group that has resumed takes in new nodes, so the survivors may soon be a minority.
         var halted = survivors.DataGroups.Values
-            .Where(group => meta.Recovery!.Sizes.ContainsKey(group.Id) && group.Leader?.State!.Mark.ResumedBy != number)
+            .Where(group => meta.Recovery!.Sizes.ContainsKey(group.Id)
+                && group.Hosted.All(replica => replica.State?.Mark.ResumedBy != number))
             .Select(group => group.Id).ToList();
         return behind.Count > 0
             ? Wait($"{string.Join(", ", behind)} to save the new state",
