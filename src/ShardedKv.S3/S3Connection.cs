@@ -1,7 +1,7 @@
 using Amazon;
 using Amazon.Runtime;
 using Amazon.S3;
-using ShardedKv.Storage.Backups;
+using ShardedKv.Backups;
 
 namespace ShardedKv.S3;
 

@@ -1,7 +1,7 @@
 using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
-using ShardedKv.Storage.Backups;
+using ShardedKv.Backups;
 
 namespace ShardedKv.S3;
 

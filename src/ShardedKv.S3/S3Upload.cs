@@ -1,5 +1,5 @@
 using Amazon.S3.Model;
-using ShardedKv.Storage.Backups;
+using ShardedKv.Backups;
 
 namespace ShardedKv.S3;
 

@@ -15,7 +15,8 @@ public sealed class FolderLayerTests
             ["Store"], ["Integrity"], ["Formats"], ["Sessions"], ["Backups"], ["Groups", "HandOff"],
             ["Meta"], ["Bootstrap"], ["Snapshots"], ["Life"], ["Controller"], ["Members"], ["Replicas"], ["Routing"], ["Nodes"],
         ],
-        ["ShardedKv.Storage"] = [["Files"], ["Memory", "Sqlite", "RocksDb"], ["Stores"], ["Scrubs"], ["Directories"], ["Logs"], ["Snapshots"], ["Backups"]],
+        ["ShardedKv.Storage"] = [["Files"], ["Memory", "Sqlite", "RocksDb"], ["Stores"], ["Scrubs"], ["Directories"], ["Logs"], ["Snapshots"]],
+        ["ShardedKv.Backups"] = [[""], ["Targets"], ["Points", "Single"], ["Writing"], ["Restoring"], ["Scheduling"]],
     };
 
     public static TheoryData<string> Projects() => new(Layers.Keys);

@@ -17,11 +17,12 @@ public sealed class LayeringTests
         ["ShardedKv.Client"] = ["ShardedKv.Core"],
         ["ShardedKv.Extensions"] = ["ShardedKv.Core"],
         ["ShardedKv.Storage"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine"],
-        ["ShardedKv.Actors"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Hocon", "Akka.Streams", .. ActorRuntime],
+        ["ShardedKv.Backups"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage"],
+        ["ShardedKv.Actors"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Backups", "ShardedKv.Hocon", "Akka.Streams", .. ActorRuntime],
         ["ShardedKv.Cluster"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Cluster.Sharding", "Akka.Coordination", "Akka.Remote", "Akka.Cluster.Tools", "Akka.DistributedData", "Akka.Hosting", "Akka.DependencyInjection", "Akka.Persistence"],
         ["ShardedKv.Hosting"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Discovery", "Akka.Hosting", "Akka.DependencyInjection"],
         ["ShardedKv.Persistence"] = ["ShardedKv.Core", "ShardedKv.Actors", "Akka", "Akka.Streams", "Akka.Persistence", "Akka.Persistence.Query", "Akka.Persistence.Hosting", "Akka.Hosting"],
-        ["ShardedKv.S3"] = ["ShardedKv.Storage", "ShardedKv.Actors"],
+        ["ShardedKv.S3"] = ["ShardedKv.Core", "ShardedKv.Backups", "ShardedKv.Actors"],
         ["ShardedKv.TestKit"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka"],
 
         // The engine is only for obsolete members that take or return its MetaState. DoorTests keeps HTTP free of it.
@@ -32,7 +33,7 @@ public sealed class LayeringTests
             "ShardedKv.Persistence", .. ActorRuntime,
         ],
         ["ShardedKv.Cli"] =
-            ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Client", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Node", "ShardedKv.Hocon", "ShardedKv.Persistence", "ShardedKv.S3", .. ActorRuntime],
+            ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Client", "ShardedKv.Storage", "ShardedKv.Backups", "ShardedKv.Actors", "ShardedKv.Node", "ShardedKv.Hocon", "ShardedKv.Persistence", "ShardedKv.S3", .. ActorRuntime],
     };
 
     public static TheoryData<string> ProjectNames() => new(Repository.Projects.Keys.Order(StringComparer.Ordinal));

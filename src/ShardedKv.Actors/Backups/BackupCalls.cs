@@ -1,7 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ShardedKv.Engine.Backups;
-using ShardedKv.Storage.Backups;
+using ShardedKv.Backups;
 
 namespace ShardedKv.Actors.Backups;
 

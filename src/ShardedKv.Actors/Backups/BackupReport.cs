@@ -1,8 +1,9 @@
 using System.Text.Json;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Backups;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Http;
-using ShardedKv.Storage.Backups;
+using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Actors.Backups;
 
@@ -67,11 +68,11 @@ internal sealed class BackupReport
         };
     }
 
-    private static RestorePointDocument DocumentOf(RestorePointList.Point point) => new()
+    private static RestorePointDocument DocumentOf(BackupInfo point) => new()
     {
-        Id = point.Id.ToString(),
-        Time = point.Id.Time,
-        AgeMs = Math.Max(0, (long)(TimeProvider.System.GetUtcNow() - point.Id.Time).TotalMilliseconds),
+        Id = point.Id,
+        Time = point.Time,
+        AgeMs = Math.Max(0, (long)(TimeProvider.System.GetUtcNow() - point.Time).TotalMilliseconds),
         Keys = point.Keys,
         NewBytes = point.NewBytes,
         Fault = point.Fault,

@@ -1,5 +1,6 @@
 using ShardedKv.Actors.Settings;
-using ShardedKv.Storage.Backups;
+using ShardedKv.Backups;
+using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Actors.Backups;
 

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
-using ShardedKv.Engine.Backups;
-using ShardedKv.Storage.Backups;
+using ShardedKv.Backups;
+using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Actors.Backups;
 
@@ -20,7 +20,7 @@ internal sealed class RestorePointList(BackupSettings settings)
     private long _readAt;
 
     /// <summary>A manifest never changes, so only those of new points are read.</summary>
-    private ImmutableArray<Point> _known = [];
+    private ImmutableArray<BackupInfo> _known = [];
 
     public Task<Listing> ReadAsync(Guid cluster)
     {
@@ -42,7 +42,9 @@ internal sealed class RestorePointList(BackupSettings settings)
         {
             using var repository = new BackupRepository(BackupTargets.Open(settings.Target), settings.Key);
             var names = repository.Points(cluster, limit.Token);
-            _known = [.. names.TakeLast(PointsMax).Reverse().Select(name => PointOf(repository, name, limit.Token))];
+            _known = [.. names.TakeLast(PointsMax).Reverse().Select(name =>
+                _known.FirstOrDefault(point => point.Id == $"{name.Id}" && point.Fault is null)
+                ?? repository.Describe(name, limit.Token))];
             return new Listing(_known, names.Count, null);
         }
         catch (BackupException failure)
@@ -59,31 +61,10 @@ internal sealed class RestorePointList(BackupSettings settings)
         }
     }
 
-    private Point PointOf(BackupRepository repository, PointName name, CancellationToken cancellation)
-    {
-        if (_known.FirstOrDefault(point => point.Id == name.Id && point.Fault is null) is { } known)
-        {
-            return known;
-        }
-
-        try
-        {
-            var manifest = repository.ManifestOf(name, cancellation);
-            return new Point(name.Id, manifest.Keys, manifest.BytesAddedBy(name.Id), null);
-        }
-        catch (BackupException unreadable) when (unreadable is BackupKeyException or BackupDamageException)
-        {
-            return new Point(name.Id, null, null, unreadable is BackupKeyException key ? key.Fault : "is damaged");
-        }
-    }
-
     /// <param name="Newest">The newest first.</param>
     /// <param name="Fault">Why the target could not be read; null if it could.</param>
-    public sealed record Listing(ImmutableArray<Point> Newest, int Count, string? Fault)
+    public sealed record Listing(ImmutableArray<BackupInfo> Newest, int Count, string? Fault)
     {
         public static Listing Failed(string fault) => new([], 0, fault);
     }
-
-    /// <param name="Fault">Why the manifest could not be read, which leaves the figures null; null if it could.</param>
-    public sealed record Point(PointId Id, long? Keys, long? NewBytes, string? Fault);
 }

@@ -3,9 +3,9 @@ using Akka.Event;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Backups;
 using ShardedKv.Core.Groups;
-using ShardedKv.Engine.Backups;
-using ShardedKv.Storage.Backups;
+using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Actors.Backups;
 
@@ -30,7 +30,7 @@ internal sealed class ScheduledBackups(
         }
         else
         {
-            calls.Handle(NodeCallKind.BackUpShard, _ => throw new BackupException(
+            calls.Handle(NodeCallKind.BackUpShard, _ => throw new BackupTargetException(
                 "sharded-kv.backup.target is not set there; give all nodes the same sharded-kv.backup settings"));
         }
     }
@@ -93,13 +93,18 @@ internal sealed class ScheduledBackups(
 
         if (level < FeatureLevels.Recoveries)
         {
-            throw new BackupException(
+            throw new BackupTargetException(
                 $"the cluster is at feature level {level}, and scheduled backups need level "
                 + $"{FeatureLevels.Recoveries}; upgrade all nodes");
         }
 
-        var (point, manifest) = await new PointRun(node, calls, repository, settings, _time)
-            .RunAsync(parent, cancellation).ConfigureAwait(false);
+        var nodes = new NodeCluster(node, calls, repository.Identity);
+        var layout = new PointLayout(nodes, repository, parent, settings.FullEvery, _time);
+        var writing = new BackupWriter(nodes, (_, _, _, work) => work(_ => { }), _ => Task.CompletedTask)
+            .RunAsync(layout, cancellation);
+        await ((Task)writing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await layout.DiscardAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        var (point, manifest) = await writing.ConfigureAwait(false);
         var added = manifest.BytesAddedBy(point.Id);
         _schedule.Succeeded(point.Id.Time);
         _instruments.Succeeded(point.Id.Time, added, watch.Elapsed);

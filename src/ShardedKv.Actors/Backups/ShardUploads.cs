@@ -1,8 +1,7 @@
 using ShardedKv.Actors.Exports;
+using ShardedKv.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Backups;
-using ShardedKv.Storage.Backups;
 
 namespace ShardedKv.Actors.Backups;
 
@@ -29,7 +28,7 @@ internal sealed class ShardUploads(
         var call = ShardCall.Decode(body);
         if (call.Repository != repository.Identity)
         {
-            throw new BackupException(
+            throw new BackupTargetException(
                 $"it backs up to {repository.Identity}, but the backup goes to {call.Repository}; "
                 + "give all nodes the same sharded-kv.backup settings");
         }
@@ -89,7 +88,7 @@ internal sealed class ShardUploads(
         await node.ExportAsync(new ShardId(call.Shard), CutPlace.Parse(call.Cut), ReplicaTimeout).ConfigureAwait(false)
             as ExportAnswer.Ready ?? throw CutLost(call);
 
-    private static BackupException CutLost(ShardCall call) =>
+    private static CutLostException CutLost(ShardCall call) =>
         new($"it no longer has the snapshot of shard {call.Shard}, for example because it has restarted");
 
     private sealed record Upload(ShardCall Call, CancellationTokenSource Stop, Task<PointShard> Result)

@@ -12,8 +12,8 @@ internal static class Preloading
 {
     private static readonly string[] WithTheirReferences =
     [
-        "ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors",
-        "Akka", "Akka.Persistence", "Akka.Remote", "Google.Protobuf", "Microsoft.Data.Sqlite",
+        "ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Backups",
+        "ShardedKv.Actors", "Akka", "Akka.Persistence", "Akka.Remote", "Google.Protobuf", "Microsoft.Data.Sqlite",
         "System.Text.Json", "System.Net.Sockets", "System.Diagnostics.StackTrace", "System.Reflection.Metadata",
     ];
 

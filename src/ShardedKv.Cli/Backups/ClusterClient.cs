@@ -2,12 +2,16 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using ShardedKv.Backups;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
+using ShardedKv.Core.Backups;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
+using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 
@@ -15,7 +19,7 @@ namespace ShardedKv.Cli.Backups;
 
 /// <summary>Whole shards from and to a cluster, through whichever of its nodes can. What may be asked again is, while leaders change, for
 /// as long as <paramref name="patience"/> passes without success.</summary>
-internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) : IDisposable
+internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) : IBackupCluster, IDisposable
 {
     /// <summary>A refusal that names one of these settings may last until the operator acts.</summary>
     private static readonly string[] SettingsToWarnOf =
@@ -31,13 +35,22 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
     /// <summary>Is told at once of a refusal that may need the operator, once for each cause. Retries go on.</summary>
     public Func<string, Task> Warn { get; init; } = _ => Task.CompletedTask;
 
-    /// <exception cref="TransferException">No node can be reached, which is said at once; or none knows it for longer than the patience lasts.</exception>
+    /// <summary>Takes no cut, so each shard is copied at an instant of its own.</summary>
+    public bool IsShardByShard { get; init; }
+
+    /// <summary>Reads only what one node has, without a cut and without a majority.</summary>
+    public bool IsAsIs { get; init; }
+
+    /// <summary>The shards that were exported as is, and that the node does not have.</summary>
+    public ConcurrentBag<ShardId> Absent { get; } = [];
+
+    /// <exception cref="BackupException">No node can be reached, which is said at once; or none knows it for longer than the patience lasts.</exception>
     public async Task<ConfigurationDocument> ConfigurationAsync(CancellationToken cancellation)
     {
         var request = NodeRequest.To(ClusterRoutes.Configuration);
         if (await _cluster.SendAsync(request, patience, cancellation).ConfigureAwait(false) is not NodeAnswer.Answered and var failure)
         {
-            throw new TransferException(ExitCode.Unavailable, "no node can be reached: " + failure.Words);
+            throw new BackupException(BackupFailure.Unavailable, "no node can be reached: " + failure.Words);
         }
 
         await _cluster.Nodes.LearnAsync(patience, cancellation).ConfigureAwait(false);
@@ -53,11 +66,14 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             cancellation).ConfigureAwait(false);
     }
 
-    /// <returns>For each shard, what names the cut to its export. Null if the cluster refuses to take cuts, which the
-    /// user has then been warned of.</returns>
-    /// <exception cref="TransferException">No attempt succeeds for as long as the patience lasts.</exception>
+    /// <summary>If the cluster refuses to take cuts, the user is warned.</summary>
     public async Task<Dictionary<int, string>?> TakeCutAsync(CancellationToken cancellation)
     {
+        if (IsShardByShard || IsAsIs)
+        {
+            return null;
+        }
+
         var request = NodeRequest.To(ClusterRoutes.Cut) with { IsRepeatable = true };
         var (cut, refusal) = await AskAsync<(CutDocument?, string?)>(
             "a consistent cut of all shards",
@@ -68,7 +84,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
                 NodeAnswer.Answered { IsSuccess: true } taken => new Verdict<(CutDocument?, string?)>.Settled(
                     (JsonSerializer.Deserialize(taken.Body.Span, ContractJson.Types.CutDocument), null)),
                 NodeAnswer.Answered denied when denied.Is(ProblemTypes.Forbidden) =>
-                    throw new TransferException(ExitCode.Refused, denied.Words),
+                    throw new BackupException(BackupFailure.Refused, denied.Words),
                 var refused when refused is NodeAnswer.Answered { Status: 403 or 404 or 405 or 501 }
                     or { IsUnknownPath: true } or { Foreign.Status: 404 or 405 } =>
                     new Verdict<(CutDocument?, string?)>.Settled((null, refused.Words)),
@@ -87,8 +103,6 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         return cut?.Shards.ToDictionary(shard => shard.Shard, shard => shard.Cut);
     }
 
-    /// <summary>Tells the node that keeps a shard for a cut that it is still wanted. A failure shows in the export.
-    /// </summary>
     public Task KeepCutAsync(int shard, string cut, CancellationToken cancellation)
     {
         var request = new NodeRequest(HttpMethod.Head, ClusterRoutes.ExportTarget(shard, cut)) { IsRead = true };
@@ -102,20 +116,12 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             cancellation);
     }
 
-    /// <summary>Calls <paramref name="read"/> with an export of the shard, from its beginning again when it is broken off.</summary>
-    /// <exception cref="TransferException">No node gives it, for longer than the patience lasts.</exception>
-    public Task<T> ExportAsync<T>(
-        int shard, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation) =>
-        ExportAsync(shard, null, read, cancellation);
-
-    /// <param name="cut">From <see cref="TakeCutAsync"/>; null for the shard as it is now.</param>
-    /// <exception cref="CutLostException">The node that kept the shard for the cut has lost it, or is gone.</exception>
     public Task<T> ExportAsync<T>(
         int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
         var target = ClusterRoutes.ExportTarget(shard, cut);
         Stopwatch? silence = null;
-        return AskAsync(
+        return IsAsIs ? ExportAsIsAsync(shard, read, cancellation) : AskAsync(
             $"shard {shard}",
             shard,
             attempt => _cluster.Http.ReadAsync<Verdict<T>>(
@@ -125,7 +131,7 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
                 {
                     silence = null;
                     return new Verdict<T>.Settled(
-                        await read(new ExportReader(stream, attempt.Node + target[1..]), token).ConfigureAwait(false));
+                        await read(new ExportReader(stream.ReadAsync, attempt.Node + target[1..]), token).ConfigureAwait(false));
                 },
                 refusal => cut is not null && IsLost(refusal)
                     ? throw new CutLostException($"shard {shard}: {refusal.Words}")
@@ -141,11 +147,9 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         }
     }
 
-    /// <summary>Like the other exports, but of what the first given node's own store has.</summary>
-    /// <param name="absent">Is called instead of <paramref name="read"/> if that node does not have the shard.</param>
-    public async Task<T> ExportAsIsAsync<T>(
-        int shard, Func<ExportReader, CancellationToken, Task<T>> read, Func<Task<T>> absent,
-        CancellationToken cancellation)
+    /// <summary>Reads what the first given node's own store has. A shard that it lacks has no rows.</summary>
+    private async Task<T> ExportAsIsAsync<T>(
+        int shard, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
         var (node, target) =
             (_cluster.Nodes.Given[0], $"{ClusterRoutes.ExportTarget(shard, null)}?{QueryNames.AsIs}=true");
@@ -156,18 +160,29 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
                 node,
                 target,
                 async (stream, token) => new Verdict<(bool, T?)>.Settled(
-                    (true, await read(new ExportReader(stream, node + target[1..]), token).ConfigureAwait(false))),
+                    (true, await read(new ExportReader(stream.ReadAsync, node + target[1..]), token).ConfigureAwait(false))),
                 refusal => refusal is NodeAnswer.Answered answer && answer.Is(ProblemTypes.NoSuchShard)
                     ? new Verdict<(bool, T?)>.Settled((false, default))
                     : Refused<(bool, T?)>(refusal, target),
                 cancellation),
             cancellation).ConfigureAwait(false);
-        return isThere ? result! : await absent().ConfigureAwait(false);
+        if (isThere)
+        {
+            return result!;
+        }
+
+        var configuration = await ConfigurationAsync(cancellation).ConfigureAwait(false);
+        var header = new BackupHeader(
+            new ClusterId(configuration.Cluster), KeyspaceId.Default, new ShardId(shard),
+            configuration.Shards.First(one => one.Shard == shard).Range, new ConfigNumber(configuration.Number),
+            default, default, null)
+        {
+            Hashing = configuration.Limits.Hashing,
+        };
+        Absent.Add(header.Shard);
+        return await read(ExportReader.Of(ShardExport.Pieces(header, []), target), cancellation).ConfigureAwait(false);
     }
 
-    /// <returns>How many rows of the restore are in its shard. Null if the part is larger than nodes of every version
-    /// take, and has failed: send its rows in smaller parts.</returns>
-    /// <exception cref="TransferException">It is refused, or no node takes it for longer than the patience lasts.</exception>
     public Task<long?> RestoreAsync(Restore part, CancellationToken cancellation)
     {
         var target = ClusterRoutes.Restore.PathWith(part.Shard.Value.ToString(CultureInfo.InvariantCulture));
@@ -195,30 +210,26 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         {
             NodeAnswer.Answered { Status: 400 or 408 or 413 } or { Foreign.Status: 400 or 408 or 413 }
                 or NodeAnswer.Lost when isLarge => new Verdict<long?>.Settled(null),
-            NodeAnswer.Answered { Status: 413 } or { Foreign.Status: 413 } => throw new TransferException(
-                ExitCode.Refused,
+            NodeAnswer.Answered { Status: 413 } or { Foreign.Status: 413 } => throw new BackupException(
+                BackupFailure.Refused,
                 $"the restore is incomplete, because a request of {body.Length} bytes was refused as too large. "
                 + $"Allow {RestoreCodec.BytesCeiling} bytes, and run the same command again. {answer.Words}"),
             _ => Refused<long?>(answer, target),
         };
     }
 
-    /// <returns>Null: the key is absent.</returns>
-    /// <exception cref="TransferException">No node says it, for longer than the patience lasts.</exception>
-    public async Task<Found?> GetAsync(Key key, CancellationToken cancellation) => await _keys.AskAsync(new Get(key), null, cancellation).ConfigureAwait(false) switch
-    {
-        { Reply: Found found } => found,
-        { Reply: NotFound } => null,
-        { Reply: Rejected refused } => throw new TransferException(ExitCode.Refused, refused.Detail),
-        var answer => throw new TransferException(
-            ExitCode.Unavailable,
-            $"the key {key} could not be read from any node within {patience.TotalSeconds} s: "
-            + $"{answer.Problem?.ToString() ?? answer.Reply.ToString()}"),
-    };
+    public async Task<Found?> GetAsync(Key key, CancellationToken cancellation) =>
+        IsAsIs ? null : await _keys.AskAsync(new Get(key), null, cancellation).ConfigureAwait(false) switch
+        {
+            { Reply: Found found } => found,
+            { Reply: NotFound } => null,
+            { Reply: Rejected refused } => throw new BackupException(BackupFailure.Refused, refused.Detail),
+            var answer => throw new BackupException(
+                BackupFailure.Unavailable,
+                $"the key {key} could not be read from any node within {patience.TotalSeconds} s: "
+                + $"{answer.Problem?.ToString() ?? answer.Reply.ToString()}"),
+        };
 
-    /// <summary>Waits for a node that is deleting parts of large values, and keeps all nodes from doing so until the
-    /// lock is disposed.</summary>
-    /// <exception cref="TransferException">The cluster refuses the lock.</exception>
     public async Task<HeldLock> PauseCleaningAsync(CancellationToken cancellation)
     {
         try
@@ -227,10 +238,10 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         }
         catch (LockException failure)
         {
-            throw new TransferException(
+            throw new BackupException(
                 failure.Reply is Rejected { Reason: RejectReason.Unauthenticated or RejectReason.Forbidden }
-                    ? ExitCode.Refused
-                    : ExitCode.Unavailable,
+                    ? BackupFailure.Refused
+                    : BackupFailure.Unavailable,
                 $"the cleanup of large values cannot be paused: {failure.Message}");
         }
     }
@@ -253,8 +264,8 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         var verdict = await _cluster.AskAsync(patience, AskAndWarnAsync, cancellation, leader).ConfigureAwait(false);
         return verdict is Verdict<T>.Settled settled
             ? settled.Value
-            : throw new TransferException(
-                ExitCode.Unavailable, $"no node served {what} within {patience.TotalSeconds} s: {verdict.Said}");
+            : throw new BackupException(
+                BackupFailure.Unavailable, $"no node served {what} within {patience.TotalSeconds} s: {verdict.Said}");
 
         async Task<Verdict<T>> AskAndWarnAsync(Attempt attempt)
         {
@@ -278,13 +289,13 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         {
             return await ask(attempt).ConfigureAwait(false);
         }
-        catch (Exception failure) when (failure is DamagedBackupException or JsonException)
+        catch (Exception failure) when (failure is BackupDamageException or JsonException)
         {
             return new Verdict<T>.Elsewhere($"{attempt.Node}: {failure.Message}");
         }
     }
 
-    /// <exception cref="TransferException">Asking again changes nothing.</exception>
+    /// <exception cref="BackupException">Asking again changes nothing.</exception>
     private Verdict<T> Refused<T>(NodeAnswer answer, string target) => answer switch
     {
         NodeAnswer.Answered redirect when redirect.NodeOfRedirect(target) is { } there => _cluster.Nodes.MayAsk(there)
@@ -295,6 +306,6 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         // What may have been done, and what was not done for now. A part of a restore can be sent again in either case.
         NodeAnswer.Answered { Status: 503 or 504 } or NodeAnswer.Lost or NodeAnswer.Unreachable => new Verdict<T>.Elsewhere(answer.Words),
         _ when Retries.RateLimitPause(answer) is { } pause => new Verdict<T>.Again(answer.Words, pause),
-        _ => throw new TransferException(ExitCode.Refused, answer.Words),
+        _ => throw new BackupException(BackupFailure.Refused, answer.Words),
     };
 }

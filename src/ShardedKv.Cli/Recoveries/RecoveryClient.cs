@@ -1,6 +1,6 @@
 using System.Text.Json;
 using ShardedKv.Actors.Status;
-using ShardedKv.Cli.Backups;
+using ShardedKv.Cli.Verbs;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Http;

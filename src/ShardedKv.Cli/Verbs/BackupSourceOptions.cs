@@ -1,7 +1,6 @@
 using System.CommandLine;
-using ShardedKv.Cli.Backups;
-using ShardedKv.Engine.Backups;
-using ShardedKv.Storage.Backups;
+using ShardedKv.Backups;
+using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Cli.Verbs;
 

@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using ShardedKv.Backups;
 using ShardedKv.Cli.Backups;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Client;
@@ -61,18 +62,20 @@ internal static class BackupVerb
 
         var time = TimeProvider.System;
         var began = time.GetTimestamp();
-        using var cluster = new ClusterClient(options, patience) { Warn = ErrorOutput.WarnAsync };
-        var run = new BackupRun(cluster, ProgressView.ForConsole(), time)
+        using var cluster = new ClusterClient(options, patience)
         {
+            Warn = ErrorOutput.WarnAsync,
             IsShardByShard = isShardByShard,
             IsAsIs = isAsIs,
         };
-        var manifest = await run.RunAsync(path, cancellation).ConfigureAwait(false);
+        var layout = new SingleLayout(cluster, BackupDirectory.Create(path));
+        var manifest = await new BackupWriter(cluster, ProgressView.ForConsole().ShowAsync, cluster.Warn)
+            .RunAsync(layout, cancellation).ConfigureAwait(false);
         await Output.LineAsync(string.Create(
             CultureInfo.InvariantCulture,
             $"{manifest.Keys} keys in {manifest.Shards.Length} shards, {manifest.Shards.Sum(file => file.Bytes)} bytes, "
             + $"in {time.GetElapsedTime(began).TotalSeconds:f1} s: backup {manifest.Backup} in {Path.GetFullPath(path)}")).ConfigureAwait(false);
-        foreach (var key in run.Incomplete)
+        foreach (var key in layout.Incomplete)
         {
             await ErrorOutput.LineAsync($"The backup is missing parts of the large value of {key}" + (isAsIs
                 ? ", which this node does not have."
@@ -81,13 +84,13 @@ internal static class BackupVerb
                 .ConfigureAwait(false);
         }
 
-        if (!run.Absent.IsEmpty)
+        if (!cluster.Absent.IsEmpty)
         {
             await ErrorOutput.LineAsync(
-                $"The backup has no keys of {string.Join(", ", run.Absent.Order())}, which this node does not have.")
+                $"The backup has no keys of {string.Join(", ", cluster.Absent.Order())}, which this node does not have.")
                 .ConfigureAwait(false);
         }
 
-        return run.Incomplete.Count == 0 && run.Absent.IsEmpty ? ExitCode.Ok : ExitCode.Failed;
+        return layout.Incomplete.Count == 0 && cluster.Absent.IsEmpty ? ExitCode.Ok : ExitCode.Failed;
     }
 }

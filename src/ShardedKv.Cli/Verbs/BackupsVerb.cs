@@ -1,9 +1,8 @@
 using System.CommandLine;
 using System.Globalization;
 using System.Text.Json.Nodes;
-using ShardedKv.Cli.Backups;
-using ShardedKv.Engine.Backups;
-using ShardedKv.Storage.Backups;
+using ShardedKv.Backups;
+using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -40,8 +39,8 @@ internal sealed class BackupsVerb
         var isJson = arguments.GetValue(_json);
         if (_source.Directory(arguments) is { } directory)
         {
-            var backup = await BackupVerification.ManifestOfAsync(directory, cancellation).ConfigureAwait(false);
-            var only = new Row(
+            var backup = directory.Manifest();
+            var only = new BackupInfo(
                 backup.Backup.ToString(), backup.Taken, backup.Configuration.Cluster, backup.Keys,
                 backup.Shards.Sum(file => file.Bytes), null);
             await PrintAsync([only], isJson).ConfigureAwait(false);
@@ -53,7 +52,7 @@ internal sealed class BackupsVerb
             BackupSourceOptions.PointsOf(repository, cancellation), _source.Cluster(arguments));
         var limit = arguments.GetValue(_all) ? int.MaxValue : LimitDefault;
         var rows = points.GroupBy(point => point.Cluster).SelectMany(cluster => cluster.TakeLast(limit))
-            .Select(point => RowOf(repository, point, cancellation)).ToList();
+            .Select(point => repository.Describe(point, cancellation)).ToList();
         await PrintAsync(rows, isJson).ConfigureAwait(false);
         if (rows.Count < points.Count)
         {
@@ -65,22 +64,7 @@ internal sealed class BackupsVerb
         return ExitCode.Ok;
     }
 
-    /// <summary>A point whose manifest cannot be read is listed too, because its name tells its time.</summary>
-    private static Row RowOf(BackupRepository repository, PointName point, CancellationToken cancellation)
-    {
-        var row = new Row(point.Id.ToString(), point.Id.Time, point.Cluster, null, null, null);
-        try
-        {
-            var manifest = repository.ManifestOf(point, cancellation);
-            return row with { Keys = manifest.Keys, NewBytes = manifest.BytesAddedBy(point.Id) };
-        }
-        catch (BackupException unreadable) when (unreadable is BackupKeyException or BackupDamageException)
-        {
-            return row with { Fault = unreadable is BackupKeyException key ? key.Fault : "is damaged" };
-        }
-    }
-
-    private static async Task PrintAsync(List<Row> rows, bool isJson)
+    private static async Task PrintAsync(List<BackupInfo> rows, bool isJson)
     {
         var width = rows.Max(row => row.Id.Length);
         if (!isJson)
@@ -92,24 +76,23 @@ internal sealed class BackupsVerb
 
         foreach (var row in rows)
         {
-            await Output.LineAsync(isJson ? row.Json() : row.Text(width)).ConfigureAwait(false);
+            await Output.LineAsync(isJson ? JsonOf(row) : TextOf(row, width)).ConfigureAwait(false);
         }
     }
 
-    private sealed record Row(string Id, DateTimeOffset Time, Guid Cluster, long? Keys, long? NewBytes, string? Fault)
-    {
-        public string Text(int idWidth) =>
-            $"{Id.PadRight(idWidth)}  {PointChoice.Text(Time)}  {Cluster.ToString()[..8]}  "
-            + (Fault is null ? string.Create(CultureInfo.InvariantCulture, $"{Keys,12}  {NewBytes,14}") : $"({Fault})");
+    private static string TextOf(BackupInfo row, int idWidth) =>
+        $"{row.Id.PadRight(idWidth)}  {PointChoice.Text(row.Time)}  {row.Cluster.ToString()[..8]}  "
+        + (row.Fault is null
+            ? string.Create(CultureInfo.InvariantCulture, $"{row.Keys,12}  {row.NewBytes,14}")
+            : $"({row.Fault})");
 
-        public string Json() => new JsonObject
-        {
-            ["id"] = Id,
-            ["time"] = Time.UtcDateTime,
-            ["cluster"] = Cluster,
-            ["keys"] = Keys,
-            ["newBytes"] = NewBytes,
-            ["fault"] = Fault,
-        }.ToJsonString();
-    }
+    private static string JsonOf(BackupInfo row) => new JsonObject
+    {
+        ["id"] = row.Id,
+        ["time"] = row.Time.UtcDateTime,
+        ["cluster"] = row.Cluster,
+        ["keys"] = row.Keys,
+        ["newBytes"] = row.NewBytes,
+        ["fault"] = row.Fault,
+    }.ToJsonString();
 }

@@ -1,10 +1,11 @@
 using System.CommandLine;
 using System.Diagnostics;
 using System.Globalization;
+using ShardedKv.Backups;
 using ShardedKv.Cli.Backups;
 using ShardedKv.Cli.Progress;
 using ShardedKv.Core.Keys;
-using ShardedKv.Storage.Backups;
+using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -91,36 +92,33 @@ internal sealed class RestoreVerb
         }
 
         using var repository = directory is null ? _source.Repository(arguments) : null;
-        var backup = await (repository is null
-            ? BackupVerification.RunAsync(directory!, view, cancellation, prefix)
-            : RestorePoint.VerifyAsync(
-                repository,
-                PointChoice.Of(BackupSourceOptions.PointsOf(repository, cancellation), at, _source.Cluster(arguments)),
-                prefix,
-                view,
-                cancellation)).ConfigureAwait(false);
+        var stored = directory?.Read() ?? RestorePoint.Read(
+            repository!,
+            PointChoice.Of(BackupSourceOptions.PointsOf(repository!, cancellation), at, _source.Cluster(arguments)),
+            cancellation);
+        var backup = await VerifiedBackup.OfAsync(stored, prefix, view.ShowAsync, cancellation).ConfigureAwait(false);
         if (prefix is not null && backup.Survey.Rows == 0)
         {
             throw new TransferException(
-                ExitCode.Refused, $"{backup.Name} has no key with the prefix {prefix}. Nothing was changed.");
+                ExitCode.Refused, $"{backup.Stored.Name} has no key with the prefix {prefix}. Nothing was changed.");
         }
 
         await WarnOfGapsAsync(backup).ConfigureAwait(false);
         if (arguments.GetValue(_check))
         {
             await Output.LineAsync(
-                $"sound: {backup.Name} of {PointChoice.Text(backup.Taken)}, "
-                + $"{backup.Survey.Keys} keys in {backup.Revisions.Count} shards").ConfigureAwait(false);
+                $"sound: {backup.Stored.Name} of {PointChoice.Text(backup.Stored.Taken)}, "
+                + $"{backup.Survey.Keys} keys in {stored.Shards.Count} shards").ConfigureAwait(false);
             return ExitCode.Ok;
         }
 
         using var cluster = new ClusterClient(options, patience);
         try
         {
-            var run = new RestoreRun(cluster, view) { Shards = shards };
+            var run = new RestoreRun(cluster, view.ShowAsync) { Shards = shards };
             return await RestoreAsync(run, backup, arguments.GetValue(_overwrite), cancellation).ConfigureAwait(false);
         }
-        catch (BackupException lost)
+        catch (BackupException lost) when (lost is BackupTargetException or BackupDamageException)
         {
             throw new TransferException(
                 ExitCode.Unavailable, $"the restore is incomplete, because {lost.Message}. {HowToResume(backup)}");
@@ -132,12 +130,12 @@ internal sealed class RestoreVerb
     }
 
     private static string HowToResume(VerifiedBackup backup) =>
-        backup.Point is { } point ? $"To resume, run it again with --at {point}." : "To resume, run it again.";
+        backup.Stored.Point is { } point ? $"To resume, run it again with --at {point}." : "To resume, run it again.";
 
     private static async Task WarnOfGapsAsync(VerifiedBackup backup)
     {
         const int keysShownMax = 10;
-        if (!backup.IsConsistent)
+        if (!backup.Stored.IsConsistent)
         {
             await ErrorOutput.WarnAsync(
                 "The backup's shards were copied at different instants, so it can have a part of a transaction. "
@@ -169,12 +167,12 @@ internal sealed class RestoreVerb
         if (run.Shards is not null && result.Rows == 0)
         {
             throw new TransferException(
-                ExitCode.Refused, $"{backup.Name} has no key of these shards. Choose a backup from before the loss.");
+                ExitCode.Refused, $"{backup.Stored.Name} has no key of these shards. Choose a backup from before the loss.");
         }
 
         await Output.LineAsync(string.Create(
             CultureInfo.InvariantCulture,
-            $"{result.Keys} keys of {backup.Name} in {result.Shards} shards in {seconds:f1} s "
+            $"{result.Keys} keys of {backup.Stored.Name} in {result.Shards} shards in {seconds:f1} s "
             + $"({result.Keys / Math.Max(0.001, seconds):f0} keys/s)")).ConfigureAwait(false);
         await Output.LineAsync(Verdict(result)).ConfigureAwait(false);
         return result.Different.IsEmpty ? ExitCode.Ok : ExitCode.Failed;

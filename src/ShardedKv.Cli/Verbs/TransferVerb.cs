@@ -1,5 +1,5 @@
-using ShardedKv.Cli.Backups;
-using ShardedKv.Storage.Backups;
+using ShardedKv.Backups;
+using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Cli.Verbs;
 
@@ -20,20 +20,22 @@ internal static class TransferVerb
             await ErrorOutput.LineAsync(failure.Message).ConfigureAwait(false);
             return (int)failure.Code;
         }
-        catch (Exception failure) when (failure is DamagedBackupException or BackupDamageException)
+        catch (BackupException failure)
         {
-            await ErrorOutput.LineAsync($"{failure.Message}. Nothing was written.").ConfigureAwait(false);
-            return (int)ExitCode.Damaged;
-        }
-        catch (BackupKeyException failure)
-        {
-            await ErrorOutput.LineAsync($"{failure.Message}. See --encryption-key-file.").ConfigureAwait(false);
-            return (int)ExitCode.Refused;
-        }
-        catch (BackupTargetException failure)
-        {
-            await ErrorOutput.LineAsync(failure.Message).ConfigureAwait(false);
-            return (int)ExitCode.Unavailable;
+            await ErrorOutput.LineAsync(failure.Message + failure switch
+            {
+                BackupDamageException => ". Nothing was written.",
+                BackupKeyException => ". See --encryption-key-file.",
+                _ => "",
+            }).ConfigureAwait(false);
+            return (int)(failure.Failure switch
+            {
+                BackupFailure.Invalid => ExitCode.Usage,
+                BackupFailure.Refused or BackupFailure.WrongKey => ExitCode.Refused,
+                BackupFailure.Damaged => ExitCode.Damaged,
+                BackupFailure.Disk => ExitCode.DataDirectory,
+                _ => ExitCode.Unavailable,
+            });
         }
         catch (OperationCanceledException)
         {

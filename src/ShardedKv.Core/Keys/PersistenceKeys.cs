@@ -1,3 +1,6 @@
+using System.Text;
+using ShardedKv.Core.Formats;
+
 namespace ShardedKv.Core.Keys;
 
 /// <summary>The reserved keys in which the Akka.Persistence plugin keeps its data.</summary>
@@ -20,6 +23,41 @@ internal static class PersistenceKeys
     public static bool IsWatchable(ReadOnlySpan<byte> key) => KindOf(key) == Watchable;
 
     public static bool AreWatchedBy(KeyRange range) => range.From is { } from && IsWatchable(from.Span);
+
+    /// <summary>Its value is the journal's Layout of persistence.proto.</summary>
+    public static Key LayoutOf(string journal) => StoredKey($"{journal}{{index}}l");
+
+    /// <returns>For each partition of a journal, the key that every write to it changes.</returns>
+    public static IEnumerable<Key> TipsOf(string journal, ReadOnlyMemory<byte> layout)
+    {
+        const int partitionsField = 2;
+        var reader = new WireReader(layout);
+        var partitions = 0;
+        while (reader.TryReadTag(out var field, out var type))
+        {
+            if (field == partitionsField)
+            {
+                partitions = (int)reader.ReadNumber(type);
+                break;
+            }
+
+            reader.Skip(type);
+        }
+
+        return Enumerable.Range(0, partitions).Select(one => StoredKey($"{journal}{{{TagOf(one, partitions)}}}t"));
+    }
+
+    /// <summary>Finds a tag whose hash lies in the partition's share of all hashes, so that partitions are in different
+    /// shards. The quarter of the share varies, or they could all be in the same of two or four groups.</summary>
+    public static string TagOf(int partition, int partitions)
+    {
+        var quarter = (4L * partition) + ((partition + (partition / 4)) % 4);
+        return Enumerable.Range(0, int.MaxValue).Select(attempt => $"{partition}.{attempt}")
+            .First(tag => (RoutingKey.Of(Encoding.UTF8.GetBytes(tag)).Value * 4L * partitions) >> 32 == quarter);
+    }
+
+    private static Key StoredKey(string text) =>
+        Key.Of((byte[])[.. ReservedKeys.Prefix, Stored, .. Encoding.UTF8.GetBytes(text)]);
 
     private static int KindOf(ReadOnlySpan<byte> key) =>
         key.Length > ReservedKeys.Prefix.Length && ReservedKeys.Contains(key) ? key[ReservedKeys.Prefix.Length] : -1;

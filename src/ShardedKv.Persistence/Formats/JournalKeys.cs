@@ -20,7 +20,7 @@ internal sealed class JournalKeys
     {
         Index = new IndexKeys(new KeySpace(name, "index"));
         Partitions = [.. Enumerable.Range(0, partitions)
-            .Select(number => new PartitionKeys(number, new KeySpace(name, TagOf(number, partitions))))];
+            .Select(number => new PartitionKeys(number, new KeySpace(name, PersistenceKeys.TagOf(number, partitions))))];
     }
 
     public IndexKeys Index { get; }
@@ -66,13 +66,4 @@ internal sealed class JournalKeys
 
     /// <summary>The number at the end of a key or value.</summary>
     public static long NumberOf(ReadOnlySpan<byte> bytes) => BinaryPrimitives.ReadInt64BigEndian(bytes[^sizeof(long)..]);
-
-    /// <summary>Finds a tag whose hash lies in the partition's share of all hashes, so that partitions are in different
-    /// shards. The quarter of the share varies, or they could all be in the same of two or four groups.</summary>
-    private static string TagOf(int partition, int partitions)
-    {
-        var quarter = (4L * partition) + ((partition + (partition / 4)) % 4);
-        return Enumerable.Range(0, int.MaxValue).Select(attempt => $"{partition}.{attempt}")
-            .First(tag => (RoutingKey.Of(Utf8.GetBytes(tag)).Value * 4L * partitions) >> 32 == quarter);
-    }
 }

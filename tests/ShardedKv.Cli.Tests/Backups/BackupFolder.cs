@@ -1,5 +1,5 @@
+using ShardedKv.Backups;
 using ShardedKv.Cli.Backups;
-using ShardedKv.Cli.Progress;
 using ShardedKv.Core.Keys;
 using ShardedKv.Testing.Servers;
 
@@ -23,24 +23,28 @@ internal sealed class BackupFolder : IDisposable
     public async Task<BackupManifest> BackUpAsync(StoreInProcess store, string name)
     {
         using var cluster = new ClusterClient(new([store.Address]), Patience);
-        return await new BackupRun(cluster, new ProgressLines(TextWriter.Null, TimeProvider.System), TimeProvider.System).RunAsync(Sub(name), default);
+        return await BackUpAsync(cluster, name);
     }
 
-    public Task<VerifiedBackup> VerifyAsync(string name, string? prefix = null) => BackupVerification.RunAsync(
-        BackupDirectory.Open(Sub(name)), new ProgressLines(TextWriter.Null, TimeProvider.System), default,
-        prefix is null ? (Key?)null : Key.FromText(prefix));
+    public Task<BackupManifest> BackUpAsync(ClusterClient cluster, string name) =>
+        new BackupWriter(cluster, Unseen, cluster.Warn)
+            .RunAsync(new SingleLayout(cluster, BackupDirectory.Create(Sub(name))), default);
+
+    public Task<VerifiedBackup> VerifyAsync(string name, string? prefix = null) => VerifiedBackup.OfAsync(
+        BackupDirectory.Open(Sub(name)).Read(), prefix is null ? (Key?)null : Key.FromText(prefix), Unseen, default);
 
     public async Task<RestoreResult> RestoreAsync(
         StoreInProcess store, string name, bool overwrite = false, string? prefix = null)
     {
-        var view = new ProgressLines(TextWriter.Null, TimeProvider.System);
         var backup = await VerifyAsync(name, prefix);
         using var cluster = new ClusterClient(new([store.Address]) { Handler = Handler }, Patience);
-        return await new RestoreRun(cluster, view) { Time = new StoppedClock(backup.Taken + Age) }
+        return await new RestoreRun(cluster, Unseen) { Time = new StoppedClock(backup.Stored.Taken + Age) }
             .RunAsync(backup, overwrite, default);
     }
 
     public void Dispose() => Directory.Delete(_path, true);
+
+    public static Task Unseen(string what, long total, string unit, Func<Action<long>, Task> work) => work(_ => { });
 
     private sealed class StoppedClock(DateTimeOffset now) : TimeProvider
     {

@@ -1,11 +1,12 @@
 using System.Text;
 using ShardedKv.Actors.Exports;
+using ShardedKv.Backups;
 using ShardedKv.Cli.Backups;
-using ShardedKv.Cli.Progress;
-using ShardedKv.Testing.Servers;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Backups;
 
@@ -42,8 +43,7 @@ public sealed class BackupTests : IDisposable
         using var warnings = new StringWriter();
         using var cluster = new ClusterClient(new([source.Address]), Patience) { Warn = warnings.WriteLineAsync };
 
-        var manifest = await new BackupRun(cluster, new ProgressLines(TextWriter.Null, TimeProvider.System),
-            TimeProvider.System).RunAsync(Sub("b"), default);
+        var manifest = await _folder.BackUpAsync(cluster, "b");
 
         Assert.Equal((10, false), (manifest.Keys, manifest.Consistent));
         Assert.Contains("can have a part of a transaction", warnings.ToString(), StringComparison.Ordinal);
@@ -52,8 +52,8 @@ public sealed class BackupTests : IDisposable
     [Fact]
     public void An_empty_path_is_a_usage_error()
     {
-        Assert.Equal(ExitCode.Usage, Assert.Throws<TransferException>(() => BackupDirectory.Create("")).Code);
-        Assert.Equal(ExitCode.Usage, Assert.Throws<TransferException>(() => BackupDirectory.Open("")).Code);
+        Assert.Equal(BackupFailure.Invalid, Assert.Throws<BackupException>(() => BackupDirectory.Create("")).Failure);
+        Assert.Equal(BackupFailure.Invalid, Assert.Throws<BackupException>(() => BackupDirectory.Open("")).Failure);
     }
 
     /// <summary>A fencing token is a revision of its lock's shard, which may have had no key at all.</summary>
@@ -137,6 +137,7 @@ public sealed class BackupTests : IDisposable
         var warnings = new List<(int Asked, string Line)>();
         using var cluster = new ClusterClient(new([source.Address]), Patience)
         {
+            IsShardByShard = true,
             Warn = line =>
             {
                 warnings.Add((asked, line));
@@ -144,8 +145,7 @@ public sealed class BackupTests : IDisposable
             },
         };
 
-        var view = new ProgressLines(TextWriter.Null, TimeProvider.System);
-        await new BackupRun(cluster, view, TimeProvider.System) { IsShardByShard = true }.RunAsync(Sub("b"), default);
+        await _folder.BackUpAsync(cluster, "b");
 
         Assert.Equal(1, Assert.Single(warnings).Asked);
         Assert.Contains("set sharded-kv.node.http-address", warnings[0].Line, StringComparison.Ordinal);
@@ -160,12 +160,12 @@ public sealed class BackupTests : IDisposable
         // The requests before the export have this much time, too, and must succeed on a busy machine.
         using var cluster = new ClusterClient(new([source.Address]), TimeSpan.FromSeconds(5));
 
-        var failure = await Assert.ThrowsAsync<TransferException>(
-            () => new BackupRun(cluster, new ProgressLines(TextWriter.Null, TimeProvider.System), TimeProvider.System).RunAsync(Sub("b"), default));
+        var failure = await Assert.ThrowsAsync<BackupException>(
+            () => _folder.BackUpAsync(cluster, "b"));
 
-        Assert.Equal(ExitCode.Unavailable, failure.Code);
+        Assert.Equal(BackupFailure.Unavailable, failure.Failure);
         Assert.Contains("no leader", failure.Message, StringComparison.Ordinal);
-        Assert.Equal(ExitCode.Damaged, Assert.Throws<TransferException>(() => BackupDirectory.Open(Sub("b"))).Code);
+        Assert.Equal(BackupFailure.Damaged, Assert.Throws<BackupException>(() => BackupDirectory.Open(Sub("b"))).Failure);
     }
 
     [Fact]
@@ -175,9 +175,9 @@ public sealed class BackupTests : IDisposable
         Directory.CreateDirectory(Sub("b"));
         File.WriteAllText(Path.Combine(Sub("b"), "mine"), "text");
 
-        var failure = await Assert.ThrowsAsync<TransferException>(() => BackUpAsync(source, "b"));
+        var failure = await Assert.ThrowsAsync<BackupException>(() => BackUpAsync(source, "b"));
 
-        Assert.Equal(ExitCode.DataDirectory, failure.Code);
+        Assert.Equal(BackupFailure.Disk, failure.Failure);
         Assert.Equal(["mine"], Directory.GetFiles(Sub("b")).Select(Path.GetFileName));
     }
 
@@ -210,8 +210,8 @@ public sealed class BackupTests : IDisposable
         File.Delete(Path.Combine(Sub("b"), "shard-00001.skvb"));
         Assert.Contains("shard-00001.skvb is damaged", await RefusalAsync(), StringComparison.Ordinal);
 
-        async Task<string> RefusalAsync() => (await Assert.ThrowsAsync<DamagedBackupException>(
-            () => BackupVerification.RunAsync(BackupDirectory.Open(Sub("b")), new ProgressLines(TextWriter.Null, TimeProvider.System), default))).Message;
+        async Task<string> RefusalAsync() => (await Assert.ThrowsAsync<BackupDamageException>(
+            () => _folder.VerifyAsync("b"))).Message;
     }
 
     [Fact]
@@ -224,8 +224,8 @@ public sealed class BackupTests : IDisposable
         await BackUpAsync(source, "new");
         File.Copy(Path.Combine(Sub("old"), "shard-00000.skvb"), Path.Combine(Sub("new"), "shard-00000.skvb"), overwrite: true);
 
-        await Assert.ThrowsAsync<DamagedBackupException>(
-            () => BackupVerification.RunAsync(BackupDirectory.Open(Sub("new")), new ProgressLines(TextWriter.Null, TimeProvider.System), default));
+        await Assert.ThrowsAsync<BackupDamageException>(
+            () => _folder.VerifyAsync("new"));
     }
 
     [Fact]
@@ -237,9 +237,9 @@ public sealed class BackupTests : IDisposable
         await using var target = await StoreInProcess.StartAsync(4);
         target.Put("mine", "mine");
 
-        var failure = await Assert.ThrowsAsync<TransferException>(() => RestoreAsync(target, "b"));
+        var failure = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(target, "b"));
 
-        Assert.Equal(ExitCode.Refused, failure.Code);
+        Assert.Equal(BackupFailure.Refused, failure.Failure);
         Assert.Contains("--overwrite", failure.Message, StringComparison.Ordinal);
         Assert.Equal(0, target.Parts);
     }
@@ -257,7 +257,7 @@ public sealed class BackupTests : IDisposable
         await using var target = await StoreInProcess.StartAsync(1);
         target.Instead = request => request is Restore { After: >= 12 } ? new Rejected(RejectReason.Malformed, "no more") : null;
 
-        await Assert.ThrowsAsync<TransferException>(() => RestoreAsync(target, "b"));
+        await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(target, "b"));
         var before = target.Parts;
         target.Instead = _ => null;
         var result = await RestoreAsync(target, "b");
@@ -323,17 +323,17 @@ public sealed class BackupTests : IDisposable
         await using var old = await StoreInProcess.StartAsync(1, level: FeatureLevels.ConditionalWrites);
         await using var tight = await StoreInProcess.StartAsync(1, limits: new StoreLimits(KeyBytesMax: 3, ValueBytesMax: 4));
 
-        var level = await Assert.ThrowsAsync<TransferException>(() => RestoreAsync(old, "b"));
-        var limits = await Assert.ThrowsAsync<TransferException>(() => RestoreAsync(tight, "b"));
+        var level = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(old, "b"));
+        var limits = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(tight, "b"));
 
         Assert.Equal(
-            (ExitCode.Refused,
+            (BackupFailure.Refused,
                 "the cluster is at feature level 2, and a restore needs level 3. Upgrade all nodes first."),
-            (level.Code, level.Message));
+            (level.Failure, level.Message));
         Assert.Equal(
-            (ExitCode.Refused,
+            (BackupFailure.Refused,
                 "the backup has keys of up to 3 and values of up to 5 bytes; the cluster allows only 3 and 4 bytes."),
-            (limits.Code, limits.Message));
+            (limits.Failure, limits.Message));
     }
 
     public void Dispose() => _folder.Dispose();

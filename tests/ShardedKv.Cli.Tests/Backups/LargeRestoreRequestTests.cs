@@ -1,6 +1,7 @@
 using System.Collections.Concurrent;
 using System.Net;
-using ShardedKv.Cli.Backups;
+using ShardedKv.Backups;
+using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Servers;
 
@@ -55,7 +56,7 @@ public sealed class LargeRestoreRequestTests : IDisposable
         await using var target = await StoreInProcess.StartAsync(1);
         _requests.RefusalOfLarge = HttpStatusCode.RequestEntityTooLarge;
 
-        var failure = await Assert.ThrowsAsync<TransferException>(() => RestoreAsync(target, lastValueBytes: 100_000));
+        var failure = await Assert.ThrowsAsync<BackupException>(() => RestoreAsync(target, lastValueBytes: 100_000));
 
         Assert.Matches(@"incomplete.* request of 100\d{3} bytes .* run the same command again", failure.Message);
     }

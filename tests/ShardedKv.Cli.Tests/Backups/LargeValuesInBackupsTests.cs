@@ -1,8 +1,9 @@
+using ShardedKv.Backups;
 using ShardedKv.Cli.Backups;
-using ShardedKv.Cli.Progress;
 using ShardedKv.Cli.Verbs;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
+using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Servers;
 
@@ -57,7 +58,7 @@ public sealed class LargeValuesInBackupsTests : IDisposable
         var verified = await _folder.VerifyAsync("b", prefix);
         var restored = await _folder.RestoreAsync(store, "b", overwrite: true, prefix);
 
-        var stored = await BackupVerification.ManifestOfAsync(BackupDirectory.Open(_folder.Sub("b")), default);
+        var stored = BackupDirectory.Open(_folder.Sub("b")).Manifest();
         Assert.Equal(4, stored.Keys);
         Assert.Equal((keys, keys), (verified.Survey.Keys, restored.Keys));
         Assert.Equal(new ShardKeys(Same: keys, Since: 0, Wrong: 0), restored.Besides);
@@ -70,11 +71,11 @@ public sealed class LargeValuesInBackupsTests : IDisposable
         await using var source = await StartAsync();
         source.Instead = request => request is Get ? new NotFound() : null;
         using var cluster = new ClusterClient(new([source.Address]), TimeSpan.FromSeconds(20));
-        var run = new BackupRun(cluster, new ProgressLines(TextWriter.Null, TimeProvider.System), TimeProvider.System);
+        var layout = new SingleLayout(cluster, BackupDirectory.Create(_folder.Sub("b")));
 
-        await run.RunAsync(_folder.Sub("b"), default);
+        await new BackupWriter(cluster, BackupFolder.Unseen, cluster.Warn).RunAsync(layout, default);
 
-        Assert.Equal([Name], run.Incomplete);
+        Assert.Equal([Name], layout.Incomplete);
     }
 
     /// <summary>Nodes delete the parts of a record whose key they do not find, so no record may come before its key.
@@ -100,7 +101,7 @@ public sealed class LargeValuesInBackupsTests : IDisposable
             return rows.Any(row => row.Key == Name) ? new Rejected(RejectReason.Malformed, "no more") : null;
         };
 
-        await Assert.ThrowsAsync<TransferException>(() => _folder.RestoreAsync(target, "b"));
+        await Assert.ThrowsAsync<BackupException>(() => _folder.RestoreAsync(target, "b"));
         Assert.Equal(0, records);
         target.Instead = _ => null;
         var restored = await _folder.RestoreAsync(target, "b");

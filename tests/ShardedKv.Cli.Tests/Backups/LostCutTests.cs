@@ -1,8 +1,9 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
+using ShardedKv.Backups;
 using ShardedKv.Cli.Backups;
-using ShardedKv.Cli.Progress;
+using ShardedKv.Core.Operations;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Backups;
@@ -32,9 +33,9 @@ public sealed class LostCutTests : IDisposable
     {
         using var cuts = new Cuts(lost: int.MaxValue);
 
-        var failure = await Assert.ThrowsAsync<TransferException>(() => BackUpAsync(cuts));
+        var failure = await Assert.ThrowsAsync<BackupException>(() => BackUpAsync(cuts));
 
-        Assert.Equal((ExitCode.Unavailable, 10), (failure.Code, cuts.Taken));
+        Assert.Equal((BackupFailure.Unavailable, 10), (failure.Failure, cuts.Taken));
         Assert.False(File.Exists(Path.Combine(_folder.Sub("b"), BackupManifest.FileName)));
     }
 
@@ -53,8 +54,7 @@ public sealed class LostCutTests : IDisposable
         await using var source = await StoreInProcess.StartAsync(Shards);
         StoreRows.Fill(source, 20);
         using var cluster = new ClusterClient(new([source.Address]) { Handler = cuts }, TimeSpan.FromSeconds(20));
-        var view = new ProgressLines(TextWriter.Null, TimeProvider.System);
-        return await new BackupRun(cluster, view, TimeProvider.System).RunAsync(_folder.Sub("b"), default);
+        return await _folder.BackUpAsync(cluster, "b");
     }
 
     /// <summary>Numbers cuts from 1 for a store that has none, and loses the last shard of the first ones.</summary>

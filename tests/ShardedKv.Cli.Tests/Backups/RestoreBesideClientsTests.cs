@@ -1,6 +1,6 @@
-using ShardedKv.Cli.Backups;
-using ShardedKv.Testing.Servers;
+using ShardedKv.Backups;
 using ShardedKv.Core.Requests;
+using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Backups;
 

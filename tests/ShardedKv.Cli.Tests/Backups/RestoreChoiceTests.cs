@@ -1,5 +1,5 @@
-using ShardedKv.Cli.Backups;
-using ShardedKv.Engine.Backups;
+using ShardedKv.Backups;
+using ShardedKv.Core.Operations;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Backups;
@@ -33,7 +33,7 @@ public sealed class RestoreChoiceTests : IDisposable
     [InlineData("01/02/2027", "is neither the id")]
     [InlineData("2027-13-31T12:00", "is neither the id")]
     public void Anything_else_is_refused(string at, string expected) => Assert.Contains(
-        expected, Assert.Throws<TransferException>(() => PointChoice.Of(Points, at, null)).Message,
+        expected, Assert.Throws<BackupException>(() => PointChoice.Of(Points, at, null)).Message,
         StringComparison.Ordinal);
 
     [Fact]
@@ -41,7 +41,7 @@ public sealed class RestoreChoiceTests : IDisposable
     {
         PointName[] both = [.. Points, new(Guid.Empty, PointId.At(Noon.AddHours(1), 0), null)];
 
-        Assert.Equal(ExitCode.Usage, Assert.Throws<TransferException>(() => PointChoice.Of(both, null, null)).Code);
+        Assert.Equal(BackupFailure.Invalid, Assert.Throws<BackupException>(() => PointChoice.Of(both, null, null)).Failure);
         Assert.Equal(Points[2], PointChoice.Of(both, null, "AAAA"));
         Assert.Equal(Points[2], PointChoice.Of(both, null, $"{Lost:n}"));
         Assert.Equal(Points[2], PointChoice.Of(both, "2027-01-31T12:30", null));

@@ -4,7 +4,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using ShardedKv.Actors.Status;
-using ShardedKv.Cli.Backups;
+using ShardedKv.Backups;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
@@ -64,7 +64,7 @@ internal sealed class OwnedKeys(int count)
         await Parallel.ForEachAsync(shards, new ParallelOptions { MaxDegreeOfParallelism = 2 }, async (shard, cancellation) =>
         {
             await using var stream = await client.OpenAsync($"/v1/shards/{shard.Shard}/export", shard.Shard);
-            var reader = new ExportReader(stream, $"the export of s{shard.Shard}");
+            var reader = new ExportReader(stream.ReadAsync, $"the export of s{shard.Shard}");
             while (await reader.MoveNextAsync(cancellation))
             {
                 foreach (var row in reader.Rows)

@@ -1,0 +1,43 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Node.Http;
+
+namespace ShardedKv.Backups;
+
+/// <summary>Runs one step of a backup or restore, and shows how far it is.</summary>
+/// <param name="total">0 if it is not known.</param>
+/// <param name="work">Is given a function to which it reports each amount that it has done, from any thread.</param>
+internal delegate Task ShowProgress(string what, long total, string unit, Func<Action<long>, Task> work);
+
+/// <summary>A cluster that takes cuts. Its methods retry, and then throw <see cref="BackupException"/>.</summary>
+internal interface ITakesCuts
+{
+    Task<ConfigurationDocument> ConfigurationAsync(CancellationToken cancellation);
+
+    /// <returns>For each shard, what names its part of the cut. Null if each shard is to be copied as it is.</returns>
+    Task<Dictionary<int, string>?> TakeCutAsync(CancellationToken cancellation);
+
+    /// <summary>Says that a shard's part of a cut is still wanted. A failure shows when the shard is copied.</summary>
+    Task KeepCutAsync(int shard, string cut, CancellationToken cancellation);
+}
+
+/// <summary>A cluster whose shards can be read and written from here.</summary>
+internal interface IBackupCluster : ITakesCuts
+{
+    /// <summary>Calls <paramref name="read"/> with an export of the shard, and again if that breaks off.</summary>
+    /// <param name="cut">Null for the shard as it is now.</param>
+    /// <exception cref="CutLostException">The node that kept the shard for the cut has lost it, or is gone.</exception>
+    Task<T> ExportAsync<T>(
+        int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation);
+
+    /// <returns>How many rows of the restore are in its shard. Null if the part is larger than nodes of every version
+    /// take, and has failed: send its rows in smaller parts.</returns>
+    Task<long?> RestoreAsync(Restore part, CancellationToken cancellation);
+
+    /// <returns>Null if the key is absent.</returns>
+    Task<Found?> GetAsync(Key key, CancellationToken cancellation);
+
+    /// <summary>Waits for a node that is deleting parts of large values, and keeps all nodes from doing so until the
+    /// lock is disposed.</summary>
+    Task<HeldLock> PauseCleaningAsync(CancellationToken cancellation);
+}

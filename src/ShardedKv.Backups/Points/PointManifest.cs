@@ -1,0 +1,85 @@
+using System.Collections.Immutable;
+using System.Text.Json;
+using System.Text.Json.Serialization;
+using ShardedKv.Core.Formats;
+using ShardedKv.Node.Http;
+
+namespace ShardedKv.Backups;
+
+/// <summary>Describes a restore point. It names every file that the point needs, and is written after them.</summary>
+internal sealed record PointManifest(int Format, ConfigurationDocument Configuration, ImmutableArray<PointShard> Shards)
+{
+    public const int FormatNow = 1;
+
+    /// <summary>The number of the cluster's newest recovery from a lost majority; 0 if there was none.</summary>
+    public long Recovery { get; init; }
+
+    [JsonIgnore]
+    public long Rows => Shards.Sum(shard => shard.Rows);
+
+    /// <summary>A large value counts once, except in shards that lack <see cref="PointShard.Keys"/>.</summary>
+    [JsonIgnore]
+    public long Keys => Shards.Sum(shard => shard.Keys ?? shard.Rows);
+
+    /// <summary>The bytes of the layers that a point has added to its target.</summary>
+    public long BytesAddedBy(PointId point) => Shards
+        .Select(shard => shard.Layers[^1])
+        .Where(layer => layer.Point == point.ToString())
+        .Sum(layer => layer.RowsBytes + layer.KeysBytes);
+
+    public IEnumerable<string> Files() =>
+        from shard in Shards
+        from layer in shard.Layers
+        from part in Enum.GetValues<LayerPart>()
+        select PointName.LayerFile(Configuration.Cluster, layer.Point, shard.Shard, part);
+
+    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, PointJson.Default.PointManifest);
+
+    /// <exception cref="CoreFormatException">The bytes are not a manifest, or one of a newer format.</exception>
+    public static PointManifest Decode(ReadOnlyMemory<byte> bytes)
+    {
+        try
+        {
+            var manifest = JsonSerializer.Deserialize(bytes.Span, PointJson.Default.PointManifest);
+            return manifest switch
+            {
+                { Format: not FormatNow } => throw new CoreFormatException(
+                    $"it has format {manifest.Format}, and this version reads format {FormatNow}"),
+                { Shards.IsDefault: false } when manifest.Shards.All(IsValid) => manifest,
+                _ => throw new CoreFormatException("it does not name the layers of each shard"),
+            };
+        }
+        catch (JsonException failure)
+        {
+            throw new CoreFormatException($"it is not a manifest: {failure.Message}");
+        }
+    }
+
+    private static bool IsValid(PointShard shard) =>
+        !shard.Layers.IsDefaultOrEmpty && shard.Layers.All(layer => PointId.Parse(layer.Point) is not null);
+}
+
+/// <summary>One shard of a restore point.</summary>
+/// <param name="First">With <paramref name="End"/>, the shard's range of routing keys.</param>
+/// <param name="Time">The shard's own time in milliseconds, by which its keys expire.</param>
+/// <param name="Hash">With <paramref name="Rows"/>, the <see cref="Core.Backups.BackupSum"/> of the shard as the store
+/// had it. The merged layers must add up to the same.</param>
+/// <param name="Layers">The oldest first. The first is a full copy, and each of the others has what changed since.
+/// </param>
+internal sealed record PointShard(
+    int Shard, long First, long End, long Revision, long Time, long Rows, ulong Hash, ImmutableArray<Layer> Layers)
+{
+    /// <summary>The rows without the parts of large values. Null if an earlier version wrote the shard; such a version
+    /// ignores this field.</summary>
+    public long? Keys { get; init; }
+}
+
+/// <param name="Point">The id of the point that wrote it.</param>
+internal sealed record Layer(string Point, long RowsBytes, long KeysBytes)
+{
+    public long BytesOf(LayerPart part) => part == LayerPart.Rows ? RowsBytes : KeysBytes;
+}
+
+[JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase, RespectNullableAnnotations = true)]
+[JsonSerializable(typeof(PointManifest))]
+internal sealed partial class PointJson : JsonSerializerContext;

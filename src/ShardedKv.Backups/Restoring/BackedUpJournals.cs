@@ -1,0 +1,66 @@
+using System.Collections.Concurrent;
+using System.Text;
+using ShardedKv.Core.Backups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Backups;
+
+/// <summary>The journals of Akka.Persistence in a backup, and how far each of their partitions had been written.
+/// </summary>
+/// <remarks>A restore keeps the keys that the backup lacks. In a journal those would be events that their actors no
+/// longer know, and that queries show in the wrong order.</remarks>
+internal sealed class BackedUpJournals
+{
+    private readonly ConcurrentDictionary<string, byte[]> _layouts = new(StringComparer.Ordinal);
+    private readonly ConcurrentDictionary<Key, Revision> _tips = [];
+
+    /// <summary>From any thread.</summary>
+    public void Saw(IEnumerable<BackupRow> rows)
+    {
+        foreach (var row in rows.Where(row => PersistenceKeys.IsProtected(row.Key.Span)))
+        {
+            // A key has a letter, the journal's name, a hash tag, and a letter for the kind of row.
+            var rest = row.Key.Span[(ReservedKeys.Prefix.Length + 1)..];
+            if (rest.IndexOf((byte)'{') is not (> 0 and var open) || rest.IndexOf((byte)'}') != rest.Length - 2)
+            {
+                continue;
+            }
+
+            var name = Encoding.UTF8.GetString(rest[..open]);
+            if (row.Key == PersistenceKeys.LayoutOf(name))
+            {
+                _layouts[name] = row.Value.ToArray();
+            }
+            else
+            {
+                _tips[Key.Of(row.Key.Span.ToArray())] = row.Revision;
+            }
+        }
+    }
+
+    /// <returns>The name of one that the cluster has too, with other events or another layout; null if there is none.
+    /// </returns>
+    public async Task<string?> FindDivergedAsync(IBackupCluster cluster, CancellationToken cancellation)
+    {
+        foreach (var (name, layout) in _layouts)
+        {
+            if (await cluster.GetAsync(PersistenceKeys.LayoutOf(name), cancellation).ConfigureAwait(false) is { } other
+                && !other.Value.Span.SequenceEqual(layout))
+            {
+                return name;
+            }
+
+            foreach (var tip in PersistenceKeys.TipsOf(name, layout))
+            {
+                if (await cluster.GetAsync(tip, cancellation).ConfigureAwait(false) is { } found
+                    && found.Revision != _tips.GetValueOrDefault(tip))
+                {
+                    return name;
+                }
+            }
+        }
+
+        return null;
+    }
+}

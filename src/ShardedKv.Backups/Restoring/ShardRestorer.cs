@@ -1,0 +1,126 @@
+using System.Diagnostics;
+using ShardedKv.Core.Backups;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Backups;
+
+/// <summary>Gives one shard of the target the backup's rows for it, one request after another. It keeps the rows of one
+/// request in memory.</summary>
+internal sealed class ShardRestorer(
+    IBackupCluster cluster, StoredBackup backup, RestorePlan plan, RestoreId id, bool overwrite, RestoreRequestSize size,
+    Action<long> progress)
+{
+    private readonly List<BackupRow> _rows = [];
+    private readonly List<BackupRow> _records = [];
+    private int _rowBytes;
+    private long _there;
+    private long _passed;
+
+    /// <summary>Once it has run: the backup's keys for this shard. A large value counts once.</summary>
+    public long Keys { get; private set; }
+
+    private int RowBytesMax => size.Bytes - RestoreCodec.HeadBytesMax;
+
+    /// <param name="recordsLast">Leaves the records of large values to <see cref="FinishAsync"/>.</param>
+    /// <returns>What the shard's rows add up to, were they the backup's alone.</returns>
+    public async Task<BackupSum> RunAsync(bool recordsLast, CancellationToken cancellation)
+    {
+        var sum = default(BackupSum);
+        _there = (await cluster.RestoreAsync(Part(0, rows: 0), cancellation).ConfigureAwait(false))!.Value;
+        foreach (var source in plan.Sources)
+        {
+            await foreach (var block in backup.ReadAsync(source, cancellation).ConfigureAwait(false))
+            {
+                foreach (var row in block.Where(row => plan.Takes(row.Key)))
+                {
+                    sum = sum.With(row);
+                    Keys += ObjectKeys.KeyCountOf(row.Key);
+                    if (recordsLast && ObjectKeys.IsRecord(row.Key))
+                    {
+                        // Copied, because a slice would keep its whole block in memory.
+                        _records.Add(row with { Key = Key.Of(row.Key.Span.ToArray()), Value = row.Value.ToArray() });
+                    }
+                    else
+                    {
+                        await TakeAsync(row, cancellation).ConfigureAwait(false);
+                    }
+                }
+            }
+        }
+
+        await SendAllAsync(cancellation).ConfigureAwait(false);
+        return sum;
+    }
+
+    /// <summary>Writes the records of large values. Call it when every shard has its other rows: nodes find parts by
+    /// these records, and delete the parts of a record whose key they do not find.</summary>
+    public async ValueTask FinishAsync(CancellationToken cancellation)
+    {
+        foreach (var record in _records)
+        {
+            await TakeAsync(record, cancellation).ConfigureAwait(false);
+        }
+
+        await SendAllAsync(cancellation).ConfigureAwait(false);
+    }
+
+    private async ValueTask TakeAsync(BackupRow row, CancellationToken cancellation)
+    {
+        // Of a restore that was broken off: the shard has it.
+        if (++_passed <= _there)
+        {
+            progress(1);
+            return;
+        }
+
+        _rows.Add(row);
+        _rowBytes += RestoreCodec.SizeOf(row);
+        while (_rowBytes > RowBytesMax)
+        {
+            await SendSomeAsync(cancellation).ConfigureAwait(false);
+        }
+    }
+
+    private async Task SendAllAsync(CancellationToken cancellation)
+    {
+        while (_rows.Count > 0)
+        {
+            await SendSomeAsync(cancellation).ConfigureAwait(false);
+        }
+    }
+
+    /// <summary>Sends one request, with as many whole parts as fit.</summary>
+    private async Task SendSomeAsync(CancellationToken cancellation)
+    {
+        var (before, bytesMax, sentAt) = (_there, RowBytesMax, Stopwatch.GetTimestamp());
+        var (rows, bytes) = RestoreCodec.PartEnds(_rows)
+            .TakeWhile((end, place) => place == 0 || end.Bytes <= bytesMax).Last();
+        if (await cluster.RestoreAsync(Part(before, rows), cancellation).ConfigureAwait(false) is not { } now)
+        {
+            size.StaySmall();
+            return;
+        }
+
+        size.Answered(bytes, Stopwatch.GetElapsedTime(sentAt));
+        if (now <= before)
+        {
+            throw new BackupException(
+                BackupFailure.Refused,
+                $"shard {plan.Target.Shard} reports {now} rows of this restore after {before} were sent: "
+                + "another restore has started on that shard.");
+        }
+
+        // A second run of the same restore may have come in between; then the shard has more than was sent here.
+        var done = (int)Math.Min(now - before, _rows.Count);
+        progress(done);
+        _there = before + done;
+        _rowBytes -= _rows.Take(done).Sum(RestoreCodec.SizeOf);
+        _rows.RemoveRange(0, done);
+    }
+
+    private Restore Part(long after, int rows) => new(
+        id, new ShardId(plan.Target.Shard), plan.Target.Range, plan.Restart, after, overwrite, [.. _rows[..rows]]);
+}

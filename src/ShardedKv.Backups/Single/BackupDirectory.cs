@@ -1,0 +1,142 @@
+using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
+using System.Security.Cryptography;
+using ShardedKv.Core.Backups;
+using ShardedKv.Storage.Files;
+
+namespace ShardedKv.Backups;
+
+/// <summary>The directory of a single backup: a file for each shard, and a manifest.</summary>
+internal sealed class BackupDirectory(string path)
+{
+    private const int OpenShardsMax = 256;
+
+    public string Path => path;
+
+    private string ManifestFile => FileOf(BackupManifest.FileName);
+
+    /// <exception cref="BackupException">There is something already, or the directory cannot be made.</exception>
+    public static BackupDirectory Create(string path)
+    {
+        var full = FullPathOf(path);
+        try
+        {
+            var fault = File.Exists(full) ? "is a file"
+                : Directory.Exists(full) && Directory.EnumerateFileSystemEntries(full).Any() ? "exists and is not empty"
+                : null;
+            Durably.CreateDirectory(fault is null
+                ? full
+                : throw new BackupException(BackupFailure.Disk, $"{full} {fault}; choose a new directory."));
+            return new BackupDirectory(full);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new BackupException(BackupFailure.Disk, $"{full} cannot be used: {failure.Message}");
+        }
+    }
+
+    /// <exception cref="BackupException">There is no manifest.</exception>
+    public static BackupDirectory Open(string path)
+    {
+        var directory = new BackupDirectory(FullPathOf(path));
+        return File.Exists(directory.ManifestFile)
+            ? directory
+            : throw new BackupException(
+                BackupFailure.Damaged,
+                $"{directory.Path} has no {BackupManifest.FileName} and no restore points: "
+                + "it is not a backup, or the backup was interrupted.");
+    }
+
+    /// <summary>Calls <paramref name="fill"/> with an empty file, which is durable when this returns.</summary>
+    /// <exception cref="BackupException">The disk has refused.</exception>
+    public async Task WriteAsync(string name, Func<IBackupUpload, Task> fill)
+    {
+        try
+        {
+            using var target = new DirectoryTarget(path);
+            using var file = target.Create(name, CancellationToken.None);
+            await fill(file).ConfigureAwait(false);
+            file.Commit();
+        }
+        catch (BackupTargetException refused)
+        {
+            throw new BackupException(
+                BackupFailure.Disk, $"the backup cannot be written: {refused.InnerException?.Message}");
+        }
+    }
+
+    /// <exception cref="BackupException">The manifest is not as it was written.</exception>
+    public BackupManifest Manifest() => BackupManifest.Read(ManifestFile, Guarded(ManifestFile, () =>
+        new FileInfo(ManifestFile).Length <= BackupManifest.BytesMax
+            ? File.ReadAllBytes(ManifestFile)
+            : throw new BackupDamageException(
+                ManifestFile, BackupManifest.BytesMax, "it is too large to be a manifest")));
+
+    /// <exception cref="BackupException">The manifest is not as it was written.</exception>
+    public StoredBackup Read()
+    {
+        var manifest = Manifest();
+        var fault = StoredBackup.FaultOfShards(manifest.Configuration, manifest.Shards.Select(file => file.Shard))
+            ?? (manifest.Shards.All(file => file.File == BackupFile.NameOf(file.Shard))
+                ? null
+                : "a file name does not match its shard");
+        var files = fault is null
+            ? manifest.Shards.ToDictionary(file => file.Shard)
+            : throw new BackupDamageException(ManifestFile, 0, fault);
+        return new StoredBackup(
+            $"backup {manifest.Backup}", manifest.Backup, manifest.Taken, manifest.Configuration,
+            manifest.Shards.ToImmutableDictionary(file => file.Shard, file => (file.Revision, file.Rows)),
+            (shard, cancellation) => RowsAsync(files[shard], cancellation), OpenShardsMax)
+        {
+            IsConsistent = manifest.Consistent,
+        };
+    }
+
+    /// <summary>After the last rows, the file is checked against its description.</summary>
+    public async IAsyncEnumerable<ImmutableArray<BackupRow>> RowsAsync(
+        BackupFile file, [EnumeratorCancellation] CancellationToken cancellation)
+    {
+        var name = FileOf(file.File);
+        await using var stream = Guarded(name, () => new FileStream(
+            name, FileMode.Open, FileAccess.Read, FileShare.Read | FileShare.Delete, BackupBlock.PayloadBytes,
+            FileOptions.SequentialScan));
+        if (stream.Length != file.Bytes)
+        {
+            throw new BackupDamageException(
+                name, Math.Min(stream.Length, file.Bytes),
+                $"it has {stream.Length} bytes, and the manifest says {file.Bytes}");
+        }
+
+        using var sha = IncrementalHash.CreateHash(HashAlgorithmName.SHA256);
+        var reader = new ExportReader((buffer, _) => new(Guarded(name, () => stream.Read(buffer.Span))), name);
+        while (await reader.MoveNextAsync(cancellation).ConfigureAwait(false))
+        {
+            cancellation.ThrowIfCancellationRequested();
+            sha.AppendData(reader.Piece.Span);
+            yield return reader.Rows;
+        }
+
+        if (BackupFile.Of(reader, sha) with { Keys = file.Keys } != file)
+        {
+            throw new BackupDamageException(name, 0, "it is intact, but it is not the file that the manifest describes");
+        }
+    }
+
+    private static string FullPathOf(string path) => path.Length > 0
+        ? System.IO.Path.GetFullPath(path)
+        : throw new BackupException(BackupFailure.Invalid, "the path of the backup is empty.");
+
+    private static T Guarded<T>(string file, Func<T> read)
+    {
+        try
+        {
+            return read();
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            throw new BackupDamageException(file, 0, failure.Message);
+        }
+    }
+
+    private string FileOf(string name) => System.IO.Path.Combine(path, name);
+}
