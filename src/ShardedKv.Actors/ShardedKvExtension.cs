@@ -94,8 +94,10 @@ public sealed class ShardedKvExtension : IExtension
             var gate = _gate = new NodeGate(fence);
             var regions = Partitions = RegionPartitions.Start(system, settings, clock, meter.Requests, gate);
             var region = Region = regions.First;
+            var backups = new NodeBackups(this, calls);
             Operator = new NodeOperator(
-                this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))));
+                this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))),
+                backups);
             var found = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             NodesFound = search is null ? Task.CompletedTask : found.Task;
             _node = search is { } gathering
@@ -263,7 +265,9 @@ public sealed class ShardedKvExtension : IExtension
     public async Task<NodeHealth> HealthAsync()
     {
         var health = await _readiness.HealthAsync(HealthQuery.Instance).ConfigureAwait(false);
-        return Ended.IsCompleted ? health : health.WarningOf(_condition.Certificates.Warning);
+        return Ended.IsCompleted
+            ? health
+            : health.WarningOf(_condition.Certificates.Warning).WarningOf(_condition.BackupWarning);
     }
 
     /// <summary>What the cluster keeps of itself, as this node knows it now; null while it knows nothing. It may lag behind, for long on a node that is cut off:

@@ -14,7 +14,11 @@ internal sealed class BackupKeyException(string file, string fault)
 
 /// <summary>A file is missing, or is not as it was written.</summary>
 internal sealed class BackupDamageException(string file, long position, string reason)
-    : BackupException(BackupFailure.Damaged, $"{file} is damaged at byte {position}: {reason}");
+    : BackupException(BackupFailure.Damaged, $"{file} is damaged at byte {position}: {reason}")
+{
+    /// <param name="consequence">Whole sentences, the last without its full stop.</param>
+    public BackupDamageException With(string consequence) => new(file, position, $"{reason.TrimEnd('.')}. {consequence}");
+}
 
 /// <summary>A shard can no longer be had as it was at the instant of a backup's cut.</summary>
 internal sealed class CutLostException(string message) : BackupException(BackupFailure.Unavailable, message);

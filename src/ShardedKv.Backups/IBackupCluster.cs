@@ -9,6 +9,11 @@ namespace ShardedKv.Backups;
 /// <param name="work">Is given a function to which it reports each amount that it has done, from any thread.</param>
 internal delegate Task ShowProgress(string what, long total, string unit, Func<Action<long>, Task> work);
 
+internal static class Progress
+{
+    public static Task Unseen(string what, long total, string unit, Func<Action<long>, Task> work) => work(_ => { });
+}
+
 /// <summary>A cluster that takes cuts. Its methods retry, and then throw <see cref="BackupException"/>.</summary>
 internal interface ITakesCuts
 {

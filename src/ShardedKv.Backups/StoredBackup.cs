@@ -23,11 +23,32 @@ internal sealed record StoredBackup(
     Func<int, CancellationToken, IAsyncEnumerable<ImmutableArray<BackupRow>>> ReadAsync,
     int OpenShardsMax)
 {
+    /// <summary>The id that listings show.</summary>
+    public string ShownId { get; init; } = Id.ToString();
+
     /// <summary>The id of a restore point; null for a single backup.</summary>
     public string? Point { get; init; }
 
     /// <summary>False if its shards are not known to be of one instant.</summary>
     public bool IsConsistent { get; init; } = true;
+
+    /// <summary>What a cluster has to remember after a complete restore. Empty for a single backup.</summary>
+    public ImmutableArray<Ancestor> Ancestors { get; init; } = [];
+
+    /// <summary>Gives a shard's keys from a file other than its rows; null if the backup has no such files. It blocks,
+    /// and throws <see cref="BackupException"/>.</summary>
+    public Func<int, CancellationToken, IEnumerable<Key>>? KeysOf { get; init; }
+
+    public OptionNames Names { get; init; } = OptionNames.CommandLine;
+
+    /// <summary>The same backup, in which these shards have no rows.</summary>
+    public StoredBackup Without(IReadOnlySet<int> shards) => shards.Count == 0 ? this : this with
+    {
+        Shards = Shards.SetItems(shards.Select(shard => KeyValuePair.Create(shard, (Shards[shard].Revision, 0L)))),
+        ReadAsync = (shard, cancellation) => shards.Contains(shard)
+            ? AsyncEnumerable.Empty<ImmutableArray<BackupRow>>()
+            : ReadAsync(shard, cancellation),
+    };
 
     /// <returns>Null if the configuration's shards cover all keys and are the listed ones.</returns>
     public static string? FaultOfShards(ConfigurationDocument configuration, IEnumerable<int> listed) =>

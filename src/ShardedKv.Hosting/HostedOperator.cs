@@ -13,6 +13,9 @@ internal sealed class HostedOperator(IServiceProvider services) : IClusterOperat
     private const string NotStarted =
         "the application's actor system has not started a node of the store yet; call WithShardedKv in AddAkka";
 
+    /// <summary>For the calls that have no time limit of their own.</summary>
+    private static readonly TimeSpan StartWait = TimeSpan.FromMinutes(1);
+
     private IClusterOperator? _node;
 
     public Task<ClusterStatus> StatusAsync(TimeSpan wait) =>
@@ -33,7 +36,27 @@ internal sealed class HostedOperator(IServiceProvider services) : IClusterOperat
     public Task<RecoveryAnswer> RecoverAsync(RecoveryPlan plan, TimeSpan wait) =>
         AskAsync(wait, (node, left) => node.RecoverAsync(plan, left), () => new RecoveryAnswer.Refused(NotStarted));
 
-    private async Task<T> AskAsync<T>(TimeSpan wait, Func<IClusterOperator, TimeSpan, Task<T>> ask, Func<T> silence)
+    public Task<BackupInfo> BackUpAsync(BackupOptions? options = null, CancellationToken cancellation = default) =>
+        AskAsync(node => node.BackUpAsync(options, cancellation), cancellation);
+
+    public Task<IReadOnlyList<BackupInfo>> ListBackupsAsync(
+        BackupLocation? location = null, int limit = 20, CancellationToken cancellation = default) =>
+        AskAsync(node => node.ListBackupsAsync(location, limit, cancellation), cancellation);
+
+    public Task<RestoreReport> VerifyBackupAsync(
+        RestoreOptions? options = null, CancellationToken cancellation = default) =>
+        AskAsync(node => node.VerifyBackupAsync(options, cancellation), cancellation);
+
+    public Task<RestoreReport> RestoreAsync(RestoreOptions? options = null, CancellationToken cancellation = default) =>
+        AskAsync(node => node.RestoreAsync(options, cancellation), cancellation);
+
+    private Task<T> AskAsync<T>(Func<IClusterOperator, Task<T>> ask, CancellationToken cancellation) => AskAsync(
+        StartWait, (node, _) => ask(node), () => throw new BackupException(BackupFailure.Unavailable, NotStarted),
+        cancellation);
+
+    private async Task<T> AskAsync<T>(
+        TimeSpan wait, Func<IClusterOperator, TimeSpan, Task<T>> ask, Func<T> silence,
+        CancellationToken cancellation = default)
     {
         ArgumentOutOfRangeException.ThrowIfLessThan(wait, TimeSpan.Zero);
         if (_node is { } known)
@@ -42,7 +65,7 @@ internal sealed class HostedOperator(IServiceProvider services) : IClusterOperat
         }
 
         var began = Stopwatch.GetTimestamp();
-        if (await StartedStore.WithinAsync(services, wait, CancellationToken.None).ConfigureAwait(false) is not { } system)
+        if (await StartedStore.WithinAsync(services, wait, cancellation).ConfigureAwait(false) is not { } system)
         {
             return silence();
         }

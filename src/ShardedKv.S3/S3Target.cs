@@ -15,7 +15,7 @@ internal sealed class S3Target(S3Address location) : IBackupTarget
 
     public string Address => location.ToString();
 
-    public IEnumerable<string> List(string folder, CancellationToken cancellation)
+    public IEnumerable<TargetFile> List(string folder, CancellationToken cancellation)
     {
         var request = new ListObjectsV2Request { BucketName = location.Bucket, Prefix = KeyOf(folder) };
         do
@@ -23,7 +23,7 @@ internal sealed class S3Target(S3Address location) : IBackupTarget
             var page = _s3.Call((s3, token) => s3.ListObjectsV2Async(request, token), cancellation);
             foreach (var file in page.S3Objects ?? [])
             {
-                yield return file.Key[location.Prefix.Length..];
+                yield return new TargetFile(file.Key[location.Prefix.Length..], file.Size ?? 0);
             }
 
             request.ContinuationToken = page.IsTruncated == true ? page.NextContinuationToken : null;
@@ -31,29 +31,19 @@ internal sealed class S3Target(S3Address location) : IBackupTarget
         while (request.ContinuationToken is not null);
     }
 
-    public long? SizeOf(string name, CancellationToken cancellation) => _s3.Call<long?>(
-        async (s3, token) =>
-        {
-            try
-            {
-                var file = await s3.GetObjectMetadataAsync(location.Bucket, KeyOf(name), token).ConfigureAwait(false);
-                return file.ContentLength;
-            }
-            catch (AmazonS3Exception missing) when (missing.StatusCode == HttpStatusCode.NotFound)
-            {
-                return null;
-            }
-        },
-        cancellation);
-
     public bool Read(string name, long offset, Memory<byte> buffer, CancellationToken cancellation) =>
         _s3.Call((s3, token) => ReadAsync(s3, name, offset, buffer, token), cancellation);
 
     public IBackupUpload Create(string name, CancellationToken cancellation) =>
         new S3Upload(_s3, location.Bucket, KeyOf(name), cancellation);
 
-    public void Delete(string name, CancellationToken cancellation) =>
-        _s3.Call((s3, token) => s3.DeleteObjectAsync(location.Bucket, KeyOf(name), token), cancellation);
+    public void Delete(IEnumerable<string> names, CancellationToken cancellation)
+    {
+        foreach (var name in names)
+        {
+            _s3.Call((s3, token) => s3.DeleteObjectAsync(location.Bucket, KeyOf(name), token), cancellation);
+        }
+    }
 
     public void Dispose() => _s3.Dispose();
 

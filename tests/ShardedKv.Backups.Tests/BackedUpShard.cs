@@ -9,8 +9,11 @@ namespace ShardedKv.Backups.Tests;
 /// <summary>A cluster of one shard, which takes a restore point each minute in a directory of its own.</summary>
 internal sealed class BackedUpShard : IDisposable
 {
+    private static readonly DateTimeOffset Began = new(2027, 1, 31, 0, 0, 0, TimeSpan.Zero);
+
     private readonly SortedDictionary<Key, (long Revision, byte[] Value, long? ExpiresAt)> _rows = [];
     private long _revision;
+    private ushort _salt;
 
     public string Root { get; } = Directory.CreateTempSubdirectory("skv-points-").FullName;
 
@@ -18,7 +21,7 @@ internal sealed class BackedUpShard : IDisposable
 
     public BackupKey? EncryptionKey { get; set; }
 
-    public DateTimeOffset Now { get; set; } = new(2027, 1, 31, 0, 0, 0, TimeSpan.Zero);
+    public DateTimeOffset Now { get; set; } = Began;
 
     /// <summary>Leaves the number of keys out of new manifests, as earlier versions do.</summary>
     public bool IsEarlierVersion { get; set; }
@@ -49,18 +52,17 @@ internal sealed class BackedUpShard : IDisposable
     {
         Now += TimeSpan.FromMinutes(1);
         parent = isFull ? null : parent ?? Points.LastOrDefault();
-        var name = new PointName(Cluster, PointId.At(Now, 1), parent?.Id);
+        var name = PointName.At(Now - Began, Cluster, PointId.At(Now, ++_salt), parent);
         var range = new RoutingRange(0, RoutingRange.EndMax);
         var header = new BackupHeader(
             new ClusterId(Cluster), default, default, range, default, new Revision(_revision), default, null);
         var before = parent is null ? null : ManifestOf(parent).Shards[0];
-        var shard = new ShardBackup(name.Id.ToString(), before, Now - TimeSpan.FromDays(7))
-            .Write(Repository, header, Time, Rows(), default);
+        var shard = new ShardBackup(name.Id.ToString(), before) { FullSince = Now - TimeSpan.FromDays(7) }
+            .Write(Repository, header, Time, null, Rows(), default);
         shard = IsEarlierVersion ? shard with { Keys = null } : shard;
         var configuration = new ConfigurationDocument(
             Cluster, 1, 1, new LimitsDocument(1, 1, 1, 1, 1), [new ShardDocument(0, range.First, range.End, 1)]);
-        Repository.Publish(name, new PointManifest(PointManifest.FormatNow, configuration, [shard]), default);
-        return name;
+        return Repository.Publish(name, new PointManifest(PointManifest.FormatNow, configuration, [shard]), default);
     }
 
     public PointManifest ManifestOf(PointName point) => Repository.ManifestOf(point, default);
@@ -68,7 +70,12 @@ internal sealed class BackedUpShard : IDisposable
     public List<string> StateAt(PointName point) =>
         TextOf(Repository.RowsOf(Cluster, ManifestOf(point).Shards[0], default));
 
-    public void Prune(TimeSpan keepFor) => Repository.Prune(Cluster, Retention.Of(Points, Now - keepFor), default);
+    public void Prune(TimeSpan keepFor)
+    {
+        var pruning = new Pruning(Repository, Cluster, default);
+        pruning.Delete(PointHistory.Expired(Points, Now - Began - keepFor, TimeSpan.FromMinutes(1)));
+        pruning.Sweep();
+    }
 
     public void Dispose() => Directory.Delete(Root, recursive: true);
 

@@ -5,6 +5,7 @@ namespace ShardedKv.Backups.Tests;
 public sealed class BackupPlanningTests
 {
     private static readonly DateTimeOffset Midnight = new(2027, 1, 31, 0, 0, 0, TimeSpan.Zero);
+    private static readonly TimeSpan Hour = TimeSpan.FromHours(1);
 
     [Fact]
     public void With_a_point_each_minute_for_a_week_a_change_is_written_a_few_times()
@@ -15,7 +16,7 @@ public sealed class BackupPlanningTests
         var written = 0L;
         for (var point = 0; point < points; point++)
         {
-            var kept = Layers.BaseOfNext(layers, Midnight);
+            var kept = Layers.BaseOfNext(layers);
             var bytes = 1 + layers.Skip(kept.Length).Sum(layer => layer.RowsBytes);
             (layers, written) = (kept.Add(new Layer(id, bytes, 0)), written + bytes);
             Assert.InRange(layers.Length, 2, Layers.CountMax);
@@ -27,30 +28,76 @@ public sealed class BackupPlanningTests
     [Fact]
     public void The_newest_point_stays_however_old_it_is()
     {
-        var first = new PointName(default, PointId.At(Midnight, 0), null);
-        var second = new PointName(default, PointId.At(Midnight.AddHours(1), 0), first.Id);
+        var points = Measured(0, 1);
 
-        var retention = Retention.Of([first, second], Midnight.AddYears(1));
+        Assert.Equal(points[0], Assert.Single(PointHistory.Expired(points, TimeSpan.FromDays(365), Hour)));
+        Assert.Equal(points[1], PointName.Parse(points[1].Manifest));
+        Assert.Null(PointName.Parse(points[1].Manifest + ".tmp"));
+    }
 
-        Assert.Equal(first, Assert.Single(retention.Expired));
-        Assert.Equal(second, Assert.Single(retention.Roots));
-        Assert.Equal(second, PointName.Parse(second.Manifest));
-        Assert.Null(PointName.Parse(second.Manifest + ".tmp"));
+    [Fact]
+    public void The_labels_of_wall_clocks_change_neither_the_order_nor_what_expires()
+    {
+        var points = Measured(0, 720, 2, -720, 4);
+
+        Assert.Equal(points, PointHistory.Order([.. points.OrderBy(point => point.Id.Time)]));
+        Assert.Equal(points[..2], PointHistory.Expired(points, 2.5 * Hour, Hour));
+    }
+
+    [Theory]
+    [InlineData(new[] { 0, 1, 2, 3, -720 }, 1, 1)]
+    [InlineData(new[] { 0, 1, 2, -720, 4 }, 1, 1)]
+    [InlineData(new[] { 0, 720, 2, 3, 4 }, 3, 3)]
+    [InlineData(new[] { 0, 720, 2, 3, 4 }, 2, 0)]
+    [InlineData(new[] { 1, 2, -720, 4 }, 0, -1)]
+    public void A_time_finds_no_point_with_later_writes_among_wrong_labels(int[] labels, int hour, int expected)
+    {
+        var points = Measured(labels);
+
+        Assert.Equal(expected, points.IndexOf(PointHistory.Until(points, Midnight.AddHours(hour))!));
+    }
+
+    [Fact]
+    public void The_points_of_earlier_versions_follow_their_parents_and_come_first()
+    {
+        var first = Earlier(0, null);
+        var (future, second) = (Earlier(48, first), Earlier(2, first));
+        var third = Earlier(3, second);
+        var measured = PointName.At(TimeSpan.FromMinutes(30), default, PointId.At(Midnight.AddYears(-1), 9), third);
+
+        var ordered = PointHistory.Order([measured, future, third, second, first]);
+
+        Assert.Equal([first, second, future, third, measured], ordered);
+        Assert.Empty(PointHistory.Expired(ordered, -1.5 * Hour, Hour));
+        Assert.Equal(ordered[..3], PointHistory.Expired(ordered, TimeSpan.Zero, Hour));
     }
 
     [Fact]
     public void Each_interval_gets_one_point_and_failures_are_retried_ever_more_slowly()
     {
-        var schedule = new BackupSchedule(TimeSpan.FromHours(1));
-        Assert.True(schedule.IsDue(Midnight));
-        schedule.Succeeded(Midnight.AddMinutes(50));
-        Assert.False(schedule.IsDue(Midnight.AddMinutes(59)));
-        Assert.True(schedule.IsDue(Midnight.AddMinutes(60)));
+        var policy = new BackupPolicy(Hour, 168 * Hour, 168 * Hour, null, 1 << 20);
+        var schedule = new BackupSchedule();
+        Assert.True(schedule.IsAttemptDue(policy, Midnight));
 
-        var pauses = Enumerable.Range(0, 8).Select(_ => schedule.Failed(Midnight.AddMinutes(60)).TotalSeconds);
+        schedule = schedule.Found(PointId.At(Midnight.AddMinutes(50), 0));
+        Assert.False(schedule.IsAttemptDue(policy, Midnight.AddMinutes(59)));
+        Assert.True(schedule.IsAttemptDue(policy, Midnight.AddMinutes(60)));
+        Assert.True((schedule with { Now = 1.2 * Hour }).IsAttemptDue(policy, Midnight.AddMinutes(59)));
 
-        Assert.Equal([5, 10, 20, 40, 80, 160, 300, 300], pauses.ToArray());
-        Assert.False(schedule.IsDue(Midnight.AddMinutes(64)));
-        Assert.True(schedule.IsDue(Midnight.AddMinutes(65)));
+        var pauses = Enumerable.Range(1, 8).Select(count => (schedule with { Failures = count }).Pause(policy));
+        Assert.Equal([5, 10, 20, 40, 80, 160, 300, 300], pauses.Select(pause => pause.TotalSeconds));
+        schedule = schedule with { Failures = 8 };
+        Assert.False((schedule with { Now = TimeSpan.FromMinutes(4) }).IsAttemptDue(policy, Midnight));
+        Assert.True((schedule with { Now = TimeSpan.FromMinutes(5) }).IsAttemptDue(policy, Midnight));
     }
+
+    /// <summary>Points that were really taken an hour apart, with these hours in their labels.</summary>
+    private static List<PointName> Measured(params int[] labels) =>
+    [
+        .. labels.Select((label, place) =>
+            PointName.At(place * Hour, default, PointId.At(Midnight.AddHours(label), (ushort)(place + 1)), null)),
+    ];
+
+    private static PointName Earlier(int hour, PointName? parent) =>
+        new(default, PointId.At(Midnight.AddHours(hour), 1), parent?.Id);
 }

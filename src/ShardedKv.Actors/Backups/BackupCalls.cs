@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using ShardedKv.Backups;
+using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Actors.Backups;
 
@@ -8,24 +9,32 @@ namespace ShardedKv.Actors.Backups;
 /// </summary>
 /// <param name="Repository">The caller's <see cref="BackupRepository.Identity"/>.</param>
 /// <param name="Cut">The text of a <see cref="Core.Requests.CutPlace"/>.</param>
-internal sealed record ShardCall(string Repository, int Shard, string Cut, ShardBackup Work)
-{
-    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, BackupJson.Default.ShardCall);
-
-    public static ShardCall Decode(ReadOnlyMemory<byte> bytes) =>
-        JsonSerializer.Deserialize(bytes.Span, BackupJson.Default.ShardCall)!;
-}
+internal sealed record ShardCall(string Repository, int Shard, string Cut, ShardBackup Work);
 
 /// <param name="Written">Null while the node is still at work.</param>
-internal sealed record ShardAnswer(PointShard? Written)
-{
-    public byte[] Encode() => JsonSerializer.SerializeToUtf8Bytes(this, BackupJson.Default.ShardAnswer);
+internal sealed record ShardAnswer(PointShard? Written);
 
-    public static ShardAnswer Decode(ReadOnlyMemory<byte> bytes) =>
-        JsonSerializer.Deserialize(bytes.Span, BackupJson.Default.ShardAnswer)!;
-}
+/// <summary>Asks the leader of the meta group for a restore point. It is repeated until the point is there.</summary>
+internal sealed record PointCall(Guid Id, bool Full);
+
+/// <summary>Both others are null while the leader is still at work.</summary>
+internal sealed record PointAnswer(bool Leads, BackupInfo? Point = null, string? Failure = null);
+
+/// <summary>Asks for the next bytes of a shard's export. The first call opens it.</summary>
+/// <param name="Offset">The bytes that the caller has. Null closes the export.</param>
+internal sealed record ExportCall(Guid Id, int Shard, string? Cut, long? Offset);
 
 [JsonSourceGenerationOptions(PropertyNamingPolicy = JsonKnownNamingPolicy.CamelCase)]
 [JsonSerializable(typeof(ShardCall))]
 [JsonSerializable(typeof(ShardAnswer))]
-internal sealed partial class BackupJson : JsonSerializerContext;
+[JsonSerializable(typeof(PointCall))]
+[JsonSerializable(typeof(PointAnswer))]
+[JsonSerializable(typeof(ExportCall))]
+[JsonSerializable(typeof(BackupSchedule))]
+internal sealed partial class BackupJson : JsonSerializerContext
+{
+    public static byte[] Encode<T>(T message) => JsonSerializer.SerializeToUtf8Bytes(message, typeof(T), Default);
+
+    public static T Decode<T>(ReadOnlyMemory<byte> bytes) =>
+        (T)JsonSerializer.Deserialize(bytes.Span, typeof(T), Default)!;
+}

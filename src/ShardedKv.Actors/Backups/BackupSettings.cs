@@ -6,8 +6,7 @@ namespace ShardedKv.Actors.Backups;
 
 /// <summary>The settings of scheduled backups, from <c>sharded-kv.backup</c>.</summary>
 /// <param name="Key">Null if backups are not encrypted.</param>
-internal sealed record BackupSettings(
-    string Target, BackupKey? Key, TimeSpan Interval, TimeSpan KeepFor, TimeSpan FullEvery, long BytesPerSecond)
+internal sealed record BackupSettings(string Target, BackupKey? Key, BackupPolicy Policy)
 {
     private static readonly TimeSpan DurationMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DurationMax = TimeSpan.FromDays(36_500);
@@ -16,13 +15,14 @@ internal sealed record BackupSettings(
     /// <exception cref="SettingsException">A value is not valid, or the key cannot be read.</exception>
     public static BackupSettings? Read(SettingsReader read)
     {
-        var settings = new BackupSettings(
-            read.Text("backup.target"),
-            null,
+        const string reread = "backup.reread-every";
+        var settings = new BackupSettings(read.Text("backup.target"), null, new BackupPolicy(
             Duration(read, "backup.interval"),
             Duration(read, "backup.keep-for"),
             Duration(read, "backup.full-every"),
-            read.Bytes("backup.bytes-per-second", 1_024, 1L << 40));
+            read.OneOf<TimeSpan?>(reread, "off, or 1 second to 100 years", text =>
+                text.Equals("off", StringComparison.OrdinalIgnoreCase) ? null : Duration(read, reread)),
+            read.Bytes("backup.bytes-per-second", 1_024, 1L << 40)));
         if (settings.Target.Length == 0)
         {
             return null;

@@ -1,82 +1,79 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
+using Akka.Actor;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Core.Objects;
+using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Backups;
 
-/// <summary>The cluster of this node, as a backup needs it.</summary>
-/// <param name="repository">This node's <see cref="BackupRepository.Identity"/>.</param>
-internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, string repository) : IWritesPoints
+/// <summary>The cluster of this node, as backups and restores need it. It uses the nodes' own connections.</summary>
+/// <param name="repository">This node's <see cref="BackupRepository.Identity"/>, if it writes restore points.</param>
+internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, string repository = "")
+    : IWritesPoints, IBackupCluster
 {
-    private static readonly TimeSpan CutTimeMax = TimeSpan.FromSeconds(30);
-    private static readonly TimeSpan CutPause = TimeSpan.FromMilliseconds(500);
+    /// <summary>How long a step is retried, for example during an election.</summary>
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
+
+    private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
     private static readonly TimeSpan CallTimeout = ShardUploads.AnswerAfter + TimeSpan.FromSeconds(3);
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(15);
 
     private readonly ConcurrentDictionary<NodeName, SemaphoreSlim> _turns = new();
 
     public async Task<ConfigurationDocument> ConfigurationAsync(CancellationToken cancellation) =>
-        ConfigurationDocuments.Of(NodeOperator.RecordOf(await MetaAsync().ConfigureAwait(false)));
+        ConfigurationDocuments.Of(NodeOperator.RecordOf(await MetaAsync(cancellation).ConfigureAwait(false)));
 
-    public async Task<long> RecoveryAsync(CancellationToken cancellation) =>
-        (await MetaAsync().ConfigureAwait(false)).Recovery?.Number ?? 0;
-
-    public async Task<Dictionary<int, string>?> TakeCutAsync(CancellationToken cancellation)
+    public async Task<ClusterFacts> FactsAsync(CancellationToken cancellation)
     {
-        for (var began = Stopwatch.StartNew(); ; await Task.Delay(CutPause, cancellation).ConfigureAwait(false))
-        {
-            var reply = await node.Store.AskAsync(new TakeCut(Guid.NewGuid()), null, cancellation)
-                .ConfigureAwait(false);
-            if (reply is CutTaken taken)
-            {
-                return taken.Shards.ToDictionary(kept => kept.Key.Value, kept => kept.Value.ToString());
-            }
-
-            if (began.Elapsed > CutTimeMax)
-            {
-                throw new BackupTargetException($"no consistent cut of all shards could be taken: {reply}");
-            }
-        }
+        var meta = await MetaAsync(cancellation).ConfigureAwait(false);
+        return new ClusterFacts(meta.Cluster.Value, meta.FeatureLevel, meta.Recovery?.Number ?? 0);
     }
+
+    public Task<Dictionary<int, string>?> TakeCutAsync(CancellationToken cancellation) => RetryAsync(
+        "no consistent cut of all shards could be taken",
+        async () => await node.Store.AskAsync(new TakeCut(Guid.NewGuid()), null, cancellation).ConfigureAwait(false)
+            switch
+        {
+            CutTaken taken => taken.Shards.ToDictionary(kept => kept.Key.Value, kept => kept.Value.ToString()),
+            var other => throw FailureOf(other),
+        },
+        cancellation)!;
 
     public async Task KeepCutAsync(int shard, string cut, CancellationToken cancellation)
     {
-        var call = new ShardCall(repository, shard, cut, new ShardBackup("", null, default)).Encode();
-        await ((Task)calls.CallAsync(
-            await KeeperOfAsync(cut).ConfigureAwait(false), NodeCallKind.KeepCut, call, CallTimeout, cancellation))
-            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        await KeepAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+
+        async Task KeepAsync() => await calls.CallAsync(
+            await KeeperOfAsync(cut, cancellation).ConfigureAwait(false), NodeCallKind.KeepCut,
+            BackupJson.Encode(new ShardCall(repository, shard, cut, new ShardBackup("", null))), CallTimeout,
+            cancellation).ConfigureAwait(false);
     }
 
     public async Task<PointShard> WriteAsync(int shard, string cut, ShardBackup work, CancellationToken cancellation)
     {
-        var keeper = await KeeperOfAsync(cut).ConfigureAwait(false);
-        var (call, turn) = (new ShardCall(repository, shard, cut, work).Encode(), _turns.GetOrAdd(keeper, _ => new(1)));
+        var keeper = await KeeperOfAsync(cut, cancellation).ConfigureAwait(false);
+        var turn = _turns.GetOrAdd(keeper, _ => new SemaphoreSlim(1));
         await turn.WaitAsync(cancellation).ConfigureAwait(false);
         try
         {
-            for (var silence = Stopwatch.StartNew(); ;)
+            var call = new ShardCall(repository, shard, cut, work);
+            while (true)
             {
-                try
+                var answer = await CallAsync(keeper, NodeCallKind.BackUpShard, call, cancellation)
+                    .ConfigureAwait(false);
+                if (BackupJson.Decode<ShardAnswer>(answer).Written is { } written)
                 {
-                    var answer = await calls.CallAsync(
-                        keeper, NodeCallKind.BackUpShard, call, CallTimeout, cancellation).ConfigureAwait(false);
-                    if (ShardAnswer.Decode(answer).Written is { } written)
-                    {
-                        return written;
-                    }
-
-                    silence.Restart();
-                }
-                catch (NodeCallException lost) when (!lost.IsAnswered && silence.Elapsed < SilenceMax)
-                {
-                    continue;
+                    return written;
                 }
             }
         }
@@ -86,13 +83,188 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
         }
     }
 
-    private async Task<MetaState> MetaAsync() => await node.MetaAsync().ConfigureAwait(false)
-        ?? throw new BackupTargetException("this node does not know the cluster's configuration");
-
-    private async Task<NodeName> KeeperOfAsync(string cut)
+    public Task<T> ExportAsync<T>(
+        int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read, CancellationToken cancellation)
     {
-        var (place, meta) = (CutPlace.Parse(cut)!, await MetaAsync().ConfigureAwait(false));
+        var attempts = 0;
+        return RetryAsync($"no node served shard {shard}", AttemptAsync, cancellation);
+
+        async Task<T> AttemptAsync()
+        {
+            var from = await (cut is null ? HostOfAsync(shard, attempts++, cancellation)
+                : KeeperOfAsync(cut, cancellation)).ConfigureAwait(false);
+            var (call, rest) = (new ExportCall(Guid.NewGuid(), shard, cut, 0), ReadOnlyMemory<byte>.Empty);
+            try
+            {
+                return await read(new ExportReader(ReadAsync, $"shard {shard} of {from}"), cancellation)
+                    .ConfigureAwait(false);
+            }
+            catch (NodeCallException silence) when (cut is not null && !silence.IsAnswered)
+            {
+                throw new CutLostException(silence.Message);
+            }
+            finally
+            {
+                var close = BackupJson.Encode(call with { Offset = null });
+                await ((Task)calls.CallAsync(from, NodeCallKind.ReadExport, close, Pause, CancellationToken.None))
+                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            }
+
+            async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token)
+            {
+                if (rest.IsEmpty)
+                {
+                    var answer = await CallAsync(from, NodeCallKind.ReadExport, call, token).ConfigureAwait(false);
+                    rest = answer.Span[0] == ExportCalls.Bytes
+                        ? answer[1..]
+                        : throw new CutLostException($"node {from} no longer has the snapshot of shard {shard}");
+                    call = call with { Offset = call.Offset + rest.Length };
+                }
+
+                var count = Math.Min(rest.Length, buffer.Length);
+                rest[..count].CopyTo(buffer);
+                rest = rest[count..];
+                return count;
+            }
+        }
+    }
+
+    /// <remarks>Parts that are sent together share log entries. One that fails, or overtakes another, changes nothing,
+    /// and the restore continues from the count in the answer.</remarks>
+    public Task<long?> RestoreAsync(Restore part, CancellationToken cancellation) => RetryAsync<long?>(
+        $"shard {part.Shard.Value} did not take the rows",
+        async () =>
+        {
+            var replies = await Task.WhenAll(RestoreCodec.DecodeParts(RestoreCodec.Encode(part))
+                .Select(one => node.Store.AskAsync(one, null, cancellation))).ConfigureAwait(false);
+            return replies[0] is Restored
+                ? replies.OfType<Restored>().Max(restored => restored.Rows)
+                : throw FailureOf(replies[0]);
+        },
+        cancellation);
+
+    public Task<Found?> GetAsync(Key key, CancellationToken cancellation) => RetryAsync(
+        $"the key {key} could not be read",
+        async () => await node.Store.AskAsync(new Get(key), null, cancellation).ConfigureAwait(false) switch
+        {
+            Found found => found,
+            NotFound => null,
+            var other => throw FailureOf(other),
+        },
+        cancellation);
+
+    public async Task<HeldLock> PauseCleaningAsync(CancellationToken cancellation)
+    {
+        try
+        {
+            return await node.Store.LockAsync(ObjectKeys.CleaningLock, cancellation: cancellation)
+                .ConfigureAwait(false);
+        }
+        catch (LockException failure)
+        {
+            throw new BackupTargetException($"the cleanup of large values cannot be paused: {failure.Message}");
+        }
+    }
+
+    /// <summary>Has the leader of the meta group take a restore point.</summary>
+    public Task<BackupInfo> TakePointAsync(bool full, CancellationToken cancellation)
+    {
+        var (call, asked) = (new PointCall(Guid.NewGuid(), full), 0);
+        return RetryAsync("no restore point could be requested", AttemptAsync, cancellation);
+
+        async Task<BackupInfo> AttemptAsync()
+        {
+            var meta = await MetaAsync(cancellation).ConfigureAwait(false);
+            var replicas = meta.Placements[MetaState.MetaGroup].Replicas;
+            if (meta.FeatureLevel < FeatureLevels.Backups)
+            {
+                throw new BackupException(
+                    BackupFailure.Refused, "restore points can be requested once all nodes are upgraded.");
+            }
+
+            for (var others = replicas.Length; others > 0;)
+            {
+                var answer = BackupJson.Decode<PointAnswer>(await CallAsync(
+                    replicas[asked++ % replicas.Length].Node, NodeCallKind.BackUpNow, call, cancellation)
+                    .ConfigureAwait(false));
+                if (answer is { Point: not null } or { Failure: not null })
+                {
+                    return answer.Point ?? throw new BackupException(BackupFailure.Unavailable, answer.Failure!);
+                }
+
+                (asked, others) = answer.Leads ? (asked - 1, replicas.Length) : (asked, others - 1);
+            }
+
+            throw new NodeCallException("the meta group has no leader", isAnswered: true);
+        }
+    }
+
+    private static Exception FailureOf(KvReply reply) => reply switch
+    {
+        Rejected rejected => new BackupException(BackupFailure.Refused, rejected.Detail),
+        Unavailable unavailable => new NodeCallException(unavailable.Reason, isAnswered: true),
+        _ => new NodeCallException($"{reply}", isAnswered: true),
+    };
+
+    /// <summary>The patience counts from the first failure, because an attempt may rightly take long.</summary>
+    private async Task<T> RetryAsync<T>(string what, Func<Task<T>> attempt, CancellationToken cancellation)
+    {
+        for (var failing = new Stopwatch(); ; await Task.Delay(Pause, cancellation).ConfigureAwait(false))
+        {
+            try
+            {
+                return await attempt().ConfigureAwait(false);
+            }
+            catch (Exception failure) when (failure is NodeCallException or AskTimeoutException)
+            {
+                failing.Start();
+                if (failing.Elapsed > Patience || node.Ended.IsCompleted)
+                {
+                    throw new BackupTargetException($"{what}: {failure.Message}");
+                }
+            }
+        }
+    }
+
+    /// <summary>Repeats a call that may have been lost.</summary>
+    private async Task<ReadOnlyMemory<byte>> CallAsync<T>(
+        NodeName to, NodeCallKind kind, T call, CancellationToken cancellation)
+    {
+        for (var (silence, body) = (Stopwatch.StartNew(), BackupJson.Encode(call)); ;)
+        {
+            try
+            {
+                return await calls.CallAsync(to, kind, body, CallTimeout, cancellation).ConfigureAwait(false);
+            }
+            catch (NodeCallException lost) when (!lost.IsAnswered && silence.Elapsed < SilenceMax)
+            {
+                continue;
+            }
+        }
+    }
+
+    private Task<MetaState> MetaAsync(CancellationToken cancellation) => RetryAsync(
+        "the cluster's configuration is not known",
+        async () => node.Ended.IsCompleted ? throw new AskTimeoutException("this node has stopped")
+            : await node.MetaAsync().ConfigureAwait(false) is { Configurations.IsEmpty: false } meta ? meta
+            : throw new AskTimeoutException(node.StartWait.Explain("it has not received one yet")),
+        cancellation);
+
+    /// <returns>The leader of the shard's group, and its other replicas in turn if that has failed.</returns>
+    private async Task<NodeName> HostOfAsync(int shard, int attempt, CancellationToken cancellation)
+    {
+        var meta = await MetaAsync(cancellation).ConfigureAwait(false);
+        var group = meta.LastConfiguration().Shards.First(assigned => assigned.Shard.Value == shard).Group;
+        var replicas = meta.Placements[group].Replicas;
+        return attempt % 2 == 0 && node.NewestLeader(group) is { } leader
+            ? leader.Node
+            : replicas[attempt / 2 % replicas.Length].Node;
+    }
+
+    private async Task<NodeName> KeeperOfAsync(string cut, CancellationToken cancellation)
+    {
+        var (place, meta) = (CutPlace.Parse(cut)!, await MetaAsync(cancellation).ConfigureAwait(false));
         return meta.Placements.GetValueOrDefault(new GroupId(place.Group))?.Find(new ReplicaId(place.Replica))?.Node
-            ?? throw new BackupTargetException($"a replica of group {place.Group} was removed during the backup");
+            ?? throw new CutLostException($"a replica of group {place.Group} was removed during the backup");
     }
 }

@@ -20,7 +20,7 @@ internal sealed class RestorePointList(BackupSettings settings)
     private long _readAt;
 
     /// <summary>A manifest never changes, so only those of new points are read.</summary>
-    private ImmutableArray<BackupInfo> _known = [];
+    private Dictionary<PointName, (PointManifest? Manifest, string? Fault)> _known = [];
 
     public Task<Listing> ReadAsync(Guid cluster)
     {
@@ -42,10 +42,12 @@ internal sealed class RestorePointList(BackupSettings settings)
         {
             using var repository = new BackupRepository(BackupTargets.Open(settings.Target), settings.Key);
             var names = repository.Points(cluster, limit.Token);
-            _known = [.. names.TakeLast(PointsMax).Reverse().Select(name =>
-                _known.FirstOrDefault(point => point.Id == $"{name.Id}" && point.Fault is null)
-                ?? repository.Describe(name, limit.Token))];
-            return new Listing(_known, names.Count, null);
+            var newest = names.TakeLast(PointsMax).Reverse().ToList();
+            _known = newest.ToDictionary(name => name, name => _known.GetValueOrDefault(name) is ({ }, _) known
+                ? known
+                : repository.TryRead(name, limit.Token));
+            var described = RestorePoint.Describe(repository, newest, name => _known[name], limit.Token);
+            return new Listing([.. described], names.Count, null);
         }
         catch (BackupException failure)
         {

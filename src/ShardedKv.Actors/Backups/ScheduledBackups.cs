@@ -4,130 +4,177 @@ using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
-using ShardedKv.Core.Groups;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Actors.Backups;
 
-/// <summary>Takes restore points on schedule and deletes expired ones, while this node leads the meta group.</summary>
-/// <remarks>The target is the only record of what has been done. A lock or a key in the store would be a write, after
-/// which a new cluster would no longer count as empty for a restore. Two nodes that both believe they lead make two
-/// valid points.</remarks>
+/// <summary>Measures the time for the <see cref="BackupScheduler"/>, runs it while this node leads the meta group, and
+/// shares its schedule with the other nodes.</summary>
 internal sealed class ScheduledBackups(
     ShardedKvExtension node, NodeCondition condition, NodeCalls calls, BackupSettings settings, ILoggingAdapter log)
+    : IBackupObserver
 {
-    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
+    private const string NoTarget =
+        "sharded-kv.backup.target is not set there; give all nodes the same sharded-kv.backup settings";
 
-    private readonly TimeProvider _time = TimeProvider.System;
-    private readonly BackupSchedule _schedule = new(settings.Interval);
-    private readonly BackupInstruments _instruments = new(node.Meter, settings.Interval);
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(250);
+    private static readonly TimeSpan ShareInterval = TimeSpan.FromSeconds(5);
+
+    /// <summary>A longer step of the monotonic clock counts for this much, so that no jump of it can expire points.
+    /// </summary>
+    private static readonly TimeSpan StepMax = TimeSpan.FromSeconds(5);
+
+    private readonly BackupInstruments _instruments = new(node.Meter, settings.Policy.Interval);
+    private readonly PointRequests _requests = new();
+    private string _address = "";
 
     public static void Start(ShardedKvExtension node, NodeCondition condition, NodeCalls calls, ILoggingAdapter log)
     {
         if (node.Settings.Backup is { } settings)
         {
             _ = new ScheduledBackups(node, condition, calls, settings, log).RunAsync();
+            return;
         }
-        else
-        {
-            calls.Handle(NodeCallKind.BackUpShard, _ => throw new BackupTargetException(
-                "sharded-kv.backup.target is not set there; give all nodes the same sharded-kv.backup settings"));
-        }
+
+        calls.Handle(NodeCallKind.BackUpShard, _ => throw new BackupTargetException(NoTarget));
+        calls.Handle(NodeCallKind.BackUpNow, _ => Task.FromResult(BackupJson.Encode(condition.LeadsMetaGroup
+            ? new PointAnswer(Leads: true, Failure: $"node {node.Settings.Node}: {NoTarget}")
+            : new PointAnswer(Leads: false))));
     }
+
+    public void Succeeded(BackupInfo point, TimeSpan took)
+    {
+        _instruments.Succeeded(point.NewBytes ?? 0, took);
+        log.Info(
+            "Backed up {0} keys as restore point {1}: {2} new bytes in {3} ms, at {4}",
+            point.Keys, point.Id, point.NewBytes, (long)took.TotalMilliseconds, _address);
+    }
+
+    public void Failed(string reason, TimeSpan pause)
+    {
+        _instruments.Failed();
+        node.Backups.NoteFailure(TimeProvider.System.GetUtcNow(), reason);
+        log.Warning("The scheduled backup failed, and is tried again in {0} s: {1}", pause.TotalSeconds, reason);
+    }
+
+    public void Warn(string text) => log.Warning("{0}", text);
 
     private async Task RunAsync()
     {
         using var ended = new CancellationTokenSource();
         using var repository = new BackupRepository(BackupTargets.Open(settings.Target), settings.Key);
-        var uploads = new ShardUploads(node, repository, settings.BytesPerSecond, ended.Token);
-        calls.Handle(NodeCallKind.BackUpShard, uploads.WriteAsync);
-        calls.Handle(NodeCallKind.KeepCut, uploads.KeepAsync);
-        var attempt = Task.CompletedTask;
+        var scheduler = new BackupScheduler(
+            new NodeCluster(node, calls, repository.Identity), repository, settings.Policy, this, TimeProvider.System,
+            Random.Shared);
+        _address = repository.Address;
+        Serve(scheduler, new ShardUploads(node, repository, settings.Policy.BytesPerSecond, ended.Token));
+        var (leading, lookedAt) = (Task.CompletedTask, Stopwatch.GetTimestamp());
         while (await Task.WhenAny(node.Ended, Task.Delay(LookInterval)).ConfigureAwait(false) != node.Ended)
         {
-            if (attempt.IsCompleted && condition.LeadsMetaGroup && _schedule.IsDue(_time.GetUtcNow()))
+            var now = Stopwatch.GetTimestamp();
+            var step = Stopwatch.GetElapsedTime(lookedAt, now);
+            lookedAt = now;
+            scheduler.Pass(step < StepMax ? step : StepMax);
+            condition.BackupWarning = scheduler.Schedule.Warning(settings.Policy);
+            _instruments.Found(PointId.Parse(scheduler.Schedule.Newest ?? "")?.Time);
+            if (!IsInCharge())
             {
-                attempt = AttemptAsync(repository, ended.Token);
+                _requests.Take()?.Answer.SetResult(new PointAnswer(Leads: false));
+            }
+            else if (leading.IsCompleted)
+            {
+                leading = LeadAsync(scheduler);
             }
         }
 
         await ended.CancelAsync().ConfigureAwait(false);
-        await attempt.ConfigureAwait(false);
+        await leading.ConfigureAwait(false);
     }
 
-    private async Task AttemptAsync(BackupRepository repository, CancellationToken cancellation)
+    private bool IsInCharge() => condition.LeadsMetaGroup && !node.Ended.IsCompleted
+        && condition.Access.State is { Configurations.IsEmpty: false };
+
+    private void Serve(BackupScheduler scheduler, ShardUploads uploads)
+    {
+        calls.Handle(NodeCallKind.BackUpShard, uploads.WriteAsync);
+        calls.Handle(NodeCallKind.BackUpNow, async body => BackupJson.Encode(
+            await _requests.AnswerAsync(BackupJson.Decode<PointCall>(body), IsInCharge()).ConfigureAwait(false)));
+        calls.Handle(NodeCallKind.BackupSchedule, body =>
+        {
+            if (!condition.LeadsMetaGroup)
+            {
+                scheduler.Follow(BackupJson.Decode<BackupSchedule>(body));
+            }
+
+            return Task.FromResult(BackupJson.Encode(scheduler.Schedule));
+        });
+    }
+
+    /// <summary>The work ends with the leadership, so that it does not go on beside that of the next leader.</summary>
+    private async Task LeadAsync(BackupScheduler scheduler)
+    {
+        using var over = new CancellationTokenSource();
+        var (attempt, reread, sharing) = (Task.CompletedTask, Task.CompletedTask, Task.CompletedTask);
+        BackupSchedule? shared = null;
+        for (var isNew = true; IsInCharge(); isNew = false)
+        {
+            if (attempt.IsCompleted && _requests.Take() is var request
+                && (request is not null || isNew || scheduler.IsAttemptDue))
+            {
+                attempt = AttemptAsync(scheduler, request, over.Token);
+            }
+
+            if (reread.IsCompleted && scheduler.IsRereadDue)
+            {
+                reread = scheduler.RereadAsync(over.Token);
+            }
+
+            // A leader that has just started knows less than the others until it has looked at the target.
+            if (sharing.IsCompleted && scheduler.Schedule is ({ Newest: not null } or { Failures: > 0 }) and var news
+                && ((news.Newest, news.Failures) != (shared?.Newest, shared?.Failures)
+                    || news.Now - shared!.Now >= ShareInterval))
+            {
+                shared = news;
+                sharing = Task.WhenAll(condition.Access.State!.Nodes.Keys.Where(other => other != node.Settings.Node)
+                    .Select(other => ShareAsync(scheduler, other, over.Token)));
+            }
+
+            await Task.Delay(LookInterval).ConfigureAwait(false);
+        }
+
+        await over.CancelAsync().ConfigureAwait(false);
+        await Task.WhenAll(attempt, reread, sharing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+    }
+
+    private async Task ShareAsync(BackupScheduler scheduler, NodeName other, CancellationToken cancellation)
     {
         try
         {
-            if (await node.MetaAsync().ConfigureAwait(false) is { Configurations.IsEmpty: false } meta)
-            {
-                await BackUpAsync(repository, meta.Cluster.Value, meta.FeatureLevel, cancellation)
-                    .ConfigureAwait(false);
-            }
+            var answer = await calls.CallAsync(
+                other, NodeCallKind.BackupSchedule, BackupJson.Encode(scheduler.Schedule), TimeSpan.FromSeconds(2),
+                cancellation).ConfigureAwait(false);
+            scheduler.Learn(BackupJson.Decode<BackupSchedule>(answer));
+        }
+        catch (NodeCallException)
+        {
+            // It gets the next one, or it has an earlier version.
+        }
+    }
+
+    private static async Task AttemptAsync(
+        BackupScheduler scheduler, PointRequests.Request? request, CancellationToken cancellation)
+    {
+        var answer = new PointAnswer(Leads: false);
+        try
+        {
+            answer = new(true, await scheduler.AttemptAsync(request?.Options, cancellation).ConfigureAwait(false));
         }
         catch (Exception failure)
         {
-            if (!node.Ended.IsCompleted)
-            {
-                _instruments.Failed();
-                node.Backups.NoteFailure(_time.GetUtcNow(), failure.Message);
-                log.Warning(
-                    "The scheduled backup failed, and is tried again in {0} s: {1}",
-                    _schedule.Failed(_time.GetUtcNow()).TotalSeconds, failure.Message);
-            }
-        }
-    }
-
-    private async Task BackUpAsync(BackupRepository repository, Guid cluster, int level, CancellationToken cancellation)
-    {
-        var watch = Stopwatch.StartNew();
-        var points = await Blocking.RunAsync(() => repository.Points(cluster, cancellation)).ConfigureAwait(false);
-        var now = _time.GetUtcNow();
-        var parent = points.LastOrDefault(point => point.Id.Time <= now);
-        _schedule.Found(parent?.Id.Time);
-        _instruments.Found(parent?.Id.Time);
-        if (_schedule.IsCovered(now, parent?.Id.Time))
-        {
-            return;
+            answer = cancellation.IsCancellationRequested ? answer : new(true, Failure: failure.Message);
         }
 
-        if (level < FeatureLevels.Recoveries)
-        {
-            throw new BackupTargetException(
-                $"the cluster is at feature level {level}, and scheduled backups need level "
-                + $"{FeatureLevels.Recoveries}; upgrade all nodes");
-        }
-
-        var nodes = new NodeCluster(node, calls, repository.Identity);
-        var layout = new PointLayout(nodes, repository, parent, settings.FullEvery, _time);
-        var writing = new BackupWriter(nodes, (_, _, _, work) => work(_ => { }), _ => Task.CompletedTask)
-            .RunAsync(layout, cancellation);
-        await ((Task)writing).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        await layout.DiscardAsync().ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-        var (point, manifest) = await writing.ConfigureAwait(false);
-        var added = manifest.BytesAddedBy(point.Id);
-        _schedule.Succeeded(point.Id.Time);
-        _instruments.Succeeded(point.Id.Time, added, watch.Elapsed);
-        log.Info(
-            "Backed up {0} keys as restore point {1}: {2} new bytes in {3} ms, at {4}",
-            manifest.Keys, point.Id, added, watch.ElapsedMilliseconds, repository.Address);
-        await PruneAsync(repository, cluster, cancellation).ConfigureAwait(false);
-    }
-
-    private async Task PruneAsync(BackupRepository repository, Guid cluster, CancellationToken cancellation)
-    {
-        try
-        {
-            await Blocking.RunAsync(() =>
-            {
-                var retention = Retention.Of(
-                    repository.Points(cluster, cancellation), _time.GetUtcNow() - settings.KeepFor);
-                repository.Prune(cluster, retention, cancellation);
-            }).ConfigureAwait(false);
-        }
-        catch (BackupException failure)
-        {
-            log.Warning("Expired restore points could not be deleted: {0}", failure.Message);
-        }
+        request?.Answer.SetResult(answer);
     }
 }

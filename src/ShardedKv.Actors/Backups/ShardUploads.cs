@@ -25,7 +25,7 @@ internal sealed class ShardUploads(
 
     public async Task<byte[]> WriteAsync(ReadOnlyMemory<byte> body)
     {
-        var call = ShardCall.Decode(body);
+        var call = BackupJson.Decode<ShardCall>(body);
         if (call.Repository != repository.Identity)
         {
             throw new BackupTargetException(
@@ -36,13 +36,7 @@ internal sealed class ShardUploads(
         var upload = Continue(call);
         await Task.WhenAny(upload.Result, Task.Delay(AnswerAfter, CancellationToken.None)).ConfigureAwait(false);
         var isDone = upload.IsFor(call) && upload.Result.IsCompleted;
-        return new ShardAnswer(isDone ? await upload.Result.ConfigureAwait(false) : null).Encode();
-    }
-
-    public async Task<byte[]> KeepAsync(ReadOnlyMemory<byte> body)
-    {
-        await FindAsync(ShardCall.Decode(body)).ConfigureAwait(false);
-        return [];
+        return BackupJson.Encode(new ShardAnswer(isDone ? await upload.Result.ConfigureAwait(false) : null));
     }
 
     /// <returns>The upload for the call, or another one that has to end first.</returns>
@@ -78,7 +72,8 @@ internal sealed class ShardUploads(
             using var shard = ready.Hold?.Invoke() ?? throw CutLost(call);
             var (export, pace) = (shard.Export, new ReadPace(bytesPerSecond, cancellation));
             return call.Work.Write(
-                repository, export.Header, export.Time.UnixMilliseconds, export.Rows().Select(pace.Pass), cancellation);
+                repository, export.Header, export.Time.UnixMilliseconds, export.StateHash,
+                export.Rows().Select(pace.Pass), cancellation);
         }).ConfigureAwait(false);
         ready.Sent?.Invoke();
         return written;
@@ -86,7 +81,12 @@ internal sealed class ShardUploads(
 
     private async Task<ExportAnswer.Ready> FindAsync(ShardCall call) =>
         await node.ExportAsync(new ShardId(call.Shard), CutPlace.Parse(call.Cut), ReplicaTimeout).ConfigureAwait(false)
-            as ExportAnswer.Ready ?? throw CutLost(call);
+        switch
+        {
+            ExportAnswer.Ready ready => ready,
+            ExportAnswer.Later later => throw new CutLostException(later.Reason),
+            _ => throw CutLost(call),
+        };
 
     private static CutLostException CutLost(ShardCall call) =>
         new($"it no longer has the snapshot of shard {call.Shard}, for example because it has restarted");

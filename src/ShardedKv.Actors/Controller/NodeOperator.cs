@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
+using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Status;
@@ -9,7 +10,8 @@ using ShardedKv.Core.Operations;
 namespace ShardedKv.Actors.Controller;
 
 /// <summary>The operators' door of a node: whoever asks gets an answer also when the node's actor gives none.</summary>
-internal sealed class NodeOperator(ShardedKvExtension node, ClusterRecovery recovery) : IClusterOperator
+internal sealed class NodeOperator(ShardedKvExtension node, ClusterRecovery recovery, NodeBackups backups)
+    : IClusterOperator
 {
     private static readonly TimeSpan WaitMax = TimeSpan.FromDays(1);
 
@@ -44,6 +46,33 @@ internal sealed class NodeOperator(ShardedKvExtension node, ClusterRecovery reco
             : AnsweredAsync(
                 recovery.RecoverAsync(plan, Checked(wait)), silence => new RecoveryAnswer.Unfinished(silence));
     }
+
+    /// <inheritdoc />
+    public Task<BackupInfo> BackUpAsync(BackupOptions? options = null, CancellationToken cancellation = default) =>
+        backups.BackUpAsync(options ?? new(), cancellation);
+
+    /// <inheritdoc />
+    public Task<IReadOnlyList<BackupInfo>> ListBackupsAsync(
+        BackupLocation? location = null, int limit = 20, CancellationToken cancellation = default)
+    {
+        ArgumentOutOfRangeException.ThrowIfNegativeOrZero(limit);
+        return backups.ListAsync(location ?? new(), limit, cancellation);
+    }
+
+    /// <inheritdoc />
+    public Task<RestoreReport> VerifyBackupAsync(
+        RestoreOptions? options = null, CancellationToken cancellation = default) =>
+        backups.RestoreAsync(Checked(options), loads: false, cancellation);
+
+    /// <inheritdoc />
+    public Task<RestoreReport> RestoreAsync(RestoreOptions? options = null, CancellationToken cancellation = default) =>
+        backups.RestoreAsync(Checked(options), loads: true, cancellation);
+
+    /// <summary>A value that a program has left empty by mistake must not mean all keys.</summary>
+    private static RestoreOptions Checked(RestoreOptions? options) =>
+        options is { From: null } or { Shards.Count: 0 } or { Prefix.Memory.IsEmpty: true }
+            ? throw new ArgumentException("From is null, or Shards or Prefix is empty.", nameof(options))
+            : options ?? new();
 
     private static TimeSpan Checked(TimeSpan wait)
     {

@@ -2,7 +2,7 @@ using System.Diagnostics.Metrics;
 
 namespace ShardedKv.Actors.Metrics;
 
-/// <summary>The metrics of scheduled backups. Only a node that has led the meta group knows of any backup.</summary>
+/// <summary>The metrics of scheduled backups.</summary>
 internal sealed class BackupInstruments
 {
     private long _newest;
@@ -33,9 +33,8 @@ internal sealed class BackupInstruments
 
     public void Found(DateTimeOffset? newest) => Volatile.Write(ref _newest, newest?.ToUnixTimeSeconds() ?? 0);
 
-    public void Succeeded(DateTimeOffset point, long bytes, TimeSpan took)
+    public void Succeeded(long bytes, TimeSpan took)
     {
-        Found(point);
         Volatile.Write(ref _milliseconds, (long)took.TotalMilliseconds);
         Interlocked.Add(ref _bytes, bytes);
     }

@@ -8,6 +8,7 @@ internal sealed class NodeCondition
 {
     private readonly TaskCompletionSource<string> _gaveUp = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile string? _restartReason;
+    private volatile string? _backupWarning;
     private volatile bool _refusesWrites;
     private volatile bool _leadsMetaGroup;
 
@@ -20,6 +21,13 @@ internal sealed class NodeCondition
     {
         get => _restartReason;
         set => _restartReason = value;
+    }
+
+    /// <summary>What is wrong with the cluster's scheduled backups; null if nothing is.</summary>
+    public string? BackupWarning
+    {
+        get => _backupWarning;
+        set => _backupWarning = value;
     }
 
     /// <summary>Those of the links and of HTTPS.</summary>

@@ -25,6 +25,7 @@ internal sealed class NodeReporter(NodeSpec spec)
             Fault = self.YieldedTo is null ? spec.Fence.Now.Fault : node.Entry.Entry.Copied,
             Detour = node.Peers.Detour,
             CertificateWarning = spec.Condition.Certificates.Warning,
+            BackupWarning = spec.Condition.BackupWarning,
             SecurityWarning = spec.Condition.Ports.Text,
             Load = spec.Meter.Requests.Load(),
             ClientLoad = spec.Clients.Load,

@@ -18,6 +18,9 @@ internal enum NodeCallKind : byte
     Settings = 7,
     LastBackupFailure = 8,
     TimeOfDay = 9,
+    BackupSchedule = 10,
+    BackUpNow = 11,
+    ReadExport = 12,
 }
 
 /// <summary>A call was not answered, or has failed at the other node.</summary>

@@ -41,6 +41,9 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>As in <see cref="NodeRow"/>.</summary>
     public string? CertificateWarning { get; init; }
 
+    /// <summary>As in <see cref="NodeRow"/>.</summary>
+    public string? BackupWarning { get; init; }
+
     /// <summary>As <see cref="NodeRow.SecurityWarning"/>.</summary>
     public string? SecurityWarning { get; init; }
 

@@ -43,6 +43,7 @@ internal static class StatusMerge
                 Fault = report?.Fault,
                 Detour = report?.Detour,
                 CertificateWarning = report?.CertificateWarning,
+                BackupWarning = report?.BackupWarning,
                 SecurityWarning = report?.SecurityWarning,
                 Version = report?.Vitals?.Version,
                 UptimeMs = report?.Vitals?.UptimeMs,

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Backups;
 
@@ -8,28 +9,35 @@ namespace ShardedKv.Backups;
 /// <param name="key">Null if the points are not encrypted.</param>
 internal sealed class BackupRepository(IBackupTarget target, BackupKey? key) : IDisposable
 {
+    public IBackupTarget Target => target;
+
     public string Address => target.Address;
 
     /// <summary>Equal for two nodes that have the same target and key.</summary>
     public string Identity => key is null ? Address : $"{Address} with the key {Convert.ToHexStringLower(key.Id)}";
 
     /// <param name="cluster">Null lists the points of all clusters.</param>
-    /// <returns>The oldest first.</returns>
+    /// <returns>Cluster by cluster, and the oldest of each first.</returns>
     public List<PointName> Points(Guid? cluster, CancellationToken cancellation) =>
     [
         .. target.List(cluster is { } one ? PointName.ManifestsOf(one) : PointName.AllManifests, cancellation)
-            .Select(PointName.Parse)
+            .Select(file => PointName.Parse(file.Name) is { } point ? point with { Bytes = file.Bytes } : null)
             .OfType<PointName>()
-            .OrderBy(point => point.Id.Time),
+            .Distinct()
+            .GroupBy(point => point.Cluster, (_, points) => PointHistory.Order([.. points]))
+            .OrderBy(points => points[^1].Id.Time)
+            .SelectMany(points => points),
     ];
+
+    public bool Exists(PointName point, CancellationToken cancellation) =>
+        Points(point.Cluster, cancellation).Any(listed => listed.Id == point.Id);
 
     public PointManifest ManifestOf(PointName point, CancellationToken cancellation)
     {
-        var size = target.SizeOf(point.Manifest, cancellation) ?? 0;
-        var reader = new FrameReader(target, point.Manifest, size, cancellation);
+        var reader = new FrameReader(target, point.Manifest, point.Bytes, cancellation);
         try
         {
-            var manifest = PointManifest.Decode(reader.Frames(key).Last());
+            var manifest = PointManifest.Decode(reader.Frames(key, isKeyProven: false).Last());
             return manifest.Configuration.Cluster == point.Cluster
                 ? manifest
                 : throw reader.Damage("it describes another cluster");
@@ -53,20 +61,12 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key) : I
         }
     }
 
-    /// <summary>A point whose manifest cannot be read is described too, because its name tells its time.</summary>
-    public BackupInfo Describe(PointName point, CancellationToken cancellation)
-    {
-        var (manifest, fault) = TryRead(point, cancellation);
-        return new BackupInfo(
-            point.Id.ToString(), point.Id.Time, point.Cluster, manifest?.Keys, manifest?.BytesAddedBy(point.Id), fault);
-    }
-
     /// <summary>With this the point exists.</summary>
-    public void Publish(PointName point, PointManifest manifest, CancellationToken cancellation)
+    public PointName Publish(PointName point, PointManifest manifest, CancellationToken cancellation)
     {
         using var file = Create(point.Manifest, cancellation);
         file.Add(manifest.Encode());
-        file.Commit();
+        return point with { Bytes = file.Commit() };
     }
 
     /// <summary>The rows of a shard at a point. After the last one, they are checked against the shard's sum.</summary>
@@ -88,73 +88,53 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key) : I
         }
     }
 
+    /// <summary>The keys of a shard at a point, from the files that a restore does not need.</summary>
+    public IEnumerable<Key> KeysOf(Guid cluster, PointShard shard, CancellationToken cancellation) =>
+        Merged(cluster, shard.Shard, shard.Layers, LayerPart.Keys, cancellation).Select(row => row.Key);
+
     /// <summary>Writes the difference between a shard's rows and some of its earlier layers as a new layer.</summary>
     /// <param name="below">No layers for a full copy.</param>
-    public Layer WriteLayer(
+    /// <returns>Null if there are layers below, and no difference.</returns>
+    public Layer? WriteLayer(
         Guid cluster, string point, int shard, ImmutableArray<Layer> below, IEnumerable<LayerRow> rows,
         CancellationToken cancellation)
     {
+        using var changes =
+            Layers.Changes(Merged(cluster, shard, below, LayerPart.Keys, cancellation), rows).GetEnumerator();
+        var hasChange = changes.MoveNext();
+        if (!hasChange && !below.IsEmpty)
+        {
+            return null;
+        }
+
         using var values = Create(PointName.LayerFile(cluster, point, shard, LayerPart.Rows), cancellation);
         using var keys = Create(PointName.LayerFile(cluster, point, shard, LayerPart.Keys), cancellation);
-        foreach (var row in Layers.Changes(Merged(cluster, shard, below, LayerPart.Keys, cancellation), rows))
+        for (; hasChange; hasChange = changes.MoveNext())
         {
-            values.Add(row);
-            keys.Add(row.Fingerprint());
+            values.Add(changes.Current);
+            keys.Add(changes.Current.Fingerprint());
         }
 
         return new Layer(point, values.Commit(), keys.Commit());
     }
 
-    /// <returns>The name of a file with rows of the shard that is missing or has another size; null if there is none.
-    /// </returns>
-    public string? FindMissing(Guid cluster, PointShard shard, CancellationToken cancellation) => (
-        from layer in shard.Layers
-        let file = PointName.LayerFile(cluster, layer.Point, shard.Shard, LayerPart.Rows)
-        where target.SizeOf(file, cancellation) != layer.RowsBytes
-        select $"{Address}/{file}").FirstOrDefault();
-
-    /// <summary>Deletes the layers of a point that has no manifest.</summary>
-    public void Discard(Guid cluster, PointId point, CancellationToken cancellation) =>
-        Delete(target.List(PointName.LayersOf(cluster, point.ToString()), cancellation), cancellation);
-
-    /// <summary>Deletes expired points, and then the layers that nothing needs. It may be interrupted anywhere.
-    /// </summary>
-    public void Prune(Guid cluster, Retention retention, CancellationToken cancellation)
+    /// <summary>Checks the layers that one point has written with a single listing.</summary>
+    /// <returns>Those whose rows are missing or have another size.</returns>
+    public List<DamagedLayer> FindMissing(PointManifest manifest, string point, CancellationToken cancellation)
     {
-        Delete(retention.Expired.Select(point => point.Manifest), cancellation);
-        var needed = new HashSet<string>(StringComparer.Ordinal);
-        try
-        {
-            // A point without a parent has only its own layers.
-            foreach (var root in retention.Roots.Where(root => root.Parent is not null))
-            {
-                needed.UnionWith(ManifestOf(root, cancellation).Files());
-            }
-        }
-        catch (BackupKeyException)
-        {
-            // The key was changed. What the points of the earlier key need is not known, so it stays until they expire.
-            return;
-        }
-
-        Delete(
-            target.List(PointName.LayersOf(cluster), cancellation)
-                .Where(file => PointName.WriterOf(file) is not null)
-                .TakeWhile(file => PointName.WriterOf(file)?.Time < retention.Oldest)
-                .Where(file => !needed.Contains(file)),
-            cancellation);
+        var cluster = manifest.Configuration.Cluster;
+        var files = target.List(PointName.LayersOf(cluster, point), cancellation).ToHashSet();
+        return
+        [
+            .. from shard in manifest.Shards
+               from layer in shard.Layers
+               let name = PointName.LayerFile(cluster, point, shard.Shard, LayerPart.Rows)
+               where layer.Point == point && !files.Contains(new TargetFile(name, layer.RowsBytes))
+               select new DamagedLayer(shard.Shard, point),
+        ];
     }
 
     public void Dispose() => target.Dispose();
-
-    private void Delete(IEnumerable<string> files, CancellationToken cancellation)
-    {
-        foreach (var file in files)
-        {
-            cancellation.ThrowIfCancellationRequested();
-            target.Delete(file, cancellation);
-        }
-    }
 
     private FrameWriter Create(string file, CancellationToken cancellation) =>
         new(target.Create(file, cancellation), FrameSeal.ForNewFile(file, key));
@@ -164,7 +144,7 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key) : I
         Layers.Merge(layers.Select(layer => RowsIn(new FrameReader(
             target, PointName.LayerFile(cluster, layer.Point, shard, part), layer.BytesOf(part), cancellation))));
 
-    private IEnumerable<LayerRow> RowsIn(FrameReader file) => file.Frames(key).SelectMany(frame =>
+    private IEnumerable<LayerRow> RowsIn(FrameReader file) => file.Frames(key, isKeyProven: true).SelectMany(frame =>
     {
         try
         {

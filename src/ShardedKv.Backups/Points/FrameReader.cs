@@ -21,11 +21,13 @@ internal sealed class FrameReader(IBackupTarget target, string name, long size, 
     public long FrameAt { get; private set; }
 
     /// <exception cref="BackupException">The file cannot be read, is damaged, or needs another key.</exception>
-    public IEnumerable<ReadOnlyMemory<byte>> Frames(BackupKey? key)
+    /// <param name="isKeyProven">The key has opened the file's manifest, so a file that needs another is damaged.
+    /// </param>
+    public IEnumerable<ReadOnlyMemory<byte>> Frames(BackupKey? key, bool isKeyProven)
     {
         var head = new byte[FrameSeal.HeadBytes];
         Fill(head);
-        using var seal = FrameSeal.ForFile(name, ShownAs, head, key);
+        using var seal = SealOf(head, key, isKeyProven);
         var header = new byte[FrameSeal.HeaderBytes];
         do
         {
@@ -42,6 +44,18 @@ internal sealed class FrameReader(IBackupTarget target, string name, long size, 
     }
 
     public BackupDamageException Damage(string reason) => new(ShownAs, FrameAt, reason);
+
+    private FrameSeal SealOf(byte[] head, BackupKey? key, bool isKeyProven)
+    {
+        try
+        {
+            return FrameSeal.ForFile(name, ShownAs, head, key);
+        }
+        catch (BackupKeyException) when (isKeyProven)
+        {
+            throw Damage("it names another key than its manifest");
+        }
+    }
 
     private ReadOnlyMemory<byte> ContentOf(byte[] header, FrameSeal seal)
     {

@@ -13,11 +13,10 @@ internal static class Layers
     public const int CountMax = 16;
 
     /// <summary>Chooses the layers that the next one is put on. It replaces the others.</summary>
-    /// <param name="fullSince">A full copy that is older than this is made again.</param>
     /// <returns>No layers if a full copy is due.</returns>
-    public static ImmutableArray<Layer> BaseOfNext(ImmutableArray<Layer> layers, DateTimeOffset fullSince)
+    public static ImmutableArray<Layer> BaseOfNext(ImmutableArray<Layer> layers)
     {
-        if (layers.IsEmpty || IsOld(layers, fullSince) || IsOutweighed(0))
+        if (layers.IsEmpty || IsOutweighed(0))
         {
             return [];
         }
@@ -32,9 +31,6 @@ internal static class Layers
 
         bool IsOutweighed(int index) => layers[index].RowsBytes <= layers.Skip(index + 1).Sum(next => next.RowsBytes);
     }
-
-    public static bool IsOld(ImmutableArray<Layer> layers, DateTimeOffset fullSince) =>
-        PointId.Parse(layers[0].Point)?.Time < fullSince;
 
     /// <param name="layers">The oldest first.</param>
     /// <returns>The newest row of each key that exists.</returns>

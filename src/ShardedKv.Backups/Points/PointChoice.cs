@@ -4,38 +4,54 @@ using System.Text.RegularExpressions;
 namespace ShardedKv.Backups;
 
 /// <summary>Finds the restore point that the user means.</summary>
-internal static partial class PointChoice
+/// <param name="points">Cluster by cluster, the oldest of each first, and at least one.</param>
+/// <param name="ancestorsOf">Reads which clusters the cluster of a point was restored from.</param>
+internal sealed partial class PointChoice(
+    IReadOnlyList<PointName> points, Func<PointName, IEnumerable<Ancestor>> ancestorsOf, OptionNames names)
 {
-    /// <param name="points">The oldest first, and at least one.</param>
+    private readonly Dictionary<Guid, List<Ancestor>> _ancestors = [];
+    private readonly ILookup<Guid, PointName> _clusters = points.ToLookup(point => point.Cluster);
+
     /// <param name="at">An id or a time; null for the newest point.</param>
     /// <param name="cluster">The beginning of a cluster's id; null for any.</param>
-    /// <exception cref="BackupException">No point fits, or points of several clusters do.</exception>
-    public static PointName Of(IReadOnlyList<PointName> points, string? at, string? cluster)
+    /// <param name="withDescendants">Also allows the clusters that were restored from that one.</param>
+    /// <exception cref="BackupException">No point fits, or points of unrelated clusters do.</exception>
+    public PointName Of(string? at, string? cluster, bool withDescendants = false)
     {
-        points = OfCluster(points, cluster);
+        var named = OfCluster(points, cluster);
         if (at is not null && PointId.Parse(at) is { } id)
         {
-            return points.FirstOrDefault(point => point.Id == id) ?? throw new BackupException(
-                BackupFailure.Refused, $"there is no restore point {id}. `skv backups` lists those that exist.");
+            return named.FirstOrDefault(point => point.Id == id) ?? throw new BackupException(
+                BackupFailure.Refused, $"there is no restore point {id}. {names.List} lists those that exist.");
         }
 
         var time = at is null ? DateTimeOffset.MaxValue : TimeOf(at);
-        var clusters = points.Where(point => point.Id.Time <= time).GroupBy(point => point.Cluster).ToList();
-        return clusters switch
+        var clusters = named.Select(point => point.Cluster).ToHashSet();
+        while (withDescendants && _clusters.FirstOrDefault(other => !clusters.Contains(other.Key)
+            && AncestorsOf(other.Key).Any(ancestor => clusters.Contains(ancestor.Cluster))) is { } descendant)
         {
-            [var only] => only.Last(),
+            clusters.Add(descendant.Key);
+        }
+
+        var fitting = clusters.Select(one => PointHistory.Until(_clusters[one], time)).OfType<PointName>().ToList();
+        var current = fitting.FindAll(one => !fitting.Any(other => other != one && HasReplaced(other.Cluster, one)));
+        return (current.Count > 0 ? current : fitting) switch
+        {
+            [var only] => only,
             [] => throw new BackupException(
                 BackupFailure.Refused,
-                $"there is no restore point as old as {Text(time)}. The oldest is of {Text(points[0].Id.Time)}."),
+                $"there is no restore point as old as {Text(time)}. The oldest is of {Text(named[0].Id.Time)}."),
 
             // The newest point may be of the empty cluster that was started for this very restore.
-            _ => throw new BackupException(
+            var several => throw new BackupException(
                 BackupFailure.Invalid,
-                $"the target has restore points of {clusters.Count} clusters: "
-                + string.Join(", ", clusters.Select(one => $"{one.Key} (until {Text(one.Last().Id.Time)})"))
-                + ". Choose one with --of-cluster, or give a point's id with --at."),
+                $"the target has restore points of {several.Count} clusters: "
+                + string.Join(", ", several.Select(one => $"{one.Cluster} (until {Text(one.Id.Time)})"))
+                + $". Choose one with {names.Cluster}, or give a point's id with {names.At}."),
         };
     }
+
+    public PointName NewestOf(Guid cluster) => _clusters[cluster].Last();
 
     /// <exception cref="BackupException">No point is of that cluster.</exception>
     public static IReadOnlyList<PointName> OfCluster(IReadOnlyList<PointName> points, string? cluster) => points
@@ -48,8 +64,18 @@ internal static partial class PointChoice
     public static string Text(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
 
+    /// <summary>Whether a cluster was restored from that of a point, which has taken no point since.</summary>
+    private bool HasReplaced(Guid cluster, PointName point) => AncestorsOf(cluster).Any(ancestor =>
+        ancestor.Cluster == point.Cluster && PointName.Parse(ancestor.Newest) is { } then
+        && NewestOf(point.Cluster) is var now
+        && (now.Id == then.Id || (now.Clock is null && then.Clock is not null) || now.Clock < then.Clock));
+
+    private List<Ancestor> AncestorsOf(Guid cluster) => _ancestors.TryGetValue(cluster, out var known)
+        ? known
+        : _ancestors[cluster] = [.. ancestorsOf(NewestOf(cluster))];
+
     /// <summary>A time without a fraction includes its second, so that a listed time finds its own point.</summary>
-    private static DateTimeOffset TimeOf(string text)
+    private DateTimeOffset TimeOf(string text)
     {
         var match = IsoTime().Match(text.Trim());
         if (!match.Success || !DateTimeOffset.TryParse(
@@ -58,8 +84,8 @@ internal static partial class PointChoice
         {
             throw new BackupException(
                 BackupFailure.Invalid,
-                $"--at '{text}' is neither the id of a restore point nor a time like 2027-01-31T14:05 (in UTC) "
-                + "or 2027-01-31T15:05:30+01:00.");
+                $"{names.At} '{text}' is neither the id of a restore point nor a time like 2027-01-31T14:05 "
+                + "(in UTC) or 2027-01-31T15:05:30+01:00.");
         }
 
         return !match.Groups["fraction"].Success && time.Year < 9999 ? time.AddMilliseconds(999) : time;

@@ -14,8 +14,11 @@ internal sealed record PointManifest(int Format, ConfigurationDocument Configura
     /// <summary>The number of the cluster's newest recovery from a lost majority; 0 if there was none.</summary>
     public long Recovery { get; init; }
 
-    [JsonIgnore]
-    public long Rows => Shards.Sum(shard => shard.Rows);
+    /// <summary>The clusters that this one was restored from; null in the points of earlier versions.</summary>
+    public ImmutableArray<Ancestor>? Ancestors { get; init; }
+
+    /// <summary>The layers of earlier points that the cluster has found damaged; null if there are none.</summary>
+    public ImmutableArray<DamagedLayer>? Damaged { get; init; }
 
     /// <summary>A large value counts once, except in shards that lack <see cref="PointShard.Keys"/>.</summary>
     [JsonIgnore]
@@ -72,6 +75,22 @@ internal sealed record PointShard(
     /// <summary>The rows without the parts of large values. Null if an earlier version wrote the shard; such a version
     /// ignores this field.</summary>
     public long? Keys { get; init; }
+
+    /// <summary>The hash that the store kept of the shard's data; null if it is not known.</summary>
+    public ulong? StateHash { get; init; }
+
+    /// <summary>The <see cref="PointName.Clock"/> of the first layer; null if an earlier version wrote the point.
+    /// </summary>
+    public TimeSpan? CopiedAt { get; init; }
+
+    public bool Uses(DamagedLayer layer) => layer.Shard == Shard && Layers.Any(own => own.Point == layer.Point);
+}
+
+/// <param name="Point">The id of the point that wrote the layer.</param>
+internal sealed record DamagedLayer(int Shard, string Point)
+{
+    /// <summary>The <see cref="PointName.Clock"/> of the first point that knew of it.</summary>
+    public TimeSpan NotedAt { get; init; }
 }
 
 /// <param name="Point">The id of the point that wrote it.</param>

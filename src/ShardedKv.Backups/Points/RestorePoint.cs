@@ -5,16 +5,18 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Backups;
 
-/// <summary>Opens a point of a cluster's scheduled backups for a restore.</summary>
+/// <summary>Opens and describes the points of a cluster's scheduled backups.</summary>
 internal static class RestorePoint
 {
     /// <summary>Each layer of an open shard has a buffer of up to one megabyte.</summary>
     private const int OpenShardsMax = 8;
 
+    /// <param name="newest">The newest point of the same cluster.</param>
     /// <exception cref="BackupException">The manifest is damaged, or cannot be read.</exception>
-    public static StoredBackup Read(BackupRepository repository, PointName name, CancellationToken cancellation)
+    public static StoredBackup Read(
+        BackupRepository repository, PointName name, PointName newest, CancellationToken cancellation)
     {
-        var manifest = repository.ManifestOf(name, cancellation);
+        var manifest = ReadUnlessDeleted(() => repository.ManifestOf(name, cancellation), cancellation);
         var fault = StoredBackup.FaultOfShards(manifest.Configuration, manifest.Shards.Select(shard => shard.Shard));
         var shards = fault is null
             ? manifest.Shards.ToDictionary(shard => shard.Shard)
@@ -23,21 +25,84 @@ internal static class RestorePoint
             $"restore point {name.Id}", RequestId.FromText($"{name.Cluster:n} {name.Id}").Value, name.Id.Time,
             manifest.Configuration,
             manifest.Shards.ToImmutableDictionary(shard => shard.Shard, shard => (shard.Revision, shard.Rows)),
-            (shard, token) => BlocksAsync(repository.RowsOf(name.Cluster, shards[shard], token), token), OpenShardsMax)
+            BlocksAsync, OpenShardsMax)
         {
+            ShownId = name.Id.ToString(),
             Point = name.Id.ToString(),
+            KeysOf = (shard, token) => repository.KeysOf(name.Cluster, shards[shard], token),
+            Ancestors =
+                [new(name.Cluster, newest.Manifest), .. (manifest.Ancestors ?? []).Take(Ancestor.CountMax - 1)],
         };
-    }
 
-    private static async IAsyncEnumerable<ImmutableArray<BackupRow>> BlocksAsync(
-        IEnumerable<BackupRow> all, [EnumeratorCancellation] CancellationToken cancellation)
-    {
-        using var rows = all.GetEnumerator();
-        while (await Task.Run(() => NextBlock(rows), cancellation).ConfigureAwait(false) is { IsEmpty: false } block)
+        async IAsyncEnumerable<ImmutableArray<BackupRow>> BlocksAsync(
+            int shard, [EnumeratorCancellation] CancellationToken token)
         {
-            yield return block;
+            using var rows = repository.RowsOf(name.Cluster, shards[shard], token).GetEnumerator();
+            while (await Task.Run(() => ReadUnlessDeleted(() => NextBlock(rows), token), token)
+                .ConfigureAwait(false) is { IsEmpty: false } block)
+            {
+                yield return block;
+            }
+        }
+
+        // The files of a point that has been deleted are missing, but that is no damage.
+        T ReadUnlessDeleted<T>(Func<T> read, CancellationToken token)
+        {
+            try
+            {
+                return read();
+            }
+            catch (BackupDamageException)
+            {
+                if (repository.Exists(name, token))
+                {
+                    throw;
+                }
+
+                throw new BackupException(
+                    BackupFailure.Refused,
+                    $"restore point {name.Id} was deleted while it was being read. Choose a newer point, or give the "
+                    + "reader the right to write to the target, with which it keeps its point from being deleted.");
+            }
         }
     }
+
+    /// <summary>A point whose manifest cannot be read is described too, because its name tells its time.</summary>
+    /// <param name="points">The newest ones of one cluster, the newest first.</param>
+    /// <param name="read">As <see cref="BackupRepository.TryRead"/>.</param>
+    public static List<BackupInfo> Describe(
+        BackupRepository repository, IEnumerable<PointName> points,
+        Func<PointName, (PointManifest? Manifest, string? Fault)> read, CancellationToken cancellation)
+    {
+        var (described, damaged) = (new List<BackupInfo>(), new HashSet<DamagedLayer>());
+        foreach (var point in points)
+        {
+            var (manifest, fault) = read(point);
+            damaged.UnionWith(manifest?.Damaged ?? []);
+            fault ??= manifest!.Shards.Where(shard => damaged.Any(shard.Uses)).ToList() is [var first, .. var others]
+                ? $"has a damaged copy of shard {first.Shard}" + (others is [] ? "" : $" and {others.Count} more")
+                : null;
+            described.Add(Describe(point, fault is null ? manifest : null) with { Fault = fault });
+        }
+
+        // A manifest that was deleted after the listing looks damaged.
+        if (described.Find(point => point.Fault is not null) is { } faulty)
+        {
+            var left = repository.Points(faulty.Cluster, cancellation).Select(point => $"{point.Id}").ToHashSet();
+            described.RemoveAll(point => !left.Contains(point.Id));
+        }
+
+        return described;
+    }
+
+    public static BackupInfo Describe(PointName point, PointManifest? manifest) => new()
+    {
+        Id = point.Id.ToString(),
+        Time = point.Id.Time,
+        Cluster = point.Cluster,
+        Keys = manifest?.Keys,
+        NewBytes = manifest?.BytesAddedBy(point.Id),
+    };
 
     private static ImmutableArray<BackupRow> NextBlock(IEnumerator<BackupRow> rows)
     {

@@ -7,27 +7,30 @@ namespace ShardedKv.Backups;
 /// <summary>Adds one shard to a restore point.</summary>
 /// <param name="Point">The id of the new point.</param>
 /// <param name="Before">The shard in the previous point; null asks for a full copy.</param>
-/// <param name="FullSince">A full copy that is older than this is made again.</param>
-internal sealed record ShardBackup(string Point, PointShard? Before, DateTimeOffset FullSince)
+internal sealed record ShardBackup(string Point, PointShard? Before)
 {
+    /// <summary>Only leaders of earlier versions send it. A full copy that is older is made again.</summary>
+    public DateTimeOffset FullSince { get; init; }
+
     /// <param name="time">The shard's time in milliseconds.</param>
+    /// <param name="stateHash">As <see cref="PointShard.StateHash"/>. Without it, the rows are always compared.</param>
     /// <param name="rows">They are read twice if an earlier layer turns out to be damaged.</param>
     /// <exception cref="BackupException">The target has failed.</exception>
     public PointShard Write(
-        BackupRepository repository, BackupHeader header, long time, IEnumerable<BackupRow> rows,
+        BackupRepository repository, BackupHeader header, long time, ulong? stateHash, IEnumerable<BackupRow> rows,
         CancellationToken cancellation)
     {
-        // Every change to a shard's rows takes a revision.
-        if (Before is { } same && !Layers.IsOld(same.Layers, FullSince)
-            && (same.Revision, same.First, same.End) == (header.Revision.Value, header.Range.First, header.Range.End))
+        var before = Before is null || PointId.Parse(Before.Layers[0].Point)?.Time < FullSince ? null : Before;
+
+        // The revision alone would not do: after a rollback of the disks, other writes get the same revisions.
+        if (before is { Keys: not null, StateHash: not null } && (before.StateHash, before.Revision, before.First,
+            before.End) == (stateHash, header.Revision.Value, header.Range.First, header.Range.End))
         {
-            // An earlier version has not counted the keys.
-            var counted = same.Keys ?? rows.Sum(row => (long)ObjectKeys.KeyCountOf(row.Key));
-            return same with { Time = time, Keys = counted };
+            return before with { Time = time };
         }
 
         var (sum, keys) = (default(BackupSum), 0L);
-        var below = Layers.BaseOfNext(Before?.Layers ?? [], FullSince);
+        var below = Layers.BaseOfNext(before?.Layers ?? []);
         try
         {
             return WriteOn(below);
@@ -43,9 +46,10 @@ internal sealed record ShardBackup(string Point, PointShard? Before, DateTimeOff
             var layer = repository.WriteLayer(header.Cluster.Value, Point, shard, layers, Rows(), cancellation);
             return new PointShard(
                 shard, header.Range.First, header.Range.End, header.Revision.Value, time, sum.Rows, sum.Hash,
-                layers.Add(layer))
+                layer is null ? layers : layers.Add(layer))
             {
                 Keys = keys,
+                StateHash = stateHash,
             };
         }
 

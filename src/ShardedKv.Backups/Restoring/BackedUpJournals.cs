@@ -15,11 +15,16 @@ internal sealed class BackedUpJournals
     private readonly ConcurrentDictionary<string, byte[]> _layouts = new(StringComparer.Ordinal);
     private readonly ConcurrentDictionary<Key, Revision> _tips = [];
 
+    /// <summary>Whether any row of a journal has been seen.</summary>
+    public bool AreThere { get; private set; }
+
     /// <summary>From any thread.</summary>
     public void Saw(IEnumerable<BackupRow> rows)
     {
         foreach (var row in rows.Where(row => PersistenceKeys.IsProtected(row.Key.Span)))
         {
+            AreThere = true;
+
             // A key has a letter, the journal's name, a hash tag, and a letter for the kind of row.
             var rest = row.Key.Span[(ReservedKeys.Prefix.Length + 1)..];
             if (rest.IndexOf((byte)'{') is not (> 0 and var open) || rest.IndexOf((byte)'}') != rest.Length - 2)

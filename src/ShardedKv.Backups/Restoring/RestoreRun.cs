@@ -44,7 +44,8 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
                 BackupFailure.Refused,
                 $"the cluster is not empty: {written.Count} of its {plans.Length} shards (such as shard {written[0]}) "
                 + "have been written to. Nothing was changed. "
-                + "Restore into a new cluster, or use --overwrite to replace the keys that are in the backup.");
+                + $"Restore into a new cluster, or use {backup.Stored.Names.Overwrite} to replace the keys that are "
+                + "in the backup.");
         }
 
         if (written.Count > 0
@@ -68,7 +69,7 @@ internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)
         var (sums, keys) = await LoadAsync(backup, plans, id, overwrite, recordsLast, size, cancellation)
             .ConfigureAwait(false);
         var result = await CompareAsync(backup.Stored, plans, sums, written, cancellation).ConfigureAwait(false);
-        return result with { Keys = keys };
+        return result with { Keys = keys, WasEmpty = written.Count == 0 };
     }
 
     private static void Check(VerifiedBackup backup, ConfigurationDocument target)
@@ -222,6 +223,9 @@ internal sealed record RestoreResult(long Rows, int Shards, int Skipped, Immutab
 {
     /// <summary>The restored rows without the parts of large values.</summary>
     public long Keys { get; init; }
+
+    /// <summary>Whether the shards had been written to only by this restore when it began.</summary>
+    public bool WasEmpty { get; init; }
 
     /// <summary>The backup's keys in those shards.</summary>
     public ShardKeys Besides { get; init; }

@@ -1,35 +1,97 @@
+using System.Collections.Immutable;
+
 namespace ShardedKv.Backups;
 
-/// <summary>When the next restore point is due.</summary>
-/// <remarks>Time is divided into intervals that count from midnight UTC, and each gets one point. So the points do not
-/// drift, and a node that takes over needs to know only the time of the newest one.</remarks>
-internal sealed class BackupSchedule(TimeSpan interval)
+/// <summary>The settings that decide when backups are made, read again and deleted.</summary>
+/// <param name="RereadEvery">Null if backups are not read again.</param>
+internal sealed record BackupPolicy(
+    TimeSpan Interval, TimeSpan KeepFor, TimeSpan FullEvery, TimeSpan? RereadEvery, long BytesPerSecond);
+
+/// <summary>What is due when. The leader sends this to the other nodes, so that its successor can go on with it.
+/// </summary>
+/// <remarks>All durations are measured by the nodes while they run. The wall clock only aligns the points: time is
+/// divided into intervals that count from midnight UTC, and each gets one point, so that they do not drift.</remarks>
+internal sealed record BackupSchedule
 {
     private static readonly TimeSpan PauseMin = TimeSpan.FromSeconds(5);
     private static readonly TimeSpan PauseMax = TimeSpan.FromMinutes(5);
+    private static readonly TimeSpan LateMin = TimeSpan.FromMinutes(10);
 
-    private TimeSpan pause;
-    private DateTimeOffset failedAt;
+    /// <summary>A little less than an hour, so that hourly points are each followed by a pass.</summary>
+    private static readonly TimeSpan PruningPauseMax = TimeSpan.FromMinutes(55);
 
-    /// <summary>The time of the newest point that is known; null if none is.</summary>
-    public DateTimeOffset? Newest { get; private set; }
+    /// <summary>The time that has been measured. Only its differences to the other times here mean anything.</summary>
+    public TimeSpan Now { get; init; }
 
-    /// <remarks>A clock that was set back ends the pause, and begins another interval.</remarks>
-    public bool IsDue(DateTimeOffset now) =>
-        (now < failedAt || now - failedAt >= pause) && !IsCovered(now, Newest);
+    /// <summary>The id of the newest point that is known; null if none is.</summary>
+    public string? Newest { get; init; }
 
-    public bool IsCovered(DateTimeOffset now, DateTimeOffset? point) =>
-        point?.UtcTicks / interval.Ticks == now.UtcTicks / interval.Ticks;
+    /// <summary>When that point was taken, or else when it was first seen.</summary>
+    public TimeSpan NewestAt { get; init; }
 
-    public void Found(DateTimeOffset? newest) => Newest = newest;
+    public TimeSpan? PrunedAt { get; init; }
 
-    public void Succeeded(DateTimeOffset point) => (Newest, pause) = (point, TimeSpan.Zero);
+    /// <summary>The files of holds that were in the target at <see cref="HoldsAt"/>.</summary>
+    public ImmutableArray<string> Holds { get; init; } = [];
 
-    /// <returns>How long it is until the next attempt.</returns>
-    public TimeSpan Failed(DateTimeOffset now)
-    {
-        failedAt = now;
-        var doubled = Math.Clamp(2 * pause.Ticks, PauseMin.Ticks, PauseMax.Ticks);
-        return pause = TimeSpan.FromTicks(Math.Min(doubled, interval.Ticks));
-    }
+    public TimeSpan HoldsAt { get; init; }
+
+    /// <summary>Counts the shards that have been read again.</summary>
+    public int Rereads { get; init; }
+
+    public TimeSpan RereadAt { get; init; }
+
+    /// <summary>Damage that the next point has to mend.</summary>
+    public ImmutableArray<DamagedLayer> Damaged { get; init; } = [];
+
+    /// <summary>The attempts that have failed since the last point.</summary>
+    public int Failures { get; init; }
+
+    public TimeSpan FailedAt { get; init; }
+
+    /// <summary>Why the last of them has failed.</summary>
+    public string? Failure { get; init; }
+
+    /// <summary>Why the last deletion of expired points has failed; null if it has not.</summary>
+    public string? PruningFailure { get; init; }
+
+    public TimeSpan SinceNewest() => Now - NewestAt;
+
+    /// <summary>How long it is from the last failure to the next attempt.</summary>
+    public TimeSpan Pause(BackupPolicy policy) => Failures == 0
+        ? TimeSpan.Zero
+        : new[] { PauseMin * (1 << Math.Min(Failures - 1, 10)), PauseMax, policy.Interval }.Min();
+
+    /// <summary>A wall clock that stands still does not stop the points.</summary>
+    public bool NeedsPoint(BackupPolicy policy, DateTimeOffset wall) =>
+        !Damaged.IsEmpty || Failures > 0 || SinceNewest() > policy.Interval * 1.1
+        || PointId.Parse(Newest ?? "")?.Time.UtcTicks / policy.Interval.Ticks != wall.UtcTicks / policy.Interval.Ticks;
+
+    public bool IsAttemptDue(BackupPolicy policy, DateTimeOffset wall) =>
+        Now - FailedAt >= Pause(policy) && NeedsPoint(policy, wall);
+
+    public bool IsPruningDue(BackupPolicy policy) =>
+        PrunedAt is not { } last || Now - last >= new[] { PruningPauseMax, policy.KeepFor / 8 }.Min();
+
+    public bool IsRereadDue(BackupPolicy policy, int shards) => Now - RereadAt >= policy.RereadEvery / shards;
+
+    /// <summary>The target's newest point, which another node may have taken or an operator may have deleted.</summary>
+    public BackupSchedule Found(PointId? newest) =>
+        newest?.ToString() == Newest ? this : this with { Newest = newest?.ToString(), NewestAt = Now };
+
+    /// <summary>A node that has known the newest point for longer has measured more of its age.</summary>
+    public BackupSchedule Learn(BackupSchedule other) =>
+        other.Newest == Newest && other.SinceNewest() > SinceNewest()
+            ? this with { NewestAt = Now - other.SinceNewest() }
+            : this;
+
+    /// <summary>One failure is no cause for concern, because any election can cause it.</summary>
+    /// <returns>Null if backups work.</returns>
+    public string? Warning(BackupPolicy policy) =>
+        Failures > 1 ? $"backups are failing: {Failure}"
+        : SinceNewest() > (2 * policy.Interval) + LateMin
+            ? $"no restore point has been taken for {SinceNewest().TotalMinutes:f0} minutes; see the log of the meta "
+                + "group's leader, and check that all nodes have the same sharded-kv.backup settings"
+        : PruningFailure is not null ? $"expired restore points cannot be deleted: {PruningFailure}"
+        : null;
 }

@@ -30,6 +30,15 @@ internal sealed record BackupManifest(
     [JsonIgnore]
     public long Keys => Shards.Sum(shard => shard.Keys ?? shard.Rows);
 
+    public BackupInfo Describe() => new()
+    {
+        Id = Backup.ToString(),
+        Time = Taken,
+        Cluster = Configuration.Cluster,
+        Keys = Keys,
+        NewBytes = Shards.Sum(file => file.Bytes),
+    };
+
     /// <summary>JSON whose last member is the SHA-256 of every byte before it.</summary>
     public byte[] Write()
     {

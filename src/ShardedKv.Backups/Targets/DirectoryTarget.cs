@@ -8,20 +8,17 @@ internal sealed class DirectoryTarget(string root) : IBackupTarget
 {
     public string Address => root;
 
-    public IEnumerable<string> List(string folder, CancellationToken cancellation)
+    public IEnumerable<TargetFile> List(string folder, CancellationToken cancellation)
     {
-        foreach (var name in Guarded(() => EntriesOf(folder)))
+        foreach (var entry in Guarded(() => EntriesOf(folder)))
         {
             cancellation.ThrowIfCancellationRequested();
-            foreach (var file in name.EndsWith('/') ? List(name, cancellation) : [name])
+            foreach (var file in entry.Name.EndsWith('/') ? List(entry.Name, cancellation) : [entry])
             {
                 yield return file;
             }
         }
     }
-
-    public long? SizeOf(string name, CancellationToken cancellation) =>
-        Guarded<long?>(() => new FileInfo(PathOf(name)) is { Exists: true } file ? file.Length : null);
 
     public bool Read(string name, long offset, Memory<byte> buffer, CancellationToken cancellation) => Guarded(() =>
     {
@@ -58,21 +55,14 @@ internal sealed class DirectoryTarget(string root) : IBackupTarget
         return new Upload(this, path, file);
     });
 
-    public void Delete(string name, CancellationToken cancellation) => Guarded(() =>
+    public void Delete(IEnumerable<string> names, CancellationToken cancellation)
     {
-        var path = PathOf(name);
-        var folder = Path.GetDirectoryName(path)!;
-        if (Directory.Exists(folder))
+        foreach (var name in names)
         {
-            File.Delete(path);
-            if (!Directory.EnumerateFileSystemEntries(folder).Any())
-            {
-                Directory.Delete(folder);
-            }
+            cancellation.ThrowIfCancellationRequested();
+            Guarded(() => Delete(name));
         }
-
-        return true;
-    });
+    }
 
     public void Dispose()
     {
@@ -80,21 +70,57 @@ internal sealed class DirectoryTarget(string root) : IBackupTarget
 
     private string PathOf(string name) => Path.GetFullPath(name, root);
 
-    /// <returns>The names of folders end with a slash.</returns>
-    private List<string> EntriesOf(string folder)
+    private bool Delete(string name)
+    {
+        try
+        {
+            var path = PathOf(name);
+            var folder = Path.GetDirectoryName(path)!;
+            File.Delete(path);
+
+            // Only the folders of single points go. Others may be about to get a file from another machine.
+            if (name.AsSpan().Count('/') > 2 && !Directory.EnumerateFileSystemEntries(folder).Any())
+            {
+                Directory.Delete(folder);
+            }
+
+            return true;
+        }
+        catch (DirectoryNotFoundException)
+        {
+            return false;
+        }
+    }
+
+    /// <returns>The names of folders end with a slash. A file that is deleted meanwhile is left out.</returns>
+    private List<TargetFile> EntriesOf(string folder)
     {
         try
         {
             return
             [
                 .. new DirectoryInfo(PathOf(folder)).EnumerateFileSystemInfos()
-                    .Select(entry => folder + entry.Name + (entry is DirectoryInfo ? "/" : ""))
-                    .Order(StringComparer.Ordinal),
+                    .Select(entry => entry is FileInfo file
+                        ? new TargetFile(folder + file.Name, SizeOf(file))
+                        : new TargetFile($"{folder}{entry.Name}/", 0))
+                    .Where(entry => entry.Bytes >= 0),
             ];
         }
         catch (DirectoryNotFoundException)
         {
             return File.Exists(root) ? throw new IOException("It is a file, not a directory.") : [];
+        }
+    }
+
+    private static long SizeOf(FileInfo file)
+    {
+        try
+        {
+            return file.Length;
+        }
+        catch (FileNotFoundException)
+        {
+            return -1;
         }
     }
 

@@ -9,20 +9,19 @@ internal interface IBackupTarget : IDisposable
     string Address { get; }
 
     /// <param name="folder">Ends with a slash.</param>
-    /// <returns>The names of all files below it, lazily and in ordinal order.</returns>
-    IEnumerable<string> List(string folder, CancellationToken cancellation);
-
-    /// <returns>Null if there is no such file.</returns>
-    long? SizeOf(string name, CancellationToken cancellation);
+    /// <returns>All files below it, lazily and in no particular order.</returns>
+    IEnumerable<TargetFile> List(string folder, CancellationToken cancellation);
 
     /// <returns>False if there is no such file, or if it is too short to fill the buffer.</returns>
     bool Read(string name, long offset, Memory<byte> buffer, CancellationToken cancellation);
 
     IBackupUpload Create(string name, CancellationToken cancellation);
 
-    /// <summary>A missing file is no error.</summary>
-    void Delete(string name, CancellationToken cancellation);
+    /// <summary>A missing file is no error. If it fails, any of the files may be gone.</summary>
+    void Delete(IEnumerable<string> names, CancellationToken cancellation);
 }
+
+internal readonly record struct TargetFile(string Name, long Bytes);
 
 /// <summary>A file that is being written. If it is disposed before <see cref="Commit"/>, nothing is left.</summary>
 internal interface IBackupUpload : IDisposable

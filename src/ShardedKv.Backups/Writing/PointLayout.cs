@@ -1,3 +1,5 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Groups;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Backups;
@@ -5,85 +7,182 @@ namespace ShardedKv.Backups;
 /// <summary>A cluster whose nodes write their shards to the target themselves.</summary>
 internal interface IWritesPoints : ITakesCuts
 {
-    /// <returns>The number of the cluster's newest recovery from a lost majority; 0 if there was none.</returns>
-    Task<long> RecoveryAsync(CancellationToken cancellation);
+    Task<ClusterFacts> FactsAsync(CancellationToken cancellation);
 
     Task<PointShard> WriteAsync(int shard, string cut, ShardBackup work, CancellationToken cancellation);
 }
 
-/// <summary>Stores a backup as a restore point, which has only what has changed since its parent.</summary>
-/// <param name="parent">Null for a full backup.</param>
-internal sealed class PointLayout(
-    IWritesPoints cluster, BackupRepository repository, PointName? parent, TimeSpan fullEvery, TimeProvider time)
-    : IBackupLayout<PointShard, (PointName Name, PointManifest Manifest)>
+/// <summary>What a point needs of the cluster's own records. They are read before its cut.</summary>
+/// <param name="Recovery">The number of the newest recovery from a lost majority; 0 if there was none.</param>
+internal sealed record ClusterFacts(Guid Cluster, int FeatureLevel, long Recovery)
 {
+    /// <summary>The clusters that this one was restored from.</summary>
+    public ImmutableArray<Ancestor> Ancestors { get; init; } = [];
+}
+
+/// <summary>What the scheduler has decided about the next point.</summary>
+/// <param name="Points">The cluster's points so far, the oldest first.</param>
+/// <param name="SinceNewest">How long ago the newest of them was taken, at least.</param>
+/// <param name="FullEvery">A shard whose full copy is this old is copied in full again.</param>
+/// <param name="Damaged">Layers that have been found damaged since the newest point.</param>
+internal sealed record PointOrder(
+    ClusterFacts Facts, List<PointName> Points, Func<TimeSpan> SinceNewest, TimeSpan FullEvery,
+    ImmutableArray<DamagedLayer> Damaged);
+
+/// <summary>Stores a backup as a restore point, which has only what has changed since its parent.</summary>
+internal sealed class PointLayout(
+    IWritesPoints cluster, BackupRepository repository, PointOrder order, TimeProvider time, Random random)
+    : IBackupLayout<PointShard, (PointName Name, PointManifest Manifest)>, IDisposable
+{
+    /// <summary>Requests to S3 cost money, so a point checks the files of only so many earlier points there.</summary>
+    private const int FoldersCheckedMax = 4;
+
+    private const int DamagedMax = 1024;
+
     private static readonly TimeSpan DiscardTimeMax = TimeSpan.FromSeconds(30);
 
+    private readonly PointName? _parent = order.Points.LastOrDefault();
     private Dictionary<int, PointShard> _before = [];
     private PointManifest _manifest = null!;
-    private PointName? _unpublished;
+    private PointName? _name;
+    private PointHold? _hold;
+    private bool _mayBePublished;
 
     /// <summary>Each node writes one at a time.</summary>
     public int ShardsAtOnce => _manifest.Configuration.Shards.Length;
 
-    public async Task BeginAsync(ConfigurationDocument configuration, bool isConsistent, CancellationToken cancellation)
-    {
-        // The time is read after the cut, so that a point has no write that was sent after its time.
-        var id = PointId.At(time.GetUtcNow(), (ushort)Random.Shared.Next(ushort.MaxValue));
-        (_before, var recovered) = await Blocking.RunAsync(() => BaseOf(cancellation)).ConfigureAwait(false);
-        _manifest = new(PointManifest.FormatNow, configuration, [])
+    /// <summary>Whether the cut was taken, so that a failure may be the target's.</summary>
+    public bool HasBegun => _name is not null;
+
+    /// <summary>What the scheduler's measure of the newest point's age was at the cut.</summary>
+    public TimeSpan TakenAfter { get; private set; }
+
+    public Task BeginAsync(ConfigurationDocument configuration, bool isConsistent, CancellationToken cancellation) =>
+        Blocking.RunAsync(() =>
         {
-            Recovery = await cluster.RecoveryAsync(cancellation).ConfigureAwait(false),
-        };
-        _unpublished = recovered <= _manifest.Recovery
-            ? new PointName(configuration.Cluster, id, _before.Count > 0 ? parent!.Id : null)
-            : throw Failed(
-                "the target's newest point shows that the cluster was recovered without this node; stop this node");
-    }
+            Dispose();
+
+            // The time is read after the cut, so that a point has no write that was sent after its time.
+            var id = PointId.At(time.GetUtcNow(), NewSalt());
+            TakenAfter = order.SinceNewest();
+            var clock = (_parent?.Clock ?? TimeSpan.Zero) + TakenAfter + TimeSpan.FromMilliseconds(1);
+            _name = order.Facts.FeatureLevel >= FeatureLevels.Backups || _parent?.Clock is not null
+                ? PointName.At(clock, configuration.Cluster, id, _parent)
+                : new PointName(configuration.Cluster, id, _parent?.Id);
+            _hold = new PointHold(repository.Target, configuration.Cluster, _parent?.Id, id, time, cancellation);
+            var parent = _parent is null ? null : repository.TryRead(_parent, cancellation).Manifest;
+            if (parent?.Recovery > order.Facts.Recovery)
+            {
+                throw Failed(
+                    "the target's newest point shows that the cluster was recovered without this node; stop this node");
+            }
+
+            var damaged = DamageOf(parent, clock, cancellation);
+            _manifest = new(PointManifest.FormatNow, configuration, [])
+            {
+                Recovery = order.Facts.Recovery,
+                Ancestors = order.Facts.Ancestors,
+                Damaged = damaged is [] ? null : [.. damaged.TakeLast(DamagedMax)],
+            };
+
+            // A shard that is left out gets a full copy. So a damaged point, or a new key, heals by itself.
+            _before = (parent?.Shards ?? [])
+                .Where(shard => clock - CopiedAt(shard) < order.FullEvery && !damaged.Any(shard.Uses))
+                .ToDictionary(shard => shard.Shard);
+        });
 
     public async Task<PointShard> CopyAsync(ShardDocument shard, string? cut, CancellationToken cancellation)
     {
-        var id = _unpublished!.Id;
-        var work = new ShardBackup(id.ToString(), _before.GetValueOrDefault(shard.Shard), id.Time - fullEvery);
+        var work = new ShardBackup(_name!.Id.ToString(), _before.GetValueOrDefault(shard.Shard));
         var written = await cluster.WriteAsync(shard.Shard, cut!, work, cancellation).ConfigureAwait(false);
+        var isFull = written.Layers[0].Point == work.Point;
         return (written.First, written.End) == (shard.First, shard.End)
-            ? written
+            ? written with { CopiedAt = isFull || _name.Clock is null ? _name.Clock : CopiedAt(work.Before!) }
             : throw Failed("the shard map changed during the backup");
     }
 
     public Task<(PointName Name, PointManifest Manifest)> FinishAsync(
         Dictionary<int, PointShard> shards, CancellationToken cancellation) => Blocking.RunAsync(() =>
     {
-        var name = _unpublished!;
         var manifest = _manifest with { Shards = [.. shards.Values.OrderBy(shard => shard.Shard)] };
-        if (manifest.Shards.Select(shard => repository.FindMissing(name.Cluster, shard, cancellation))
-            .FirstOrDefault(file => file is not null) is { } missing)
+        if (_hold!.HasLapsed)
+        {
+            throw Failed("the target could not be reached for so long that the point's files may have been deleted");
+        }
+
+        if (manifest.BytesAddedBy(_name!.Id) > 0
+            && repository.FindMissing(manifest, $"{_name.Id}", cancellation) is [var missing, ..])
         {
             throw Failed(
-                $"{missing} was written, but this node does not find it. All nodes must reach the same files at "
+                $"{repository.Address}/{PointName.LayerFile(_name.Cluster, missing.Point, missing.Shard, default)} "
+                + "was written, but this node does not find it. All nodes must reach the same files at "
                 + "sharded-kv.backup.target, so a directory must be on a shared file system");
         }
 
         // If this fails, the manifest may be there all the same, so the layers stay.
-        _unpublished = null;
-        repository.Publish(name, manifest, cancellation);
+        cancellation.ThrowIfCancellationRequested();
+        _mayBePublished = true;
+        var name = repository.Publish(_name, manifest, cancellation);
+        _hold.Dispose();
+        _hold = null;
         return (name, manifest);
     });
 
-    /// <summary>Deletes the layers of a point that has failed. What it misses goes with the expired points.</summary>
-    public Task DiscardAsync() => _unpublished is not { } point ? Task.CompletedTask : Blocking.RunAsync(() =>
+    /// <summary>Deletes the layers of a point that has failed. What it misses goes with the expired points. It blocks.
+    /// </summary>
+    public void Dispose()
     {
+        using var hold = _hold;
         using var limit = new CancellationTokenSource(DiscardTimeMax);
-        repository.Discard(point.Cluster, point.Id, limit.Token);
-    });
+        _hold = null;
+        try
+        {
+            if (hold is not null && !_mayBePublished)
+            {
+                var files = repository.Target.List(PointName.LayersOf(_name!.Cluster, $"{_name.Id}"), limit.Token);
+                repository.Target.Delete(files.Select(file => file.Name), limit.Token);
+            }
+        }
+        catch (Exception failure) when (failure is BackupException or OperationCanceledException)
+        {
+            // The failure of the point itself is the one to report.
+        }
+    }
 
     private static BackupException Failed(string reason) => new(BackupFailure.Unavailable, reason);
 
-    /// <summary>A shard that is left out gets a full copy. So a damaged point, or a new key, heals by itself.</summary>
-    private (Dictionary<int, PointShard> Shards, long Recovery) BaseOf(CancellationToken cancellation)
+    /// <summary>A point names its parent by the salt, so recent points must not share one.</summary>
+    private ushort NewSalt()
     {
-        var manifest = parent is null ? null : repository.TryRead(parent, cancellation).Manifest;
-        var intact = manifest?.Shards.Where(one => repository.FindMissing(parent!.Cluster, one, cancellation) is null);
-        return (intact?.ToDictionary(shard => shard.Shard) ?? [], manifest?.Recovery ?? 0);
+        var taken = order.Points.TakeLast(ushort.MaxValue / 2).Select(point => point.Id.Salt).ToHashSet();
+        ushort salt;
+        do
+        {
+            salt = (ushort)random.Next(1, ushort.MaxValue);
+        }
+        while (taken.Contains(salt));
+        return salt;
+    }
+
+    /// <summary>For a shard of the parent. Earlier versions have recorded only the times of wall clocks.</summary>
+    private TimeSpan CopiedAt(PointShard shard) => shard.CopiedAt
+        ?? (_parent!.Clock ?? TimeSpan.Zero) - (_parent.Id.Time - PointId.Parse(shard.Layers[0].Point)!.Value.Time)
+            .Duration();
+
+    /// <summary>The known damage that points in the target may still have.</summary>
+    private List<DamagedLayer> DamageOf(PointManifest? parent, TimeSpan clock, CancellationToken cancellation)
+    {
+        var folders = (parent?.Shards ?? []).SelectMany(shard => shard.Layers).Select(layer => layer.Point).Distinct()
+            .ToArray();
+        random.Shuffle(folders);
+        var missing = folders.Take(BackupTargets.IsUrl(repository.Address) ? FoldersCheckedMax : folders.Length)
+            .SelectMany(folder => repository.FindMissing(parent!, folder, cancellation));
+        var oldest = order.Points.FirstOrDefault()?.Clock ?? TimeSpan.Zero;
+        return
+        [
+            .. (parent?.Damaged ?? []).Where(layer => layer.NotedAt > oldest)
+                .Concat(order.Damaged.Concat(missing).Select(layer => layer with { NotedAt = clock }))
+                .DistinctBy(layer => (layer.Shard, layer.Point)),
+        ];
     }
 }

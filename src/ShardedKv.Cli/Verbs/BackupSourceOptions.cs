@@ -34,45 +34,22 @@ internal sealed class BackupSourceOptions
         command.Options.Add(_cluster);
     }
 
-    public string? Cluster(ParseResult arguments) => arguments.GetValue(_cluster);
-
-    /// <param name="alsoRefused">Another option that only restore points have, if it was given.</param>
-    /// <returns>Null unless the path may be one that <c>skv backup</c> wrote.</returns>
-    /// <exception cref="TransferException">It is no backup, or an option does not apply to it.</exception>
-    public BackupDirectory? Directory(ParseResult arguments, string? alsoRefused = null)
+    public BackupLocation Read(ParseResult arguments) => new()
     {
-        var path = arguments.GetValue(_from)!;
-        if (BackupTargets.IsUrl(path) || (!File.Exists(Path.Combine(path, BackupManifest.FileName))
-            && System.IO.Directory.Exists(Path.Combine(path, PointName.AllManifests))))
-        {
-            return null;
-        }
+        Target = arguments.GetValue(_from),
+        EncryptionKeyFile = arguments.GetValue(_keyFile),
+        Cluster = arguments.GetValue(_cluster),
+    };
 
-        var directory = BackupDirectory.Open(path);
-        var refused = alsoRefused ?? new[] { _keyFile, _cluster }
-            .FirstOrDefault(option => arguments.GetValue(option) is not null)?.Name;
-        return refused is null ? directory : throw new TransferException(
-            ExitCode.Usage, $"{refused} is for scheduled backups, and {directory.Path} is a single backup.");
-    }
-
-    /// <exception cref="TransferException">The target's address or the key is not valid.</exception>
-    public BackupRepository Repository(ParseResult arguments)
+    /// <exception cref="BackupException">The target's address or the key is not valid.</exception>
+    public BackupSource Open(ParseResult arguments)
     {
-        try
-        {
-            var key = arguments.GetValue(_keyFile) is { } file ? BackupKey.Load(file) : null;
-            return new BackupRepository(BackupTargets.Open(arguments.GetValue(_from)!), key);
-        }
-        catch (BackupException invalid)
-        {
-            throw new TransferException(ExitCode.Usage, invalid.Message + ".");
-        }
+        var location = Read(arguments);
+        var source = BackupSource.Open(location.Target!, location.EncryptionKeyFile, null, OptionNames.CommandLine);
+        return source.IsSingle && location.EncryptionKeyFile is not null
+            ? throw new BackupException(
+                BackupFailure.Invalid,
+                $"{_keyFile.Name} is for scheduled backups, and {source.Repository.Address} is a single backup.")
+            : source;
     }
-
-    /// <returns>The points of all clusters, the oldest first.</returns>
-    /// <exception cref="TransferException">There are none.</exception>
-    public static List<PointName> PointsOf(BackupRepository repository, CancellationToken cancellation) =>
-        repository.Points(null, cancellation) is [_, ..] points
-            ? points
-            : throw new TransferException(ExitCode.Refused, $"{repository.Address} has no restore points.");
 }

@@ -29,6 +29,7 @@ internal sealed class BackupsVerb
         verb._source.AddTo(command);
         command.Options.Add(verb._all);
         command.Options.Add(verb._json);
+        command.Subcommands.Add(DeleteBackupsVerb.Create());
         command.SetAction((arguments, cancellation) =>
             TransferVerb.RunAsync(() => verb.RunAsync(arguments, cancellation)));
         return command;
@@ -37,27 +38,14 @@ internal sealed class BackupsVerb
     private async Task<ExitCode> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
         var isJson = arguments.GetValue(_json);
-        if (_source.Directory(arguments) is { } directory)
-        {
-            var backup = directory.Manifest();
-            var only = new BackupInfo(
-                backup.Backup.ToString(), backup.Taken, backup.Configuration.Cluster, backup.Keys,
-                backup.Shards.Sum(file => file.Bytes), null);
-            await PrintAsync([only], isJson).ConfigureAwait(false);
-            return ExitCode.Ok;
-        }
-
-        using var repository = _source.Repository(arguments);
-        var points = PointChoice.OfCluster(
-            BackupSourceOptions.PointsOf(repository, cancellation), _source.Cluster(arguments));
+        using var source = _source.Open(arguments);
         var limit = arguments.GetValue(_all) ? int.MaxValue : LimitDefault;
-        var rows = points.GroupBy(point => point.Cluster).SelectMany(cluster => cluster.TakeLast(limit))
-            .Select(point => repository.Describe(point, cancellation)).ToList();
+        var (rows, older) = source.List(_source.Read(arguments).Cluster, limit, cancellation);
         await PrintAsync(rows, isJson).ConfigureAwait(false);
-        if (rows.Count < points.Count)
+        if (older is [var oldest, ..])
         {
             await ErrorOutput.LineAsync(
-                $"{points.Count - rows.Count} older points, from {PointChoice.Text(points[0].Id.Time)} on, "
+                $"{older.Count} older points, from {PointChoice.Text(oldest.Id.Time)} on, "
                 + "are not shown. Use --all to list them.").ConfigureAwait(false);
         }
 
@@ -66,7 +54,7 @@ internal sealed class BackupsVerb
 
     private static async Task PrintAsync(List<BackupInfo> rows, bool isJson)
     {
-        var width = rows.Max(row => row.Id.Length);
+        var width = rows.Max(row => (int?)row.Id.Length) ?? 0;
         if (!isJson)
         {
             await Output.LineAsync(

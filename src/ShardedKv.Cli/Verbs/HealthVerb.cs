@@ -113,6 +113,8 @@ internal static class HealthVerb
                 .Select(node => $"warning: {node.Name}: a copy of a group did not fit on its disk; see its log"),
             .. status.Nodes.Where(node => node.CertificateWarning is not null)
                 .Select(node => $"warning: {node.Name}: {node.CertificateWarning}"),
+            .. status.Nodes.Select(node => node.BackupWarning).OfType<string>().Take(1)
+                .Select(warning => $"warning: {warning}"),
             .. status.Nodes.Where(node => node.SecurityWarning is not null)
                 .GroupBy(node => node.SecurityWarning, node => node.Name)
                 .Select(names => $"warning: {string.Join(", ", names)}: {names.Key}"),

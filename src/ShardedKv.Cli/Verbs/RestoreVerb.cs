@@ -49,6 +49,11 @@ internal sealed class RestoreVerb
             + "Keys in the backup get the backup's values and revisions; other keys are kept.",
     };
 
+    private readonly Option<bool> _skipDamaged = new("--skip-damaged")
+    {
+        Description = "Leave out the backup's damaged shards, and name what is lost. The exit code is then 1.",
+    };
+
     private readonly Option<bool> _check = new("--check", "--dry-run")
     {
         Description = "Verify the whole backup without restoring it. No cluster is contacted.",
@@ -64,7 +69,8 @@ internal sealed class RestoreVerb
             + "The cluster can have any number of shards. Run the same command again to resume an interrupted restore. "
             + "Exit code 10 means that the backup is damaged and nothing was written.");
         verb._source.AddTo(command);
-        Option[] options = [verb._at, verb._prefix, verb._key64, verb._shards, verb._check, verb._overwrite];
+        Option[] options =
+            [verb._at, verb._prefix, verb._key64, verb._shards, verb._check, verb._overwrite, verb._skipDamaged];
         foreach (var option in options)
         {
             command.Options.Add(option);
@@ -79,74 +85,43 @@ internal sealed class RestoreVerb
 
     private async Task<ExitCode> RunAsync(ParseResult arguments, CancellationToken cancellation)
     {
-        var options = _connection.Read(arguments);
+        var connection = _connection.Read(arguments);
         var patience = DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
-        var (view, at, prefix) = (ProgressView.ForConsole(), arguments.GetValue(_at), PrefixOf(arguments));
-        var shards = arguments.GetValue(_shards)?.Split(',', StringSplitOptions.TrimEntries)
-            .Select(name => NumberedName.Read('s', name)).ToHashSet();
-        var directory = _source.Directory(arguments, at is null ? null : _at.Name);
-        if (shards is not null && directory is null && at is null)
+        var options = new RestoreOptions
         {
-            throw new UsageException(
-                "--shards needs --at with a time before the loss. The newest point may already lack their keys.");
+            From = _source.Read(arguments),
+            At = arguments.GetValue(_at),
+            Prefix = PrefixOf(arguments),
+            Shards = arguments.GetValue(_shards)?.Split(',', StringSplitOptions.TrimEntries)
+                .Select(name => new ShardId(NumberedName.Read('s', name))).ToList(),
+            Overwrite = arguments.GetValue(_overwrite),
+            SkipDamaged = arguments.GetValue(_skipDamaged),
+        };
+        using var source = _source.Open(arguments);
+        using var cluster = arguments.GetValue(_check) ? null : new ClusterClient(connection, patience);
+        var job = new RestoreJob(source, options, ProgressView.ForConsole().ShowAsync, ErrorOutput.WarnAsync);
+        var backup = await job.VerifyAsync(cluster, cancellation).ConfigureAwait(false);
+        if (backup.Lost is { } lost)
+        {
+            await ErrorOutput.WarnAsync($"The backup is damaged. {lost}.").ConfigureAwait(false);
         }
 
-        using var repository = directory is null ? _source.Repository(arguments) : null;
-        var stored = directory?.Read() ?? RestorePoint.Read(
-            repository!,
-            PointChoice.Of(BackupSourceOptions.PointsOf(repository!, cancellation), at, _source.Cluster(arguments)),
-            cancellation);
-        var backup = await VerifiedBackup.OfAsync(stored, prefix, view.ShowAsync, cancellation).ConfigureAwait(false);
-        if (prefix is not null && backup.Survey.Rows == 0)
-        {
-            throw new TransferException(
-                ExitCode.Refused, $"{backup.Stored.Name} has no key with the prefix {prefix}. Nothing was changed.");
-        }
-
-        await WarnOfGapsAsync(backup).ConfigureAwait(false);
-        if (arguments.GetValue(_check))
+        if (cluster is null)
         {
             await Output.LineAsync(
-                $"sound: {backup.Stored.Name} of {PointChoice.Text(backup.Stored.Taken)}, "
-                + $"{backup.Survey.Keys} keys in {stored.Shards.Count} shards").ConfigureAwait(false);
-            return ExitCode.Ok;
+                $"{(backup.Lost is null ? "sound" : "sound in part")}: {backup.Stored.Name} of "
+                + $"{PointChoice.Text(backup.Stored.Taken)}, "
+                + $"{backup.Survey.Keys} keys in {backup.Stored.Shards.Count} shards").ConfigureAwait(false);
+            return backup.Lost is null ? ExitCode.Ok : ExitCode.Failed;
         }
 
-        using var cluster = new ClusterClient(options, patience);
         try
         {
-            var run = new RestoreRun(cluster, view.ShowAsync) { Shards = shards };
-            return await RestoreAsync(run, backup, arguments.GetValue(_overwrite), cancellation).ConfigureAwait(false);
-        }
-        catch (BackupException lost) when (lost is BackupTargetException or BackupDamageException)
-        {
-            throw new TransferException(
-                ExitCode.Unavailable, $"the restore is incomplete, because {lost.Message}. {HowToResume(backup)}");
+            return await RestoreAsync(job, backup, cluster, cancellation).ConfigureAwait(false);
         }
         catch (OperationCanceledException) when (cancellation.IsCancellationRequested)
         {
-            throw new TransferException(ExitCode.Failed, $"Interrupted. {HowToResume(backup)}");
-        }
-    }
-
-    private static string HowToResume(VerifiedBackup backup) =>
-        backup.Stored.Point is { } point ? $"To resume, run it again with --at {point}." : "To resume, run it again.";
-
-    private static async Task WarnOfGapsAsync(VerifiedBackup backup)
-    {
-        const int keysShownMax = 10;
-        if (!backup.Stored.IsConsistent)
-        {
-            await ErrorOutput.WarnAsync(
-                "The backup's shards were copied at different instants, so it can have a part of a transaction. "
-                + "If it was made with --as-is, it can also lack writes and whole shards.").ConfigureAwait(false);
-        }
-
-        if (backup.Survey.Incomplete is [_, ..] keys)
-        {
-            await ErrorOutput.WarnAsync(
-                $"The backup lacks parts of {keys.Count} large values, which cannot be read after a restore: "
-                + string.Join(", ", keys.Take(keysShownMax))).ConfigureAwait(false);
+            throw new TransferException(ExitCode.Failed, $"Interrupted. {job.HowToResume(backup)}");
         }
     }
 
@@ -159,23 +134,17 @@ internal sealed class RestoreVerb
     };
 
     private static async Task<ExitCode> RestoreAsync(
-        RestoreRun run, VerifiedBackup backup, bool overwrite, CancellationToken cancellation)
+        RestoreJob job, VerifiedBackup backup, ClusterClient cluster, CancellationToken cancellation)
     {
         var watch = Stopwatch.StartNew();
-        var result = await run.RunAsync(backup, overwrite, cancellation).ConfigureAwait(false);
+        var result = await job.LoadAsync(backup, cluster, cancellation).ConfigureAwait(false);
         var seconds = watch.Elapsed.TotalSeconds;
-        if (run.Shards is not null && result.Rows == 0)
-        {
-            throw new TransferException(
-                ExitCode.Refused, $"{backup.Stored.Name} has no key of these shards. Choose a backup from before the loss.");
-        }
-
         await Output.LineAsync(string.Create(
             CultureInfo.InvariantCulture,
             $"{result.Keys} keys of {backup.Stored.Name} in {result.Shards} shards in {seconds:f1} s "
             + $"({result.Keys / Math.Max(0.001, seconds):f0} keys/s)")).ConfigureAwait(false);
         await Output.LineAsync(Verdict(result)).ConfigureAwait(false);
-        return result.Different.IsEmpty ? ExitCode.Ok : ExitCode.Failed;
+        return result.Different.IsEmpty && backup.Lost is null ? ExitCode.Ok : ExitCode.Failed;
     }
 
     /// <summary>In words that fit what could be compared: whole shards, or keys among those of others.</summary>

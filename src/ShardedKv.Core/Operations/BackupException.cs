@@ -1,7 +1,7 @@
 namespace ShardedKv.Core.Operations;
 
 /// <summary>Why a backup, a verification or a restore has failed.</summary>
-internal enum BackupFailure
+public enum BackupFailure
 {
     /// <summary>The cluster or the target did not answer, or has failed. The same call may succeed later.</summary>
     Unavailable,
@@ -23,7 +23,7 @@ internal enum BackupFailure
 }
 
 /// <summary>A backup, a verification or a restore has failed. The message says why, and what to do.</summary>
-internal class BackupException(BackupFailure failure, string message, Exception? cause = null)
+public class BackupException(BackupFailure failure, string message, Exception? cause = null)
     : Exception(message, cause)
 {
     public BackupFailure Failure => failure;

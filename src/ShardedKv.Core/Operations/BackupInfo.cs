@@ -1,6 +1,23 @@
 namespace ShardedKv.Core.Operations;
 
 /// <summary>A restore point or a single backup, as its manifest describes it.</summary>
-/// <param name="Fault">Why the manifest cannot be read, which leaves the figures null; null if it can.</param>
-internal sealed record BackupInfo(
-    string Id, DateTimeOffset Time, Guid Cluster, long? Keys, long? NewBytes, string? Fault);
+public sealed record BackupInfo
+{
+    /// <summary>For a restore point, this is what <see cref="RestoreOptions.At"/> takes.</summary>
+    public required string Id { get; init; }
+
+    /// <summary>When it was taken, by the clock of the machine that took it.</summary>
+    public required DateTimeOffset Time { get; init; }
+
+    /// <summary>The cluster that it is a backup of.</summary>
+    public required Guid Cluster { get; init; }
+
+    /// <summary>The number of its keys. Null if it has a <see cref="Fault"/>.</summary>
+    public long? Keys { get; init; }
+
+    /// <summary>The bytes that it has added to its target. Null if it has a <see cref="Fault"/>.</summary>
+    public long? NewBytes { get; init; }
+
+    /// <summary>What is known to be wrong with it, such as <c>is damaged</c>. Null if nothing is.</summary>
+    public string? Fault { get; init; }
+}

@@ -5,8 +5,8 @@ using ShardedKv.Core.Meta;
 namespace ShardedKv.Core.Operations;
 
 /// <summary>
-/// Inspects and administers the cluster: adds and removes groups, moves shards and drains nodes. Implementations are
-/// thread-safe.
+/// Inspects and administers the cluster: adds and removes groups, moves shards, drains nodes, and makes and restores
+/// backups. Implementations are thread-safe.
 /// </summary>
 /// <remarks>Every <c>wait</c> argument must be from zero to one day. A call returns within about that time.</remarks>
 /// <example>
@@ -84,5 +84,30 @@ public interface IClusterOperator
     /// <see cref="RecoveryAnswer.Unfinished"/>.</param>
     Task<RecoveryAnswer> RecoverAsync(RecoveryPlan plan, TimeSpan wait) =>
         Task.FromResult<RecoveryAnswer>(new RecoveryAnswer.Refused($"{GetType()} cannot recover a cluster"));
+
+    /// <summary>Makes a backup now. It has every write that was acknowledged before this call.</summary>
+    /// <exception cref="BackupException">It has failed, or the cluster has no target.</exception>
+    Task<BackupInfo> BackUpAsync(BackupOptions? options = null, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType()} cannot make backups.");
+
+    /// <summary>Lists the newest restore points of each cluster in a target, the newest first.</summary>
+    /// <param name="limit">For each cluster. Each listed point costs one request to the target.</param>
+    /// <exception cref="BackupException">The target cannot be read.</exception>
+    Task<IReadOnlyList<BackupInfo>> ListBackupsAsync(
+        BackupLocation? location = null, int limit = 20, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType()} cannot list backups.");
+
+    /// <summary>Reads and checks a backup as a restore would, and changes nothing.</summary>
+    /// <exception cref="BackupException">The backup is damaged, or cannot be found or read.</exception>
+    Task<RestoreReport> VerifyBackupAsync(RestoreOptions? options = null, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType()} cannot verify backups.");
+
+    /// <summary>
+    /// Verifies a backup, loads it into the running cluster, and compares the cluster with it. Call it again with the
+    /// same backup to resume an interrupted restore.
+    /// </summary>
+    /// <exception cref="BackupException">The backup or the cluster does not allow it, or it is incomplete.</exception>
+    Task<RestoreReport> RestoreAsync(RestoreOptions? options = null, CancellationToken cancellation = default) =>
+        throw new NotSupportedException($"{GetType()} cannot restore backups.");
 #pragma warning restore RS0030
 }

@@ -158,7 +158,11 @@ public static class FeatureLevels
     /// a successor.</summary>
     internal const int Deployments = 46;
 
+    /// <summary>Restore points are named by the time that the cluster has measured. The meta group records which backup
+    /// a cluster was restored from, and holds a new cluster back until it is restored.</summary>
+    internal const int Backups = 47;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = Deployments;
+    public const int Known = Backups;
 #pragma warning restore RS0016
 }

@@ -29,6 +29,10 @@ public sealed class ShardExport
 
     public BackupHeader Header { get; }
 
+    /// <summary>The hash that the store keeps of all of the shard's data; null if it does not describe these rows.
+    /// </summary>
+    internal ulong? StateHash { get; init; }
+
     /// <summary>The shard's time, from which the rows' times to live count.</summary>
     internal LogTime Time => time;
 

@@ -189,7 +189,11 @@ public sealed class ShardGroupMachine : IGroupMachine
             cluster, KeyspaceId.Default, shard, served.Range, view.Number, finished?.Revision ?? record.Revision,
             snapshot.Applied, record.Restored)
         { Hashing = view.Limits.Hashing };
-        return new ShardExport(header, served.ValuePrefix, time, snapshot, finished?.Writes);
+        var hash = StateHashes.Of(new StateSection(KeyspaceId.Default, shard, record.Generation), snapshot);
+        return new ShardExport(header, served.ValuePrefix, time, snapshot, finished?.Writes)
+        {
+            StateHash = finished is null && hash != 0 ? hash : null,
+        };
     }
 
     /// <summary>From any thread.</summary>

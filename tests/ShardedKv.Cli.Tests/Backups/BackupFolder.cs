@@ -1,6 +1,7 @@
 using ShardedKv.Backups;
 using ShardedKv.Cli.Backups;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Operations;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Backups;
@@ -31,7 +32,8 @@ internal sealed class BackupFolder : IDisposable
             .RunAsync(new SingleLayout(cluster, BackupDirectory.Create(Sub(name))), default);
 
     public Task<VerifiedBackup> VerifyAsync(string name, string? prefix = null) => VerifiedBackup.OfAsync(
-        BackupDirectory.Open(Sub(name)).Read(), prefix is null ? (Key?)null : Key.FromText(prefix), Unseen, default);
+        BackupDirectory.Open(Sub(name)).Read(),
+        new RestoreOptions { Prefix = prefix is null ? (Key?)null : Key.FromText(prefix) }, null, Unseen, default);
 
     public async Task<RestoreResult> RestoreAsync(
         StoreInProcess store, string name, bool overwrite = false, string? prefix = null)

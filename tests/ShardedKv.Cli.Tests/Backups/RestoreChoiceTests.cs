@@ -25,7 +25,7 @@ public sealed class RestoreChoiceTests : IDisposable
     [InlineData("2027-01-31T12:01:00.249Z", 0)]
     [InlineData("2027-01-31T13:01:30+01:00", 1)]
     public void A_time_means_the_last_point_until_then(string? at, int expected) =>
-        Assert.Equal(Points[expected], PointChoice.Of(Points, at, null));
+        Assert.Equal(Points[expected], Choose(Points, at, null));
 
     [Theory]
     [InlineData("2027-01-31T11:59", "The oldest is of 2027-01-31 12:00:00 UTC")]
@@ -33,7 +33,7 @@ public sealed class RestoreChoiceTests : IDisposable
     [InlineData("01/02/2027", "is neither the id")]
     [InlineData("2027-13-31T12:00", "is neither the id")]
     public void Anything_else_is_refused(string at, string expected) => Assert.Contains(
-        expected, Assert.Throws<BackupException>(() => PointChoice.Of(Points, at, null)).Message,
+        expected, Assert.Throws<BackupException>(() => Choose(Points, at, null)).Message,
         StringComparison.Ordinal);
 
     [Fact]
@@ -41,10 +41,10 @@ public sealed class RestoreChoiceTests : IDisposable
     {
         PointName[] both = [.. Points, new(Guid.Empty, PointId.At(Noon.AddHours(1), 0), null)];
 
-        Assert.Equal(BackupFailure.Invalid, Assert.Throws<BackupException>(() => PointChoice.Of(both, null, null)).Failure);
-        Assert.Equal(Points[2], PointChoice.Of(both, null, "AAAA"));
-        Assert.Equal(Points[2], PointChoice.Of(both, null, $"{Lost:n}"));
-        Assert.Equal(Points[2], PointChoice.Of(both, "2027-01-31T12:30", null));
+        Assert.Equal(BackupFailure.Invalid, Assert.Throws<BackupException>(() => Choose(both, null, null)).Failure);
+        Assert.Equal(Points[2], Choose(both, null, "AAAA"));
+        Assert.Equal(Points[2], Choose(both, null, $"{Lost:n}"));
+        Assert.Equal(Points[2], Choose(both, "2027-01-31T12:30", null));
     }
 
     [Fact]
@@ -77,4 +77,7 @@ public sealed class RestoreChoiceTests : IDisposable
 
         Assert.Equal($"N@v{RestorePlan.RevisionGap + 3_600_000_000 + 3}", target.Text("new"));
     }
+
+    private static PointName Choose(PointName[] points, string? at, string? cluster) =>
+        new PointChoice(points, _ => [], OptionNames.CommandLine).Of(at, cluster);
 }

@@ -100,6 +100,8 @@ internal static class StatusNotes
             [nameof(NodeRow.Fault)] = new("A problem with the node's actor system, and how to fix it."),
             [nameof(NodeRow.CertificateWarning)] = new(
                 "A warning that one of the node's TLS certificates expires soon or has expired, with the date."),
+            [nameof(NodeRow.BackupWarning)] = new(
+                "A warning that the cluster's scheduled backups are failing or late, with the reason."),
             [nameof(NodeRow.SecurityWarning)] = new(
                 "A warning that other machines can reach the node without TLS or without a login."),
             [nameof(NodeRow.Detour)] = new(

@@ -1,0 +1,102 @@
+using System.Collections.Immutable;
+using ShardedKv.Actors.Peers;
+using ShardedKv.Backups;
+using ShardedKv.Core.Operations;
+
+namespace ShardedKv.Actors.Backups;
+
+/// <summary>The backup methods of <see cref="IClusterOperator"/> on a node. They throw <see cref="BackupException"/>.
+/// </summary>
+internal sealed class NodeBackups
+{
+    private readonly ShardedKvExtension _node;
+
+    public NodeBackups(ShardedKvExtension node, NodeCalls calls)
+    {
+        (_node, Cluster) = (node, new NodeCluster(node, calls));
+        _ = new ExportCalls(node, calls);
+    }
+
+    public NodeCluster Cluster { get; }
+
+    public async Task<BackupInfo> BackUpAsync(BackupOptions options, CancellationToken cancellation)
+    {
+        if (options.Directory is not { } path)
+        {
+            return _node.Settings.Backup is not null
+                ? await Cluster.TakePointAsync(options.Full, cancellation).ConfigureAwait(false)
+                : throw NoTarget("BackupOptions.Directory");
+        }
+
+        var directory = await Blocking.RunAsync(() => BackupDirectory.Create(path)).ConfigureAwait(false);
+        var layout = new SingleLayout(Cluster, directory);
+        var manifest = await new BackupWriter(Cluster, Progress.Unseen, _ => Task.CompletedTask)
+            .RunAsync(layout, cancellation).ConfigureAwait(false);
+        return layout.Incomplete is not [var key, ..] ? manifest.Describe() : manifest.Describe() with
+        {
+            Keys = null,
+            NewBytes = null,
+            Fault = $"lacks parts of {layout.Incomplete.Count} large values, such as {key}",
+        };
+    }
+
+    public Task<IReadOnlyList<BackupInfo>> ListAsync(
+        BackupLocation location, int limit, CancellationToken cancellation) =>
+        Blocking.RunAsync<IReadOnlyList<BackupInfo>>(() =>
+        {
+            using var source = Open(location);
+            return source.IsEmpty(cancellation)
+                ? []
+                : [.. source.List(location.Cluster, limit, cancellation).Backups.AsEnumerable().Reverse()];
+        });
+
+    /// <param name="loads">False only verifies the backup.</param>
+    public async Task<RestoreReport> RestoreAsync(RestoreOptions options, bool loads, CancellationToken cancellation)
+    {
+        var (source, warnings) = (Open(options.From), ImmutableArray<string>.Empty);
+        try
+        {
+            var job = new RestoreJob(source, options, Progress.Unseen, warning =>
+            {
+                warnings = warnings.Add(warning);
+                return Task.CompletedTask;
+            });
+            var backup = await job.VerifyAsync(loads || options.Shards is not null ? Cluster : null, cancellation)
+                .ConfigureAwait(false);
+            var keys = loads ? await LoadAsync(job, backup, cancellation).ConfigureAwait(false) : backup.Survey.Keys;
+            return new RestoreReport
+            {
+                Backup = backup.Stored.ShownId,
+                Time = backup.Stored.Taken,
+                Keys = keys,
+                Lost = backup.Lost,
+                Warnings = warnings,
+            };
+        }
+        finally
+        {
+            await Blocking.RunAsync(source.Dispose).ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>The number of keys.</returns>
+    public async Task<long> LoadAsync(RestoreJob job, VerifiedBackup backup, CancellationToken cancellation)
+    {
+        var result = await job.LoadAsync(backup, Cluster, cancellation).ConfigureAwait(false);
+        return result.Different is not [var different, ..] ? result.Keys : throw new BackupException(
+            BackupFailure.Refused,
+            $"after the restore, {result.Different.Length} shards differ from the backup. Shard {different.Shard} has "
+            + $"{different.Found}, and the backup has {different.Expected}.");
+    }
+
+    public BackupSource Open(BackupLocation location)
+    {
+        var own = _node.Settings.Backup;
+        var target = location.Target ?? own?.Target ?? throw NoTarget("BackupLocation.Target");
+        return BackupSource.Open(
+            target, location.EncryptionKeyFile, target == own?.Target ? own.Key : null, OptionNames.Code);
+    }
+
+    private static BackupException NoTarget(string option) =>
+        new(BackupFailure.Invalid, $"sharded-kv.backup.target is not set. Set it, or give {option}.");
+}

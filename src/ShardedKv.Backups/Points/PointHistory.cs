@@ -1,0 +1,89 @@
+namespace ShardedKv.Backups;
+
+/// <summary>Puts the restore points of one cluster in order, and decides which of them have expired.</summary>
+internal static class PointHistory
+{
+    /// <returns>The oldest first.</returns>
+    public static List<PointName> Order(IReadOnlyCollection<PointName> points) =>
+    [
+        .. ByParents([.. points.Where(point => point.Clock is null)]),
+        .. points.Where(point => point.Clock is not null)
+            .OrderBy(point => point.Clock).ThenBy(point => point.Id.Salt).ThenBy(point => point.Id.Time),
+    ];
+
+    /// <summary>Keeps the points since a time, and the last one before it. So the cluster can be restored as of any
+    /// time since then, and its newest point is never deleted.</summary>
+    /// <param name="points">The oldest first.</param>
+    /// <param name="since">By the cluster's own clock, which is 0 at the last point of an earlier version.</param>
+    /// <param name="interval">The most that the time between two points of an earlier version counts for, because it
+    /// is known only from wall clocks.</param>
+    public static List<PointName> Expired(List<PointName> points, TimeSpan since, TimeSpan interval)
+    {
+        var clock = TimeSpan.Zero;
+        for (var place = points.Count - 1; place > 0; place--)
+        {
+            if (points[place].Clock is { } measured)
+            {
+                clock = measured;
+            }
+            else if (place == points.Count - 1 || points[place + 1].Clock is not null)
+            {
+                clock = TimeSpan.Zero;
+            }
+            else
+            {
+                var gap = points[place + 1].Id.Time - points[place].Id.Time;
+                clock -= TimeSpan.FromTicks(Math.Clamp(gap.Ticks, 0, interval.Ticks));
+            }
+
+            if (clock <= since)
+            {
+                return points[..place];
+            }
+        }
+
+        return [];
+    }
+
+    /// <summary>Finds the last point until a time, although some points may have been labelled by a wrong clock.
+    /// </summary>
+    /// <remarks>It divides the history where the fewest labels end up on the wrong side. If two places are equally
+    /// good, it takes the earlier one, which cannot have writes from after that time.</remarks>
+    /// <param name="points">The oldest first.</param>
+    /// <returns>Null if there is none.</returns>
+    public static PointName? Until(IEnumerable<PointName> points, DateTimeOffset time)
+    {
+        var (lead, bestLead, best) = (0, -1, default(PointName));
+        foreach (var point in points)
+        {
+            lead += point.Id.Time <= time ? 1 : -1;
+            if (lead > bestLead && point.Id.Time <= time)
+            {
+                (bestLead, best) = (lead, point);
+            }
+        }
+
+        return best;
+    }
+
+    /// <summary>The points of earlier versions follow their parents. Chains that are not connected go by the time of
+    /// their last points.</summary>
+    private static IEnumerable<PointName> ByParents(List<PointName> points)
+    {
+        var ids = points.Select(point => point.Id).ToHashSet();
+        var children = points.ToLookup(point => point.After is { } id && ids.Contains(id) ? id : (PointId?)null);
+        var chains = new List<List<PointName>>();
+        foreach (var root in children[null])
+        {
+            chains.Add([]);
+            for (List<PointName> generation = [root]; generation.Count > 0;)
+            {
+                chains[^1].AddRange(generation);
+                generation = [.. generation.Where(point => ids.Remove(point.Id))
+                    .SelectMany(point => children[point.Id]).OrderBy(point => point.Id.Time)];
+            }
+        }
+
+        return chains.OrderBy(chain => chain[^1].Id.Time).SelectMany(chain => chain);
+    }
+}

@@ -1,0 +1,115 @@
+namespace ShardedKv.Backups;
+
+/// <summary>A place that has a single backup or restore points. The methods block, and throw
+/// <see cref="BackupException"/>.</summary>
+internal sealed class BackupSource(BackupRepository repository, OptionNames names, TimeProvider time) : IDisposable
+{
+    private PointHold? _hold;
+
+    public BackupRepository Repository => repository;
+
+    public OptionNames Names => names;
+
+    /// <summary>Whether it is the directory of a single backup.</summary>
+    public bool IsSingle => IsDirectory && File.Exists(Path.Combine(repository.Address, BackupManifest.FileName));
+
+    /// <summary>A directory without points is most likely a single backup that was interrupted.</summary>
+    private bool MayBeSingle =>
+        IsSingle || (IsDirectory && !Directory.Exists(Path.Combine(repository.Address, PointName.AllManifests)));
+
+    private bool IsDirectory => repository.Target is DirectoryTarget;
+
+    /// <param name="key">The key to use without a file; null for none.</param>
+    /// <exception cref="BackupException">The address or the key is not valid.</exception>
+    public static BackupSource Open(string address, string? keyFile, BackupKey? key, OptionNames names)
+    {
+        try
+        {
+            key = keyFile is null ? key : BackupKey.Load(keyFile);
+            return new(new BackupRepository(BackupTargets.Open(address), key), names, TimeProvider.System);
+        }
+        catch (BackupException invalid)
+        {
+            throw new BackupException(BackupFailure.Invalid, invalid.Message + ".", invalid);
+        }
+    }
+
+    /// <summary>Whether nothing was ever backed up here. A directory that does not exist may be a missing mount, so it
+    /// counts as unreadable.</summary>
+    public bool IsEmpty(CancellationToken cancellation) => IsDirectory && !Directory.Exists(repository.Address)
+        ? throw new BackupTargetException($"{repository.Address} cannot be used: there is no such directory")
+        : !IsSingle && repository.Points(null, cancellation) is []
+            && !repository.Target.List(PointName.AllLayers, cancellation).Any();
+
+    /// <param name="limit">For each cluster.</param>
+    /// <returns>Cluster by cluster, the oldest of each first, and the points that the limit has left out.</returns>
+    public (List<BackupInfo> Backups, List<PointName> Older) List(
+        string? cluster, int limit, CancellationToken cancellation)
+    {
+        if (MayBeSingle)
+        {
+            return ([Single(null, cluster).Manifest().Describe()], []);
+        }
+
+        var clusters = PointChoice.OfCluster(Points(cancellation), cluster).GroupBy(point => point.Cluster).ToList();
+        var described = clusters.SelectMany(points => RestorePoint
+            .Describe(repository, points.Reverse().Take(limit), Read, cancellation).AsEnumerable().Reverse());
+        return ([.. described], [.. clusters.SelectMany(points => points.SkipLast(limit))]);
+
+        (PointManifest?, string?) Read(PointName point) => repository.TryRead(point, cancellation);
+    }
+
+    /// <summary>Reads the manifest of a backup. A restore point is held until this source is disposed.</summary>
+    /// <inheritdoc cref="PointChoice.Of" path="/param"/>
+    public StoredBackup Read(string? at, string? cluster, bool withDescendants, CancellationToken cancellation)
+    {
+        if (MayBeSingle)
+        {
+            return Single(at, cluster).Read() with { Names = names };
+        }
+
+        var choice = Choice(Points(cancellation), cancellation);
+        var point = choice.Of(at, cluster, withDescendants);
+        Release();
+        try
+        {
+            _hold = new PointHold(repository.Target, point.Cluster, point.Id, null, time, cancellation);
+        }
+        catch (BackupTargetException)
+        {
+            // The reader may have no right to write. It then notices if the point is deleted before it is done.
+        }
+
+        return RestorePoint.Read(repository, point, choice.NewestOf(point.Cluster), cancellation) with { Names = names };
+    }
+
+    /// <returns>Cluster by cluster, the oldest of each first, and at least one.</returns>
+    public List<PointName> Points(CancellationToken cancellation) =>
+        repository.Points(null, cancellation) is [_, ..] points
+            ? points
+            : throw new BackupException(BackupFailure.Refused, $"{repository.Address} has no restore points.");
+
+    public PointChoice Choice(List<PointName> points, CancellationToken cancellation) =>
+        new(points, point => repository.TryRead(point, cancellation).Manifest?.Ancestors ?? [], names);
+
+    /// <summary>Lets the cluster delete the point that was read.</summary>
+    public void Release()
+    {
+        _hold?.Dispose();
+        _hold = null;
+    }
+
+    public void Dispose()
+    {
+        Release();
+        repository.Dispose();
+    }
+
+    private BackupDirectory Single(string? at, string? cluster)
+    {
+        var directory = BackupDirectory.Open(repository.Address);
+        var refused = at is not null ? names.At : cluster is not null ? names.Cluster : null;
+        return refused is null ? directory : throw new BackupException(
+            BackupFailure.Invalid, $"{refused} is for scheduled backups, and {directory.Path} is a single backup.");
+    }
+}

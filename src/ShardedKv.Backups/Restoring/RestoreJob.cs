@@ -1,0 +1,100 @@
+namespace ShardedKv.Backups;
+
+/// <summary>The steps of a restore, for all callers: choose a backup, verify what is needed of it, and load that.
+/// The methods throw <see cref="BackupException"/>.</summary>
+internal sealed class RestoreJob(BackupSource source, RestoreOptions options, ShowProgress show, Func<string, Task> warn)
+{
+    private const int KeysShownMax = 10;
+
+    private readonly HashSet<int>? _shards = options.Shards?.Select(shard => shard.Value).ToHashSet();
+
+    /// <param name="cluster">The cluster that it will be restored into; null if it is only verified.</param>
+    public async Task<VerifiedBackup> VerifyAsync(IBackupCluster? cluster, CancellationToken cancellation)
+    {
+        if (_shards is not null && options.At is null && !source.IsSingle)
+        {
+            throw new BackupException(
+                BackupFailure.Invalid,
+                $"{source.Names.Shards} needs {source.Names.At} with a time before the loss. "
+                + "The newest point may already lack their keys.");
+        }
+
+        var stored = await Blocking.RunAsync(() => source.Read(options.At, options.From.Cluster, false, cancellation))
+            .ConfigureAwait(false);
+        return await VerifyAsync(stored, cluster, cancellation).ConfigureAwait(false);
+    }
+
+    /// <summary>The same for a backup that the caller has chosen.</summary>
+    public async Task<VerifiedBackup> VerifyAsync(
+        StoredBackup stored, IBackupCluster? cluster, CancellationToken cancellation)
+    {
+        var needed = await NeededAsync(stored, cluster, cancellation).ConfigureAwait(false);
+        var backup = await VerifiedBackup.OfAsync(stored, options, needed, show, cancellation).ConfigureAwait(false);
+        if (options.Prefix is { } prefix && backup.Survey.Rows == 0)
+        {
+            throw new BackupException(
+                BackupFailure.Refused,
+                $"{stored.Name} has no {(backup.Lost is null ? "" : "sound ")}key with the prefix {prefix}. "
+                + "Nothing was changed.");
+        }
+
+        if (!stored.IsConsistent)
+        {
+            await warn(
+                "The backup's shards were copied at different instants, so it can have a part of a transaction. "
+                + "If it was made with --as-is, it can also lack writes and whole shards.").ConfigureAwait(false);
+        }
+
+        if (backup is { IsAllRead: true, Lost: null, Survey.Incomplete: [_, ..] keys })
+        {
+            await warn(
+                $"The backup lacks parts of {keys.Count} large values, which cannot be read after a restore: "
+                + string.Join(", ", keys.Take(KeysShownMax))).ConfigureAwait(false);
+        }
+
+        return backup;
+    }
+
+    public async Task<RestoreResult> LoadAsync(
+        VerifiedBackup backup, IBackupCluster cluster, CancellationToken cancellation)
+    {
+        try
+        {
+            var result = await new RestoreRun(cluster, show) { Shards = _shards }
+                .RunAsync(backup, options.Overwrite, cancellation).ConfigureAwait(false);
+            return _shards is null || result.Rows > 0 ? result : throw new BackupException(
+                BackupFailure.Refused,
+                $"{backup.Stored.Name} has no key of these shards. Choose a backup from before the loss.");
+        }
+        catch (BackupException lost) when (lost is BackupTargetException or BackupDamageException)
+        {
+            throw new BackupException(
+                BackupFailure.Unavailable,
+                $"the restore is incomplete, because {lost.Message}. {HowToResume(backup)}",
+                lost);
+        }
+    }
+
+    public string HowToResume(VerifiedBackup backup) => backup.Stored.Point is { } point
+        ? $"To resume, run it again with {source.Names.At} {point}."
+        : "To resume, run it again.";
+
+    /// <returns>The backup's shards with keys for the shards that are asked for; null if that may be all.</returns>
+    private async Task<HashSet<int>?> NeededAsync(
+        StoredBackup backup, IBackupCluster? cluster, CancellationToken cancellation)
+    {
+        if (_shards is null || cluster is null)
+        {
+            return null;
+        }
+
+        var target = await cluster.ConfigurationAsync(cancellation).ConfigureAwait(false);
+        return target.Limits.Hashing != backup.Configuration.Limits.Hashing ? null :
+        [
+            .. from wanted in target.Shards
+               from stored in backup.Configuration.Shards
+               where _shards.Contains(wanted.Shard) && stored.First < wanted.End && wanted.First < stored.End
+               select stored.Shard,
+        ];
+    }
+}

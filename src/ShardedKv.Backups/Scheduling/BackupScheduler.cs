@@ -1,0 +1,247 @@
+using ShardedKv.Core.Groups;
+
+namespace ShardedKv.Backups;
+
+/// <summary>Hears what the scheduler has done. Any thread.</summary>
+internal interface IBackupObserver
+{
+    void Succeeded(BackupInfo point, TimeSpan took);
+
+    /// <param name="pause">How long it is until the next attempt.</param>
+    void Failed(string reason, TimeSpan pause);
+
+    void Warn(string text);
+}
+
+/// <summary>Takes restore points, reads them again and deletes expired ones. Its caller passes the time, and calls it
+/// on the node that leads the meta group. An attempt and a rereading may run at the same time.</summary>
+/// <remarks>The target is the only lasting record of what has been done. A lock or a key in the store would be a write,
+/// after which a new cluster would no longer count as empty for a restore. Two nodes that both believe they lead make
+/// two valid points.</remarks>
+internal sealed class BackupScheduler(
+    IWritesPoints cluster, BackupRepository repository, BackupPolicy policy, IBackupObserver observer,
+    TimeProvider time, Random random)
+{
+    private const int ReasonLengthMax = 1000;
+    private const int HoldsMax = 256;
+
+    private readonly Lock _gate = new();
+    private volatile BackupSchedule _schedule = new() { Rereads = random.Next(ushort.MaxValue) };
+    private volatile Tuple<PointName, PointManifest>? _newest;
+
+    public BackupSchedule Schedule => _schedule;
+
+    public bool IsAttemptDue => _schedule.IsAttemptDue(policy, time.GetUtcNow());
+
+    public bool IsRereadDue => _newest is var (_, manifest) && _schedule.IsRereadDue(policy, manifest.Shards.Length);
+
+    /// <param name="elapsed">Measured by a monotonic clock.</param>
+    public void Pass(TimeSpan elapsed) => Change(schedule => schedule with { Now = schedule.Now + elapsed });
+
+    /// <summary>Takes over the schedule of the leader.</summary>
+    public void Follow(BackupSchedule leaders)
+    {
+        Change(leaders.Learn);
+        _newest = null;
+    }
+
+    /// <summary>On the leader, with what another node knew.</summary>
+    public void Learn(BackupSchedule others) => Change(schedule => schedule.Learn(others));
+
+    /// <summary>Takes a point if one is needed, and then deletes expired points, also after a failure.</summary>
+    /// <param name="request">An operator's request for a point; null if there is none.</param>
+    /// <returns>Null if no point was needed.</returns>
+    /// <exception cref="BackupException">The point could not be made. The observer has heard of it.</exception>
+    public async Task<BackupInfo?> AttemptAsync(BackupOptions? request, CancellationToken cancellation)
+    {
+        var began = time.GetTimestamp();
+        ClusterFacts? facts = null;
+        PointLayout? layout = null;
+        try
+        {
+            facts = await cluster.FactsAsync(cancellation).ConfigureAwait(false);
+            layout = await Blocking.RunAsync(() => Plan(facts, request, cancellation)).ConfigureAwait(false);
+            var point = layout is null ? null : await WriteAsync(layout, began, cancellation).ConfigureAwait(false);
+            await Blocking.RunAsync(() => Prune(facts.Cluster, false, cancellation)).ConfigureAwait(false);
+            return point;
+        }
+        catch (Exception failure) when (!cancellation.IsCancellationRequested)
+        {
+            var reason = Shortened(failure.Message);
+            Change(schedule => schedule with
+            {
+                Failures = schedule.Failures + 1,
+                FailedAt = schedule.Now,
+                Failure = reason,
+            });
+            observer.Failed(reason, _schedule.Pause(policy));
+            if (facts is not null)
+            {
+                await Blocking.RunAsync(() => Prune(facts.Cluster, layout is { HasBegun: true }, cancellation))
+                    .ConfigureAwait(false);
+            }
+
+            throw new BackupException(BackupFailure.Unavailable, $"the backup has failed: {reason}", failure);
+        }
+    }
+
+    /// <summary>Reads one shard of the newest point. If it is damaged, a new point is due at once.</summary>
+    public Task RereadAsync(CancellationToken cancellation) => Blocking.RunAsync(() =>
+    {
+        if (_newest is not var (point, manifest))
+        {
+            return;
+        }
+
+        var shard = manifest.Shards[_schedule.Rereads % manifest.Shards.Length];
+        Change(schedule => schedule with { RereadAt = schedule.Now });
+        try
+        {
+            Reread(point, shard, cancellation);
+            Change(schedule => schedule with { Rereads = (schedule.Rereads + 1) & int.MaxValue });
+        }
+        catch (BackupException failure)
+        {
+            observer.Warn($"Shard {shard.Shard} of restore point {point.Id} could not be reread: {failure.Message}");
+        }
+    });
+
+    private static string Shortened(string reason) => reason[..Math.Min(reason.Length, ReasonLengthMax)];
+
+    private void Change(Func<BackupSchedule, BackupSchedule> change)
+    {
+        lock (_gate)
+        {
+            _schedule = change(_schedule);
+        }
+    }
+
+    /// <returns>Null if no point is needed.</returns>
+    private PointLayout? Plan(ClusterFacts facts, BackupOptions? request, CancellationToken cancellation)
+    {
+        var points = repository.Points(facts.Cluster, cancellation);
+        Change(schedule => schedule.Found(points.LastOrDefault()?.Id));
+        if (request is null && !_schedule.NeedsPoint(policy, time.GetUtcNow())
+            && repository.TryRead(points[^1], cancellation).Manifest is { } manifest)
+        {
+            _newest = new(points[^1], manifest);
+            return null;
+        }
+
+        if (facts.FeatureLevel < FeatureLevels.Recoveries)
+        {
+            throw new BackupException(
+                BackupFailure.Refused,
+                $"the cluster is at feature level {facts.FeatureLevel}, and scheduled backups need level "
+                + $"{FeatureLevels.Recoveries}; upgrade all nodes");
+        }
+
+        var fullEvery = request is { Full: true } ? TimeSpan.MinValue : policy.FullEvery;
+        var order = new PointOrder(facts, points, () => _schedule.SinceNewest(), fullEvery, _schedule.Damaged);
+        return new PointLayout(cluster, repository, order, time, random);
+    }
+
+    private async Task<BackupInfo> WriteAsync(PointLayout layout, long began, CancellationToken cancellation)
+    {
+        try
+        {
+            var (name, manifest) = await new BackupWriter(cluster, Progress.Unseen, _ => Task.CompletedTask)
+                .RunAsync(layout, cancellation).ConfigureAwait(false);
+            _newest = new(name, manifest);
+            Change(schedule => schedule with
+            {
+                Newest = name.Id.ToString(),
+                NewestAt = schedule.NewestAt + layout.TakenAfter,
+                Damaged = schedule.Damaged.RemoveAll(found => manifest.Damaged?.Any(
+                    noted => (noted.Shard, noted.Point) == (found.Shard, found.Point)) == true),
+                Failures = 0,
+                Failure = null,
+            });
+            var point = RestorePoint.Describe(name, manifest);
+            observer.Succeeded(point, time.GetElapsedTime(began));
+            return point;
+        }
+        catch
+        {
+            await Blocking.RunAsync(layout.Dispose).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    /// <summary>The layers of expired points stay until the next pass, for readers that have no right to hold a point.
+    /// </summary>
+    /// <param name="needsRoom">Deletes the layers at once, because the target may be full.</param>
+    private void Prune(Guid id, bool needsRoom, CancellationToken cancellation)
+    {
+        if (!needsRoom && !_schedule.IsPruningDue(policy))
+        {
+            return;
+        }
+
+        string? fault = null;
+        try
+        {
+            var pruning = new Pruning(repository, id, cancellation);
+            _ = needsRoom ? null : pruning.Sweep();
+            var held = ReleaseLeftovers(pruning).Select(hold => hold.Read).ToHashSet();
+            var points = repository.Points(id, cancellation);
+            var age = points.LastOrDefault()?.Id.ToString() == _schedule.Newest ? _schedule.SinceNewest() : default;
+            var since = (points.LastOrDefault()?.Clock ?? TimeSpan.Zero) + age - policy.KeepFor;
+            pruning.Delete(PointHistory.Expired(points, since, policy.Interval).Where(one => !held.Contains(one.Id)));
+            _ = needsRoom ? pruning.Sweep() : null;
+        }
+        catch (BackupException failure)
+        {
+            fault = Shortened(failure.Message);
+            if (_schedule.Failures == 0)
+            {
+                observer.Warn($"Expired restore points could not be deleted: {fault}");
+            }
+        }
+
+        // A pass that has failed is repeated after the next attempt.
+        Change(schedule => schedule with { PrunedAt = fault is null ? schedule.Now : null, PruningFailure = fault });
+    }
+
+    /// <returns>The holds whose holders may be alive.</returns>
+    private List<PointHold.Held> ReleaseLeftovers(Pruning pruning)
+    {
+        var (seen, holds) = (_schedule, pruning.Holds());
+        if (seen.Holds.IsEmpty || seen.Now - seen.HoldsAt >= PointHold.Lifetime)
+        {
+            pruning.Release(holds.Where(hold => seen.Holds.Contains(hold.File)));
+            holds.RemoveAll(hold => seen.Holds.Contains(hold.File));
+            Change(schedule => schedule with
+            {
+                Holds = [.. holds.Take(HoldsMax).Select(hold => hold.File)],
+                HoldsAt = schedule.Now,
+            });
+        }
+
+        return holds;
+    }
+
+    private void Reread(PointName point, PointShard shard, CancellationToken cancellation)
+    {
+        try
+        {
+            var pace = new ReadPace(policy.BytesPerSecond, cancellation);
+            foreach (var row in repository.RowsOf(point.Cluster, shard, cancellation))
+            {
+                pace.Pass(row);
+            }
+        }
+        catch (BackupDamageException failure)
+        {
+            // The files of a point that has been deleted are missing, but that is no damage.
+            if (repository.Exists(point, cancellation))
+            {
+                var layer = shard.Layers.LastOrDefault(
+                    one => failure.Message.Contains(one.Point, StringComparison.Ordinal), shard.Layers[^1]);
+                var found = new DamagedLayer(shard.Shard, layer.Point);
+                Change(schedule => schedule with { Damaged = schedule.Damaged.Remove(found).Add(found) });
+                observer.Warn($"{failure.Message}. The next restore point copies shard {shard.Shard} in full again");
+            }
+        }
+    }
+}
