@@ -212,7 +212,7 @@ groups:
             Once it has expired, the node cannot connect to the others or start. `skv health` names the certificate.
             Overwrite its file with a renewed one; no restart is needed.
 
-      # Only the node that directs the backups knows the newest one. A cluster that has none yet reports 0.
+      # A node that has just started may not know the newest one. A cluster that has none yet reports 0.
       - alert: SkvBackupTooOld
         expr: >-
           time() - max(shardedkv_backup_last_success_timestamp_seconds)

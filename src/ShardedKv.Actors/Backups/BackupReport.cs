@@ -68,7 +68,7 @@ internal sealed class BackupReport
         };
     }
 
-    private static RestorePointDocument DocumentOf(BackupInfo point) => new()
+    public static RestorePointDocument DocumentOf(BackupInfo point) => new()
     {
         Id = point.Id,
         Time = point.Time,

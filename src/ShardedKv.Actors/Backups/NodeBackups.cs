@@ -25,7 +25,9 @@ internal sealed class NodeBackups
         {
             return _node.Settings.Backup is not null
                 ? await Cluster.TakePointAsync(options.Full, cancellation).ConfigureAwait(false)
-                : throw NoTarget("BackupOptions.Directory");
+                : throw new BackupException(
+                    BackupFailure.Refused,
+                    "sharded-kv.backup.target is not set. Set it, or make a single backup in a directory.");
         }
 
         var directory = await Blocking.RunAsync(() => BackupDirectory.Create(path)).ConfigureAwait(false);
@@ -92,11 +94,9 @@ internal sealed class NodeBackups
     public BackupSource Open(BackupLocation location)
     {
         var own = _node.Settings.Backup;
-        var target = location.Target ?? own?.Target ?? throw NoTarget("BackupLocation.Target");
+        var target = location.Target ?? own?.Target ?? throw new BackupException(
+            BackupFailure.Invalid, "sharded-kv.backup.target is not set. Set it, or give BackupLocation.Target.");
         return BackupSource.Open(
             target, location.EncryptionKeyFile, target == own?.Target ? own.Key : null, OptionNames.Code);
     }
-
-    private static BackupException NoTarget(string option) =>
-        new(BackupFailure.Invalid, $"sharded-kv.backup.target is not set. Set it, or give {option}.");
 }

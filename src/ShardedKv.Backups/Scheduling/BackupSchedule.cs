@@ -92,6 +92,6 @@ internal sealed record BackupSchedule
         : SinceNewest() > (2 * policy.Interval) + LateMin
             ? $"no restore point has been taken for {SinceNewest().TotalMinutes:f0} minutes; see the log of the meta "
                 + "group's leader, and check that all nodes have the same sharded-kv.backup settings"
-        : PruningFailure is not null ? $"expired restore points cannot be deleted: {PruningFailure}"
+        : Failures == 0 && PruningFailure is not null ? $"expired restore points cannot be deleted: {PruningFailure}"
         : null;
 }

@@ -29,6 +29,7 @@ internal sealed class BackupsVerb
         verb._source.AddTo(command);
         command.Options.Add(verb._all);
         command.Options.Add(verb._json);
+        command.Subcommands.Add(TakeBackupVerb.Create());
         command.Subcommands.Add(DeleteBackupsVerb.Create());
         command.SetAction((arguments, cancellation) =>
             TransferVerb.RunAsync(() => verb.RunAsync(arguments, cancellation)));

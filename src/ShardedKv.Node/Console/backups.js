@@ -34,9 +34,8 @@ export function showBackups(target) {
 export function backupWarning() {
   const { value } = remote('backups', '', () => read('backups'), 60_000);
   const [level, verdict] = value?.scheduled ? verdictOn(value) : [];
-  return level === 'failure' || level === 'warning'
-    ? h('p', { key: 'backups', class: 'caution' }, h('a', { href: '#backups' }, 'Backups'), ': ', verdict)
-    : null;
+  const text = level === 'failure' || level === 'warning' ? verdict : nodesWarning() && visibleLine(nodesWarning());
+  return text ? h('p', { key: 'backups', class: 'caution' }, h('a', { href: '#backups' }, 'Backups'), ': ', text) : null;
 }
 
 const howTo = () => [
@@ -76,10 +75,12 @@ function scheduleOf(backups) {
       pointCount > points.length && hint(`These are the newest ${points.length} of ${counted(pointCount, 'point')}. `,
         h('code', null, 'skv backups --all --from TARGET'), ' lists all.'),
       hint('The keys include the events of persistent actors, and each part of a large value.'),
-      hint('The cluster does not read its backups again. Verify the newest one regularly with ',
-        h('code', null, 'skv restore --check --from TARGET'), '.')),
+      hint(h('code', null, 'skv restore --check --from TARGET'), ' verifies the newest point, and ',
+        h('code', null, 'skv backups take'), ' takes one now.')),
   ];
 }
+
+const nodesWarning = () => cluster.status?.nodes.find(node => node.backupWarning)?.backupWarning;
 
 const isInterrupted = status => status?.shards.some(shard => !isServed(status, shard));
 
@@ -103,6 +104,7 @@ function verdictOn(backups) {
   return newest.fault ? ['failure', `${age}, but it ${newest.fault}.`]
     : isFailing(backups) ? ['failure', `${age}, and the last attempt has failed.`]
     : newest.ageMs > 2 * backups.intervalMs + listingAgeMs ? ['warning', `${age}, which is more than two intervals.`]
+    : nodesWarning() ? ['warning', `${age}, but ${visibleLine(nodesWarning())}`]
     : ['ok', `${age}.`];
 }
 

@@ -115,5 +115,9 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     public Task<BackupsDocument?> BackupsAsync(CancellationToken cancellation) =>
         extension.Backups.ReadAsync(cancellation);
 
+    /// <inheritdoc />
+    public Task<BackupInfo> TakePointAsync(bool isFull, CancellationToken cancellation) =>
+        extension.Operator.BackUpAsync(new BackupOptions { Full = isFull }, cancellation);
+
     public void Dispose() => _metrics.Dispose();
 }

@@ -3,6 +3,7 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Node.Door;
 
@@ -17,4 +18,7 @@ internal interface IInspectsNodes
 
     /// <inheritdoc cref="BackupReport.ReadAsync"/>
     Task<BackupsDocument?> BackupsAsync(CancellationToken cancellation);
+
+    /// <exception cref="BackupException">The restore point could not be taken.</exception>
+    Task<BackupInfo> TakePointAsync(bool isFull, CancellationToken cancellation);
 }

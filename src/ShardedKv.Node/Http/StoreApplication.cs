@@ -155,6 +155,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             Resource.Watch => _watch.HandleAsync(context, target.Query!),
             Resource.Configuration => _configuration.HandleAsync(context),
             Resource.Cut => new CutEndpoint(door, settings).HandleAsync(context),
+            Resource.RestorePoint => RestorePointEndpoint.HandleAsync(context, door, target.IsFull),
             Resource.Export or Resource.Restore => _shards.HandleAsync(context, target),
             Resource.Change => _changes.HandleAsync(context, target.Controller!),
             Resource.Recovery => new RecoveryEndpoint(door).HandleAsync(context, target),

@@ -29,7 +29,7 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         ("monitor", "getStatus getMetrics listOperations getOperation queryShardMap findHotKeys getSettings"),
         ("monitor", "getBackups"),
         ("operate", "join leave move drain cancel planRecovery recover breakLock"),
-        ("backup+read", "takeCut exportShard"),
+        ("backup+read", "takeCut takeRestorePoint exportShard"),
         ("backup+write", "restoreShard"),
         ("administer", "getAccess requireLogin allowAnonymous addUser changeUser deleteUser addRole changeRole"),
         ("administer", "deleteRole createToken revokeToken setProvider removeProvider"),

@@ -58,7 +58,7 @@ internal sealed class RestorePointDocument
     [Field("The bytes that it has added to the target. Absent if it has a `fault`.")]
     public long? NewBytes { get; set; }
 
-    [Field("Why its manifest cannot be read, such as `is damaged`. Absent if it can.")]
+    [Field("What is known to be wrong with it, such as `is damaged`. Absent if nothing is.")]
     public string? Fault { get; set; }
 }
 

@@ -81,6 +81,7 @@ internal static class ContractJson
 [JsonSerializable(typeof(HotKeysDocument))]
 [JsonSerializable(typeof(SettingsDocument))]
 [JsonSerializable(typeof(BackupsDocument))]
+[JsonSerializable(typeof(RestorePointDocument))]
 [JsonSerializable(typeof(PersistenceIdsDocument))]
 [JsonSerializable(typeof(EventsDocument))]
 [JsonSerializable(typeof(JoinDocument))]

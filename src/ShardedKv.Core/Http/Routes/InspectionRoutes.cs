@@ -130,8 +130,25 @@ internal static class InspectionRoutes
             """),
     };
 
+    public static readonly HttpRoute RestorePoint =
+        new("POST", "/v1/restore-points", Resource.RestorePoint, "takeRestorePoint")
+        {
+            Tag = RouteTags.Cluster,
+            Rule = RouteRule.Export,
+            Summary = "Take a restore point now",
+            Description = "Has the cluster write a restore point to its own target, and answers when the point is "
+                + "complete. The work goes on if the caller hangs up.",
+            Parameters = [Parameters.Full],
+            Responses = () =>
+            [
+                new(200, "The new point.") { Contents = [new(typeof(RestorePointDocument))] },
+                new([ProblemTypes.Refused]),
+                Responses.Malformed, Responses.NothingDone,
+            ],
+        };
+
     public static readonly ImmutableArray<HttpRoute> All =
-        [Locks, KeySizes, LargestKeys, HotKeys, KeyInfo, Settings, Backups];
+        [Locks, KeySizes, LargestKeys, HotKeys, KeyInfo, Settings, Backups, RestorePoint];
 
     private static string SizesExample => """{"keys":[{"key":"cart/17","shard":5,"bytes":4,"revision":9}]}""";
 

@@ -284,6 +284,10 @@ internal static class Parameters
         Place.Query, QueryNames.Cut, ValueForms.Text,
         "The shard's `cut` from `POST /v1/cuts`. The export then shows the shard as it was at that instant.");
 
+    public static readonly Parameter Full = new(
+        Place.Query, QueryNames.Full, ValueForms.Text with { Words = ["true", "false"] },
+        "With `true`, every shard is copied in full, so that the point needs no file of an earlier one.");
+
     public static readonly Parameter AsIs = new(
         Place.Query, QueryNames.AsIs, ValueForms.Text with { Words = ["true", "false"] },
         "With `true`, the export shows what this node's own store has. That needs no majority, and can lack "

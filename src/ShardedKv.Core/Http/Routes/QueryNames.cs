@@ -11,6 +11,7 @@ internal static class QueryNames
     public const string ExpiresAfter = "expires-after";
     public const string From = "from";
     public const string From64 = "from64";
+    public const string Full = "full";
     public const string Id = "id";
     public const string IfValue = "if-value";
     public const string Journal = "journal";

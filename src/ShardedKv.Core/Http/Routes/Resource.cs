@@ -23,6 +23,7 @@ internal enum Resource
     OpenApi,
     Configuration,
     Cut,
+    RestorePoint,
     Export,
     Restore,
     Change,

@@ -46,6 +46,9 @@ internal readonly record struct RequestTarget(
     /// <summary>The export is to show what the node's own store has.</summary>
     public bool IsAsIs { get; init; }
 
+    /// <summary>The restore point is to be a full copy.</summary>
+    public bool IsFull { get; init; }
+
     /// <summary>Set for <see cref="Resource.Change"/>, <see cref="Resource.Operations"/> and <see cref="Resource.Query"/> alone.</summary>
     public ControllerTarget? Controller { get; init; }
 
@@ -141,9 +144,18 @@ internal readonly record struct RequestTarget(
 
                 target = target with { IsAsIs = given == "true" };
             }
+            else if (name is QueryNames.Full)
+            {
+                if (Encoding.UTF8.GetString(value ?? []) is not (("true" or "false") and var given))
+                {
+                    return new Problem(ProblemTypes.Malformed, "The parameter full must be true or false.");
+                }
+
+                target = target with { IsFull = given == "true" };
+            }
         }
 
-        if (target.Resource == Resource.Export)
+        if (target.Resource is Resource.Export or Resource.RestorePoint)
         {
             return target is { IsAsIs: true, Cut: not null }
                 ? new Problem(ProblemTypes.Malformed, "Give only one of the parameters cut and as-is.")

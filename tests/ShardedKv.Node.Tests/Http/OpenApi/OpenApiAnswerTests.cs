@@ -87,6 +87,8 @@ public sealed class OpenApiAnswerTests : IAsyncLifetime
         await AskAsync(200, "HEAD", "/v1/watch");
         await AskAsync(204, "GET", "/v1/watch", headers: [("Last-Event-ID", "compacted")]);
         await AskAsync(200, "GET", "/v1/shards/0/export");
+        await AskAsync(200, "POST", "/v1/restore-points?full=true");
+        await AskAsync(400, "POST", "/v1/restore-points?full=yes");
         var cut = JsonNode.Parse(await AskAsync(200, "POST", "/v1/cuts"))!["shards"]![0]!["cut"];
         await AskAsync(200, "GET", $"/v1/shards/0/export?cut={cut}");
         await AskAsync(400, "GET", $"/v1/shards/0/export?cut={cut}.1");

@@ -1,0 +1,59 @@
+using System.CommandLine;
+using System.Text.Json;
+using ShardedKv.Client;
+using ShardedKv.Client.Http;
+using ShardedKv.Core.Http;
+
+namespace ShardedKv.Cli.Verbs;
+
+/// <summary><c>skv backups take</c>: a restore point outside the schedule.</summary>
+internal static class TakeBackupVerb
+{
+    public static Command Create()
+    {
+        var connection = new ConnectionOptions();
+        var timeout = SharedOptions.Timeout("How long to wait. The cluster goes on with the point after that.", "1h");
+        var full = new Option<bool>("--full")
+        {
+            Description = "Copy every shard in full, so that the point needs no file of an earlier one.",
+        };
+        var command = new Command("take", "Have a running cluster write a restore point to its target now.") { full };
+        connection.AddTo(command);
+        command.Options.Add(timeout);
+        command.SetAction((arguments, cancellation) => TransferVerb.RunAsync(() => RunAsync(
+            arguments.GetValue(full), connection.Read(arguments),
+            DurationOption.Read("--timeout", arguments.GetValue(timeout)!), cancellation)));
+        return command;
+    }
+
+    private static async Task<ExitCode> RunAsync(
+        bool isFull, KvClientOptions connection, TimeSpan patience, CancellationToken cancellation)
+    {
+        using var cluster = new ClusterHttp(connection);
+        var target = InspectionRoutes.RestorePoint.TargetWith((QueryNames.Full, isFull ? "true" : null));
+        var request = new NodeRequest(HttpMethod.Post, target) { MayTakeLong = true };
+        NodeAnswer? answer = null;
+        foreach (var node in cluster.Nodes.Given.TakeWhile(_ => answer is null or NodeAnswer.Unreachable))
+        {
+            answer = await cluster.Http.SendAsync(node, request, patience, cancellation).ConfigureAwait(false);
+        }
+
+        if (answer is not NodeAnswer.Answered { IsSuccess: true } taken)
+        {
+            throw answer switch
+            {
+                { IsUnknownPath: true } => new TransferException(
+                    ExitCode.Refused, "restore points can be requested once all nodes are upgraded."),
+                NodeAnswer.Answered { Status: < 500 and not 429 } => new(ExitCode.Refused, answer.Words),
+                NodeAnswer.Lost => new(
+                    ExitCode.OutcomeUnknown, $"{answer.Words} The point may still be taken; see `skv backups`."),
+                _ => new TransferException(ExitCode.Unavailable, answer!.Words),
+            };
+        }
+
+        var point = JsonSerializer.Deserialize(taken.Body.Span, ContractJson.Types.RestorePointDocument)!;
+        await Output.LineAsync($"{point.Keys} keys, {point.NewBytes} new bytes: restore point {point.Id}")
+            .ConfigureAwait(false);
+        return ExitCode.Ok;
+    }
+}

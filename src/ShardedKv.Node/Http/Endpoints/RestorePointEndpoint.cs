@@ -1,0 +1,28 @@
+using ShardedKv.Actors.Backups;
+using ShardedKv.Core.Http;
+using ShardedKv.Core.Operations;
+using ShardedKv.Node.Door;
+
+namespace ShardedKv.Node.Http;
+
+/// <summary><c>POST /v1/restore-points</c>: takes a restore point outside the schedule.</summary>
+internal static class RestorePointEndpoint
+{
+    public static async Task HandleAsync(Exchange exchange, IStoreDoor door, bool isFull)
+    {
+        try
+        {
+            var point = door is IInspectsNodes nodes
+                ? await nodes.TakePointAsync(isFull, exchange.Gone).ConfigureAwait(false)
+                : throw new BackupException(BackupFailure.Refused, "this node stores no data; ask one that does");
+            var json = ContractJson.Line(BackupReport.DocumentOf(point), ContractJson.Types.RestorePointDocument);
+            await exchange.ContentAsync(json, "application/json").ConfigureAwait(false);
+        }
+        catch (BackupException failure)
+        {
+            await exchange.ProblemAsync(failure.Failure == BackupFailure.Unavailable
+                ? ReplyProblems.NotServing(failure.Message)
+                : new Problem(ProblemTypes.Refused, failure.Message)).ConfigureAwait(false);
+        }
+    }
+}

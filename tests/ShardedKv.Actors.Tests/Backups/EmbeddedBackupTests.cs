@@ -1,0 +1,160 @@
+using System.Text;
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Objects;
+using ShardedKv.Core.Operations;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Actors.Tests.Backups;
+
+/// <summary>Clusters without HTTP make and restore their backups from code.</summary>
+[Trait("Category", "Long")]
+public sealed class EmbeddedBackupTests : IDisposable
+{
+    private readonly string _folder = Directory.CreateTempSubdirectory("skv-embedded-backups-").FullName;
+
+    private string Target => Path.Combine(_folder, "target");
+
+    public void Dispose() => Directory.Delete(_folder, recursive: true);
+
+    [Fact]
+    public async Task Both_layouts_are_made_listed_verified_and_restored_through_any_node()
+    {
+        var (single, large) = (Path.Combine(_folder, "single"), new byte[3 << 20]);
+        new Random(1).NextBytes(large);
+        await using (var source = await TestCluster.StartAsync(3, settings: Settings()))
+        {
+            await PutAsync(source, "a/1", "first");
+            Assert.IsType<Done>(await source[0].Store.PutObjectAsync(Key.FromText("large"), new MemoryStream(large)));
+            var first = await source[1].Operator.BackUpAsync();
+            await PutAsync(source, "a/1", "second");
+            var full = await source[2].Operator.BackUpAsync(new() { Full = true });
+            var copy = await source[0].Operator.BackUpAsync(new() { Directory = single });
+            var listed = await source[0].Operator.ListBackupsAsync();
+
+            Assert.Equal([full, first], listed.Take(2));
+            Assert.Equal((2, 2, 2), (first.Keys, full.Keys, copy.Keys));
+            Assert.InRange(full.NewBytes!.Value, large.Length, 2 * large.Length);
+            Assert.Equal(full.Id, (await source[1].Operator.VerifyBackupAsync()).Backup);
+
+            var undo = new RestoreOptions { At = first.Id, Prefix = Key.FromText("a/") };
+            var refusal = await Assert.ThrowsAsync<BackupException>(() => source[2].Operator.RestoreAsync(undo));
+            Assert.Contains("RestoreOptions.Overwrite", refusal.Message, StringComparison.Ordinal);
+            Assert.Equal(1, (await source[2].Operator.RestoreAsync(undo with { Overwrite = true })).Keys);
+            Assert.Equal("first", await GetAsync(source, "a/1"));
+        }
+
+        await using var other = await TestCluster.StartAsync(2, groups: 2, settings: "replication-factor = 1");
+        var restored = await other[1].Operator.RestoreAsync(new() { From = new() { Target = single } });
+
+        Assert.Equal((2, "second"), (restored.Keys, await GetAsync(other, "a/1")));
+        Assert.Equal(large, (await other[0].Store.GetAsync<byte[]>("large"))!);
+    }
+
+    [Fact]
+    public async Task A_write_after_a_rollback_of_the_disk_is_backed_up_although_its_revision_was_used_before()
+    {
+        await using var cluster = await TestCluster.StartAsync(1, groups: 1, settings: Settings());
+        await cluster.StopAsync(0);
+        var saved = Path.Combine(_folder, "saved");
+        Copy(cluster.DirectoryOf(0), saved);
+        await cluster.StartAllAsync();
+        var broken = await PutAsync(cluster, "config", "broken");
+        await cluster[0].Operator.BackUpAsync();
+        await cluster.StopAsync(0);
+
+        // No point may be taken between the rollback and the next write.
+        Directory.Move(Target, Target + ".away");
+        await File.WriteAllTextAsync(Target, "");
+        Directory.Delete(cluster.DirectoryOf(0), recursive: true);
+        Copy(saved, cluster.DirectoryOf(0));
+        await cluster.StartAllAsync();
+        Assert.Equal(broken, await PutAsync(cluster, "config", "mended"));
+        File.Delete(Target);
+        Directory.Move(Target + ".away", Target);
+        var mended = await cluster[0].Operator.BackUpAsync();
+        var unchanged = await cluster[0].Operator.BackUpAsync();
+        await PutAsync(cluster, "config", "later");
+        await cluster[0].Operator.RestoreAsync(new() { At = mended.Id, Overwrite = true });
+
+        Assert.Equal(("mended", 0), (await GetAsync(cluster, "config"), unchanged.NewBytes));
+    }
+
+    [Fact]
+    public async Task A_damaged_layer_is_found_and_replaced_and_the_older_point_offers_the_rest()
+    {
+        await using var cluster = await TestCluster.StartAsync(1, groups: 1, settings: Settings("reread-every = 1s"));
+        await PutAsync(cluster, "lost", Convert.ToHexString(Guid.NewGuid().ToByteArray()));
+        await PutAsync(cluster, "kept", "1");
+        var point = await cluster[0].Operator.BackUpAsync(new() { Full = true });
+        var file = Directory.GetFiles(Path.Combine(Target, "data", $"{point.Cluster}", point.Id), "*.rows")
+            .MaxBy(path => new FileInfo(path).Length)!;
+        await using (var stream = new FileStream(file, FileMode.Open, FileAccess.Write, FileShare.ReadWrite))
+        {
+            stream.Position = stream.Length - 20;
+            stream.Write("rot!"u8);
+        }
+
+        var at = cluster[0].Operator;
+        await TestCluster.UntilAsync(async () => (await at.ListBackupsAsync())[0].Id != point.Id);
+
+        Assert.Equal(2, (await at.VerifyBackupAsync()).Keys);
+        Assert.StartsWith(
+            "has a damaged copy of shard", (await at.ListBackupsAsync()).Single(one => one.Id == point.Id).Fault);
+        var old = new RestoreOptions { At = point.Id };
+        var failure = await Assert.ThrowsAnyAsync<BackupException>(() => at.VerifyBackupAsync(old));
+        Assert.Matches(@"1 keys \(.?lost.?\).*RestoreOptions.SkipDamaged", failure.Message);
+        Assert.Equal(1, (await at.VerifyBackupAsync(old with { SkipDamaged = true })).Keys);
+        Assert.Null((await at.VerifyBackupAsync(old with { Prefix = Key.FromText("ke") })).Lost);
+    }
+
+    [Fact]
+    public async Task Every_node_warns_of_failing_backups_with_the_reason_and_stays_ready()
+    {
+        await File.WriteAllTextAsync(Target, "A file is in the way.");
+        await using var cluster = await TestCluster.StartAsync(3, settings: Settings("interval = 1s"));
+
+        var failure = await Assert.ThrowsAsync<BackupException>(() => cluster[0].Operator.BackUpAsync());
+        await AllWarnAsync(cluster, warning => warning.Contains($"{Target} cannot be used", StringComparison.Ordinal));
+        var status = await cluster[0].StatusAsync(TestCluster.Patience);
+        File.Delete(Target);
+        await AllWarnAsync(cluster, warning => !warning.Contains("backups", StringComparison.Ordinal));
+
+        Assert.Contains("not a directory", failure.Message, StringComparison.Ordinal);
+        Assert.Contains(status.Nodes, node => node.BackupWarning?.StartsWith("backups are failing", default) == true);
+    }
+
+    private static Task AllWarnAsync(TestCluster cluster, Predicate<string> fits) =>
+        Task.WhenAll(Enumerable.Range(0, cluster.Nodes).Select(node => TestCluster.UntilAsync(async () =>
+            await cluster[node].HealthAsync() is NodeHealth.Serving serving && fits(serving.Warning ?? ""))));
+
+    private static async Task<Revision> PutAsync(TestCluster cluster, string key, string value) => Assert.IsType<Done>(
+        await cluster.AskAsync(0, new Put(Key.FromText(key), Encoding.UTF8.GetBytes(value)), TestCluster.Patience / 2))
+        .Revision;
+
+    private static async Task<string> GetAsync(TestCluster cluster, string key) => Encoding.UTF8.GetString(
+        Assert.IsType<Found>(await cluster.AskUntilDoneAsync(0, new Get(Key.FromText(key)))).Value.Span);
+
+    private static void Copy(string from, string to)
+    {
+        foreach (var entry in Directory.GetFileSystemEntries(from, "*", SearchOption.AllDirectories))
+        {
+            var copy = Path.Combine(to, Path.GetRelativePath(from, entry));
+            Directory.CreateDirectory(File.Exists(entry) ? Path.GetDirectoryName(copy)! : copy);
+            if (File.Exists(entry))
+            {
+                File.Copy(entry, copy);
+            }
+        }
+    }
+
+    /// <summary>The interval is so long that no scheduled point comes between those that the tests ask for.</summary>
+    private string Settings(string more = "") => $$"""
+        backup {
+          target = "{{Target.Replace('\\', '/')}}"
+          interval = 36500d
+          write-hold-max = 1s
+          {{more}}
+        }
+        """;
+}
