@@ -77,6 +77,12 @@ public sealed class ScheduledBackupTests : IDisposable
             () => Task.FromResult(nodes[0].Output.Contains($"{directory} cannot be used", StringComparison.Ordinal)),
             () => nodes[0].Output);
         await PutAsync(client, "key", "value");
+        string[] address = ["--address", $"{nodes.Addresses[0]}"];
+        await Eventually.HoldsAsync(
+            "skv health warns",
+            async () => (await RunAsync(["health", .. address])) is (0, var report, _)
+                && report.Contains($"warning: backups are failing: {directory}", StringComparison.Ordinal),
+            () => nodes[0].Output);
 
         File.Delete(directory);
         var first = (await NextPointAsync(["--from", directory], nodes)).GetProperty("id").GetString()!;
@@ -86,7 +92,10 @@ public sealed class ScheduledBackupTests : IDisposable
                 .Output.Contains(first, StringComparison.Ordinal),
             () => nodes[0].Output);
 
+        Assert.StartsWith("1 keys", await SkvAsync(["backups", "take", "--full", .. address]), StringComparison.Ordinal);
         await nodes.StopAsync();
+        await SkvAsync(["backups", "delete", "--from", directory, "--before", "9000-01-01T00:00", "--force"]);
+        Assert.Single((await SkvAsync(["backups", "--json", "--from", directory])).Trim().Split('\n'));
         Assert.Contains(
             "1 keys in 2 shards", await SkvAsync(["restore", "--check", "--from", directory]),
             StringComparison.Ordinal);
