@@ -67,6 +67,8 @@ internal sealed class ScheduledBackups(
         var scheduler = new BackupScheduler(
             new NodeCluster(node, calls, repository.Identity), repository, settings.Policy, this, TimeProvider.System,
             Random.Shared);
+        var saved = new SavedSchedule(node.Settings.DataDirectory, settings.Policy);
+        scheduler.Follow(saved.Read() ?? scheduler.Schedule);
         _address = repository.Address;
         Serve(scheduler, new ShardUploads(node, repository, settings.Policy.BytesPerSecond, ended.Token));
         var (leading, lookedAt) = (Task.CompletedTask, Stopwatch.GetTimestamp());
@@ -76,6 +78,7 @@ internal sealed class ScheduledBackups(
             var step = Stopwatch.GetElapsedTime(lookedAt, now);
             lookedAt = now;
             scheduler.Pass(step < StepMax ? step : StepMax);
+            saved.Pass(step, scheduler.Schedule);
             condition.BackupWarning = scheduler.Schedule.Warning(settings.Policy);
             _instruments.Found(PointId.Parse(scheduler.Schedule.Newest ?? "")?.Time);
             if (!IsInCharge())

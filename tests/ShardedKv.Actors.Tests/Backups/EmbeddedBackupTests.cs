@@ -1,5 +1,7 @@
 using System.Text;
+using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Status;
+using ShardedKv.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Operations;
@@ -122,6 +124,27 @@ public sealed class EmbeddedBackupTests : IDisposable
 
         Assert.Contains("not a directory", failure.Message, StringComparison.Ordinal);
         Assert.Contains(status.Nodes, node => node.BackupWarning?.StartsWith("backups are failing", default) == true);
+    }
+
+    [Fact]
+    public async Task The_time_before_a_restart_of_the_whole_cluster_counts_for_the_age_of_points()
+    {
+        var measured = TimeSpan.FromSeconds(4);
+        var settings = Settings("keep-for = 8s");
+        await using var cluster = await TestCluster.StartAsync(1, groups: 1, settings: settings);
+        var first = await cluster[0].Operator.BackUpAsync();
+        var saved = new SavedSchedule(cluster.DirectoryOf(0), cluster[0].Settings.Backup!.Policy);
+        await TestCluster.UntilAsync(() =>
+            Task.FromResult(saved.Read() is { } schedule && schedule.Newest == first.Id
+                && schedule.SinceNewest() > measured));
+
+        await cluster.StopAsync(0);
+        await cluster.StartAllAsync();
+        var second = await cluster[0].Operator.BackUpAsync();
+
+        using var repository = new BackupRepository(new DirectoryTarget(Target), null);
+        var clocks = repository.Points(null, default).ToDictionary(point => $"{point.Id}", point => point.Clock);
+        Assert.True(clocks[second.Id] - clocks[first.Id] > measured);
     }
 
     private static Task AllWarnAsync(TestCluster cluster, Predicate<string> fits) =>

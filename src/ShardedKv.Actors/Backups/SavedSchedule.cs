@@ -1,0 +1,59 @@
+using System.Text.Json;
+using ShardedKv.Backups;
+using ShardedKv.Storage.Files;
+
+namespace ShardedKv.Actors.Backups;
+
+/// <summary>Keeps the time that a node has measured since the newest restore point in its data directory.</summary>
+/// <remarks>Without it, a cluster that never runs for a whole interval would count no time, and keep its points for
+/// ever. The file may be lost or out of date, which only keeps points longer.</remarks>
+internal sealed class SavedSchedule(string dataDirectory, BackupPolicy policy)
+{
+    public const string FileName = "backup-schedule.json";
+
+    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(30);
+
+    private readonly string _path = Path.Combine(Path.GetFullPath(dataDirectory), FileName);
+    private Task _saving = Task.CompletedTask;
+    private TimeSpan _unsaved;
+
+    /// <returns>Null if there is no such file, or if it is damaged.</returns>
+    public BackupSchedule? Read()
+    {
+        try
+        {
+            var saved = File.Exists(_path) ? BackupJson.Decode<BackupSchedule?>(File.ReadAllBytes(_path)) : null;
+            return saved is { Holds.IsDefault: false, Damaged.IsDefault: false }
+                ? saved with { Failures = 0, Failure = null, PruningFailure = null }
+                : null;
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException or JsonException)
+        {
+            return null;
+        }
+    }
+
+    /// <summary>Saves the schedule now and then, and never waits for the disk.</summary>
+    public void Pass(TimeSpan elapsed, BackupSchedule schedule)
+    {
+        _unsaved += elapsed;
+        if (_saving.IsCompleted && schedule.Newest is not null
+            && (_unsaved >= PauseMax || _unsaved >= policy.KeepFor / 8))
+        {
+            _unsaved = TimeSpan.Zero;
+            _saving = Blocking.RunAsync(() => Save(schedule));
+        }
+    }
+
+    private void Save(BackupSchedule schedule)
+    {
+        try
+        {
+            Durably.Replace(_path, BackupJson.Encode(schedule));
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // The node reports a full or failing disk by itself.
+        }
+    }
+}
