@@ -136,7 +136,8 @@ internal sealed class DirectoryTarget(string root) : IBackupTarget
         }
     }
 
-    private BackupTargetException FailureOf(Exception cause) => new($"{root} cannot be used: {cause.Message}", cause);
+    private BackupTargetException FailureOf(Exception cause) =>
+        new($"{root} cannot be used: {FileFailures.ReasonOf(cause)}", cause);
 
     private sealed class Upload(DirectoryTarget target, string path, FileStream file) : IBackupUpload
     {

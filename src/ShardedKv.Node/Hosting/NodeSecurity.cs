@@ -6,6 +6,7 @@ using ShardedKv.Actors.Security;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Security;
 using ShardedKv.Node.Settings;
+using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Node.Hosting;
 
@@ -55,7 +56,7 @@ internal sealed class NodeSecurity : IAsyncDisposable
         catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
         {
             throw new NodeSettingsException(
-                $"{SecuritySettings.Section}.audit-file: cannot be written: {failure.Message}", failure);
+                $"{SecuritySettings.Section}.audit-file: cannot be written: {FileFailures.ReasonOf(failure)}", failure);
         }
     }
 }

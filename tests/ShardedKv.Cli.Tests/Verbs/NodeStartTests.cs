@@ -65,6 +65,13 @@ public sealed class NodeStartTests : IDisposable
         Assert.Equal("SIGHUP", Service("RestartForceExitStatus"));
     }
 
+    [Fact]
+    public void The_service_may_write_backups_and_an_audit_file_where_the_manual_says()
+    {
+        Assert.Equal("-/var/backups/skv", Service("ReadWritePaths"));
+        Assert.Equal("skv/%i", Service("LogsDirectory"));
+    }
+
     private static int[] CodesWithoutAnotherStart() => [.. Service("RestartPreventExitStatus").Split(' ').Select(int.Parse)];
 
     private static string Service(string setting)
