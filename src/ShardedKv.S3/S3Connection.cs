@@ -5,7 +5,8 @@ using ShardedKv.Backups;
 
 namespace ShardedKv.S3;
 
-/// <summary>Makes blocking calls to S3, each with a time limit. The SDK finds the credentials and retries.</summary>
+/// <summary>Makes blocking calls to S3, each with a time limit. The SDK finds and renews the
+/// credentials, and retries.</summary>
 internal sealed class S3Connection(S3Address location) : IDisposable
 {
     /// <summary>For one call with its retries. The largest one sends a part of an upload.</summary>
@@ -21,19 +22,16 @@ internal sealed class S3Connection(S3Address location) : IDisposable
         limit.CancelAfter(CallTimeMax);
         try
         {
-            return call(Client(), limit.Token).GetAwaiter().GetResult();
+            // The SDK ignores the token while it fetches credentials, and does some of that on the calling thread.
+            var token = limit.Token;
+            return Task.Run(() => call(Client(), token), token).WaitAsync(token).GetAwaiter().GetResult();
         }
         catch (Exception failure) when (failure is not OutOfMemoryException)
         {
             cancellation.ThrowIfCancellationRequested();
-            var reason = failure switch
-            {
-                OperationCanceledException => $"there was no answer within {CallTimeMax.TotalSeconds} s",
-                AmazonClientException when failure.Message.Contains(
-                    "credentials", StringComparison.OrdinalIgnoreCase) =>
-                    "no credentials were found; set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or use a role",
-                _ => failure.Message.TrimEnd('.'),
-            };
+            var reason = failure is OperationCanceledException
+                ? $"there was no answer within {CallTimeMax.TotalSeconds} s"
+                : S3Failures.ReasonOf(failure);
             throw new BackupTargetException($"{location} cannot be used: {reason}", failure);
         }
     }
@@ -45,13 +43,13 @@ internal sealed class S3Connection(S3Address location) : IDisposable
     {
         lock (_gate)
         {
-            return _client ??= new AmazonS3Client(Config());
+            return _client ??= location.TakesMd5 ? new ContentMd5.Client(Config()) : new AmazonS3Client(Config());
         }
     }
 
     private AmazonS3Config Config()
     {
-        // Many compatible servers reject the SDK's optional checksums. The files have their own.
+        // Many compatible servers reject the SDK's optional checksums, so ContentMd5 takes their place.
         var config = new AmazonS3Config
         {
             RequestChecksumCalculation = RequestChecksumCalculation.WHEN_REQUIRED,

@@ -4,7 +4,7 @@ using ShardedKv.Backups;
 namespace ShardedKv.S3;
 
 /// <summary>Sends a small file in one request, and a large one in parts. It holds one part in memory.</summary>
-internal sealed class S3Upload(S3Connection connection, string bucket, string key, CancellationToken cancellation)
+internal sealed class S3Upload(S3Connection connection, S3Address location, string key, CancellationToken cancellation)
     : IBackupUpload
 {
     /// <summary>S3 takes 10,000 parts, so a file can have 78 GiB.</summary>
@@ -12,6 +12,7 @@ internal sealed class S3Upload(S3Connection connection, string bucket, string ke
 
     private static readonly TimeSpan AbortTimeMax = TimeSpan.FromSeconds(5);
 
+    private readonly string _bucket = location.Bucket;
     private readonly MemoryStream _part = new();
     private readonly List<PartETag> _sent = [];
     private string? _upload;
@@ -42,9 +43,10 @@ internal sealed class S3Upload(S3Connection connection, string bucket, string ke
         {
             var whole = new PutObjectRequest
             {
-                BucketName = bucket,
+                BucketName = _bucket,
                 Key = key,
                 InputStream = Content(),
+                MD5Digest = Md5(),
                 UseChunkEncoding = false,
             };
             connection.Call((s3, token) => s3.PutObjectAsync(whole, token), cancellation);
@@ -54,7 +56,7 @@ internal sealed class S3Upload(S3Connection connection, string bucket, string ke
         SendPart();
         var request = new CompleteMultipartUploadRequest
         {
-            BucketName = bucket,
+            BucketName = _bucket,
             Key = key,
             UploadId = _upload,
             PartETags = _sent,
@@ -74,7 +76,7 @@ internal sealed class S3Upload(S3Connection connection, string bucket, string ke
         try
         {
             using var limit = new CancellationTokenSource(AbortTimeMax);
-            connection.Call((s3, token) => s3.AbortMultipartUploadAsync(bucket, key, unfinished, token), limit.Token);
+            connection.Call((s3, token) => s3.AbortMultipartUploadAsync(_bucket, key, unfinished, token), limit.Token);
         }
         catch (Exception failure) when (failure is BackupTargetException or OperationCanceledException)
         {
@@ -84,17 +86,20 @@ internal sealed class S3Upload(S3Connection connection, string bucket, string ke
 
     private MemoryStream Content() => new(_part.GetBuffer(), 0, (int)_part.Length, writable: false);
 
+    private string? Md5() => location.TakesMd5 ? ContentMd5.Of(_part.GetBuffer().AsSpan(0, (int)_part.Length)) : null;
+
     private void SendPart()
     {
-        _upload ??= connection.Call((s3, token) => s3.InitiateMultipartUploadAsync(bucket, key, token), cancellation)
+        _upload ??= connection.Call((s3, token) => s3.InitiateMultipartUploadAsync(_bucket, key, token), cancellation)
             .UploadId;
         var request = new UploadPartRequest
         {
-            BucketName = bucket,
+            BucketName = _bucket,
             Key = key,
             UploadId = _upload,
             PartNumber = _sent.Count + 1,
             InputStream = Content(),
+            MD5Digest = Md5(),
             UseChunkEncoding = false,
         };
         var response = connection.Call((s3, token) => s3.UploadPartAsync(request, token), cancellation);

@@ -6,6 +6,9 @@ namespace ShardedKv.Backups;
 /// <param name="Region">Null leaves it to the environment.</param>
 internal sealed record S3Address(string Bucket, string Prefix, Uri? Endpoint, string? Region)
 {
+    /// <summary>Amazon's directory buckets, whose names have this suffix, refuse the header Content-MD5.</summary>
+    public bool TakesMd5 { get; } = !Bucket.EndsWith("--x-s3", StringComparison.Ordinal);
+
     /// <exception cref="BackupTargetException">It is no such URL. The message does not repeat it, because it may have a
     /// secret.</exception>
     public static S3Address Parse(string address)
