@@ -23,8 +23,11 @@ internal sealed record ShardBackup(string Point, PointShard? Before)
         var before = Before is null || PointId.Parse(Before.Layers[0].Point)?.Time < FullSince ? null : Before;
 
         // The revision alone would not do: after a rollback of the disks, other writes get the same revisions.
-        if (before is { Keys: not null, StateHash: not null } && (before.StateHash, before.Revision, before.First,
-            before.End) == (stateHash, header.Revision.Value, header.Range.First, header.Range.End))
+        // An empty shard has no hash.
+        if (before is { Keys: not null }
+            && (before.StateHash, before.Revision, before.First, before.End)
+                == (stateHash, header.Revision.Value, header.Range.First, header.Range.End)
+            && (stateHash is not null || (before.Rows == 0 && !rows.Any())))
         {
             return before with { Time = time };
         }
