@@ -9,7 +9,10 @@ public sealed class FolderLayerTests
     private static readonly Dictionary<string, string[][]> Layers = new(StringComparer.Ordinal)
     {
         ["ShardedKv.Core"] =
-            [["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Typed"], ["Status"], ["Operations"], ["Http"]],
+        [
+            ["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Typed"], ["Status"],
+            ["Operations"], ["Access"], ["Http"],
+        ],
         ["ShardedKv.Engine"] =
         [
             ["Store"], ["Integrity"], ["Formats"], ["Sessions"], ["Backups"], ["Groups", "HandOff"],

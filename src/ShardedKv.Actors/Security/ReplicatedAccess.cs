@@ -9,7 +9,7 @@ using ShardedKv.Core.Meta;
 
 namespace ShardedKv.Actors.Security;
 
-/// <summary>One version of the cluster's users, roles and tokens. Only the HTTP server reads the content.</summary>
+/// <summary>One version of the cluster's users, roles and tokens.</summary>
 /// <param name="MayChange">False until all nodes are upgraded.</param>
 internal readonly record struct StoredAccess(long Version, ReadOnlyMemory<byte> Content, bool MayChange);
 
@@ -68,6 +68,27 @@ internal sealed class ReplicatedAccess
         {
             return null;
         }
+    }
+
+    /// <param name="change">Makes the next content from the newest. It is called again if another change comes first.
+    /// </param>
+    /// <param name="began">The timestamp from which the deadline counts.</param>
+    /// <returns>The version that has the change, if it was applied. After a conflict, nothing was changed.</returns>
+    public async Task<(ReplaceOutcome Outcome, long Version)> ChangeAsync(
+        Func<StoredAccess, Task<byte[]>> change, long began, TimeSpan deadline)
+    {
+        while (deadline - TimeProvider.System.GetElapsedTime(began) is { Ticks: > 0 } left
+            && await ConfirmAsync(left).ConfigureAwait(false) is { } newest)
+        {
+            var next = await change(newest).ConfigureAwait(false);
+            var outcome = await ReplaceAsync(newest.Version, next, deadline).ConfigureAwait(false);
+            if (outcome != ReplaceOutcome.Conflict)
+            {
+                return (outcome, newest.Version + 1);
+            }
+        }
+
+        return (ReplaceOutcome.Conflict, 0);
     }
 
     public async Task<ReplaceOutcome> ReplaceAsync(long expected, byte[] content, TimeSpan wait)

@@ -43,6 +43,18 @@ internal sealed class ClusterAccessControl : AccessControl
     public override Caller Refresh(Caller caller) =>
         Identities.Current.Refresh(caller, TimeProvider.System.GetUtcNow());
 
+    /// <summary>Checks a caller again by the newest state, because this node's copy can be behind, and because the
+    /// request's body may have taken long to arrive.</summary>
+    /// <exception cref="RefusalException">The caller may not administer.</exception>
+    public Caller Administrator(Caller caller, AccessState newest)
+    {
+        var directory = new AccessDirectory(0, newest, Settings.RequiresLogin);
+        caller = directory.Refresh(caller, TimeProvider.System.GetUtcNow());
+        return caller.Rights.Permissions.HasFlag(Permissions.Administer)
+            ? caller
+            : throw new RefusalException(ReplyProblems.Of(Refusals.Lacks(caller, Permissions.Administer)));
+    }
+
     public override void Dispose()
     {
         Authenticator.Dispose();

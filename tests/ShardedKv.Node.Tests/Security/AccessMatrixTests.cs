@@ -32,7 +32,7 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         ("backup+read", "takeCut takeRestorePoint exportShard"),
         ("backup+write", "restoreShard"),
         ("administer", "getAccess requireLogin allowAnonymous addUser changeUser deleteUser addRole changeRole"),
-        ("administer", "deleteRole createToken revokeToken setProvider removeProvider"),
+        ("administer", "deleteRole createToken revokeToken setProvider removeProvider saveAccess restoreAccess"),
     ];
 
     private static readonly (string Rights, string Requests)[] Needed =

@@ -217,3 +217,45 @@ internal sealed class AccessChangedDocument
     [JsonRequired]
     public string[] UnconfirmedNodes { get; set; } = [];
 }
+
+[Document("SavedAccess", "The users, roles, API tokens and provider for a backup.")]
+internal sealed class SavedAccessDocument
+{
+    [Field("Opaque. It has the hashes of passwords and tokens, but not the key that signs sessions.")]
+    [JsonRequired]
+    public Base64Bytes Content { get; set; } = new(default);
+
+    [Field("False if the meta group has no leader. The content is then the node's own copy, which can be old.")]
+    [JsonRequired]
+    public bool Confirmed { get; set; }
+}
+
+[Document("AccessRestore", "Asks to restore users, roles, API tokens and the provider.", IsClosed = true)]
+internal sealed class AccessRestoreDocument
+{
+    [Field("The `content` that was saved.")]
+    [JsonRequired]
+    public Base64Bytes Content { get; set; } = new(default);
+
+    [Field("Allow replacing users, roles and the provider that the cluster has in another form.")]
+    public bool? Overwrite { get; set; }
+
+    [Field("Change nothing, and only find out whether the restore would be refused.")]
+    public bool? Check { get; set; }
+}
+
+[Document("AccessRestored", "The outcome of a restore of users, or what it would be.")]
+internal sealed class AccessRestoredDocument
+{
+    [Field("The cluster refuses requests without credentials.")]
+    [JsonRequired]
+    public bool LoginRequired { get; set; }
+
+    [Field("What the caller should know, such as that revoked credentials can be valid again.")]
+    [JsonRequired]
+    public string[] Warnings { get; set; } = [];
+
+    [Field("The nodes that did not confirm the change. Each enforces it as soon as it hears from the others.")]
+    [JsonRequired]
+    public string[] UnconfirmedNodes { get; set; } = [];
+}

@@ -104,4 +104,7 @@ internal static class ContractJson
 [JsonSerializable(typeof(ApiTokenRequestDocument))]
 [JsonSerializable(typeof(ApiTokenIdDocument))]
 [JsonSerializable(typeof(AccessChangedDocument))]
+[JsonSerializable(typeof(SavedAccessDocument))]
+[JsonSerializable(typeof(AccessRestoreDocument))]
+[JsonSerializable(typeof(AccessRestoredDocument))]
 internal sealed partial class ContractJsonContext : JsonSerializerContext;

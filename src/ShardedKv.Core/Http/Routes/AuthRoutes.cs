@@ -105,10 +105,23 @@ internal static class AuthRoutes
         "Stop accepting the provider's JWTs",
         "Watches that were opened with its tokens end.");
 
+    public static readonly HttpRoute Save = Route(
+        "POST", "/v1/auth/save", "saveAccess", RouteRule.Administer,
+        "Save users, roles and API tokens for a backup",
+        "Changes nothing. Keep the response secret, because it has the hashes of passwords.",
+        answer: typeof(SavedAccessDocument));
+
+    public static readonly HttpRoute Restore = Route(
+        "POST", "/v1/auth/restore", "restoreAccess", RouteRule.Administer,
+        "Restore users, roles and API tokens",
+        "Other users stay, and so does the caller's own. Revoked credentials can return, and all sessions end.",
+        body: typeof(AccessRestoreDocument),
+        answer: typeof(AccessRestoredDocument));
+
     public static readonly ImmutableArray<HttpRoute> All =
     [
         Caller, LogIn, LogOut, ChangePassword, Show, Enable, Disable, AddUser, ChangeUser, DeleteUser, AddRole,
-        ChangeRole, DeleteRole, CreateToken, RevokeToken, SetProvider, RemoveProvider,
+        ChangeRole, DeleteRole, CreateToken, RevokeToken, SetProvider, RemoveProvider, Save, Restore,
     ];
 
     /// <param name="answer">Null for the usual response to a change.</param>

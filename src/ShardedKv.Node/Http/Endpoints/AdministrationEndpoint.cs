@@ -73,14 +73,10 @@ internal sealed class AdministrationEndpoint(ClusterAccessControl access)
             .ConfigureAwait(false);
     }
 
-    /// <summary>The caller is checked again by the newest state, because this node's copy can be behind, and because
-    /// the body may have taken long to arrive.</summary>
     private Task<string[]> StoreAsync(Exchange exchange, Func<AccessState, AccessState> change) =>
         access.Identities.ChangeAsync(state =>
         {
-            var caller = new AccessDirectory(0, state, access.Settings.RequiresLogin).Refresh(exchange.Caller, Now);
-            return caller.Rights.Permissions.HasFlag(Permissions.Administer)
-                ? change(state)
-                : throw new RefusalException(ReplyProblems.Of(Refusals.Lacks(caller, Permissions.Administer)));
+            access.Administrator(exchange.Caller, state);
+            return change(state);
         });
 }

@@ -42,6 +42,9 @@ internal sealed class AuthEndpoint
         _handlers[AuthRoutes.SetProvider] =
             With<ProviderDocument>((state, provider) => ProviderChanges.Set(state, provider, Secrets.NewId()));
         _handlers[AuthRoutes.RemoveProvider] = Plain(state => state with { Provider = null });
+        var backups = new AccessBackupEndpoint(access);
+        _handlers[AuthRoutes.Save] = backups.SaveAsync;
+        _handlers[AuthRoutes.Restore] = backups.RestoreAsync;
 
         Func<Exchange, Task> Plain(Func<AccessState, AccessState> change) =>
             exchange => admin.ChangeAsync(exchange, change);

@@ -23,10 +23,10 @@ internal static class AuthJson
     };
 
     /// <exception cref="RefusalException">The body is not valid. The message quotes none of its values.</exception>
-    public static async Task<T> ReadAsync<T>(Exchange exchange)
+    public static async Task<T> ReadAsync<T>(Exchange exchange, int bytesMax = BodyBytesMax)
     {
-        var body = await RequestBody.ReadAsync(exchange, BodyBytesMax).ConfigureAwait(false)
-            ?? throw new RefusalException(ControllerProblems.BodyTooLong(BodyBytesMax));
+        var body = await RequestBody.ReadAsync(exchange, bytesMax).ConfigureAwait(false)
+            ?? throw new RefusalException(ControllerProblems.BodyTooLong(bytesMax));
         if (DigestHeader.Check(exchange, body) is { } wrong)
         {
             throw new RefusalException(wrong);

@@ -9,13 +9,12 @@ namespace ShardedKv.Node.Security;
 /// says what is wrong.</summary>
 internal static class AccessInput
 {
-    public const int NameCharactersMax = 64;
+    public const int NameCharactersMax = AccessState.NameCharactersMax;
     public const int PasswordCharactersMax = 1_024;
     private const int PasswordCharactersMin = 8;
 
     public static string Name(string name) =>
-        name.Length is > 0 and <= NameCharactersMax && char.IsAsciiLetterOrDigit(name[0])
-        && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '@' or '-')
+        AccessState.IsName(name)
             ? name
             : throw RefusalException.Malformed(
                 $"'{QuotedText.Excerpt(name)}' is not a valid name. Use 1 to {NameCharactersMax} ASCII letters, digits "

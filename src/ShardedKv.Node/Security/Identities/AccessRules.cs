@@ -5,8 +5,7 @@ namespace ShardedKv.Node.Security;
 /// <summary>What must hold after every change of users, roles and tokens.</summary>
 internal static class AccessRules
 {
-    /// <summary>The meta group sends the whole state to every node with each change.</summary>
-    public const int BytesMax = 512 * 1024;
+    public const int BytesMax = AccessState.BytesMax;
 
     /// <returns>The next state, which may still be too large.</returns>
     /// <exception cref="RefusalException">The change is refused.</exception>
@@ -29,8 +28,8 @@ internal static class AccessRules
     public static List<ApiToken> TokensInTheWay(AccessState state, AccessState next, DateTimeOffset now)
     {
         // Taking rights away must always be possible, and "false" is one byte longer than "true".
-        var size = SizeOf(next);
-        if (size <= BytesMax || size <= SizeOf(state) + 1)
+        var size = next.Size();
+        if (size <= BytesMax || size <= state.Size() + 1)
         {
             return [];
         }
@@ -68,21 +67,10 @@ internal static class AccessRules
     private static RefusalException Full(string remedy) => RefusalException.Conflict(
         $"Users, roles and tokens can take at most {BytesMax / 1024} KiB together. {remedy}");
 
-    /// <summary>Logouts have a limit of their own.</summary>
-    private static int SizeOf(AccessState state) => (state with { Logouts = [] }).Encode().Length;
-
     /// <summary>The token's size in a list, with its comma.</summary>
     private static int SizeOf(ApiToken token) =>
-        SizeOf(AccessState.Empty with { Tokens = [token] }) - SizeOf(AccessState.Empty) + 1;
+        (AccessState.Empty with { Tokens = [token] }).Size() - AccessState.Empty.Size() + 1;
 
     private static bool LocksEveryoneOut(AccessState state, DateTimeOffset now) =>
-        state.IsLoginRequired && !state.Users.Any(user => IsAdministrator(state, user) && CanLogIn(state, user, now));
-
-    private static bool IsAdministrator(AccessState state, User user) =>
-        user.Roles.Any(role => state.FindRole(role)?.Permissions.HasFlag(Permissions.Administer) == true);
-
-    private static bool CanLogIn(AccessState state, User user, DateTimeOffset now) =>
-        user.PasswordHash is not null
-        || user.Certificate
-        || state.Tokens.Any(token => token.User == user.Name && token.Expires > now);
+        state.IsLoginRequired && !state.HasAdministrator(now);
 }

@@ -8,10 +8,10 @@ namespace ShardedKv.Node.Security;
 /// <param name="deadline">How long a change waits for the meta group.</param>
 internal sealed class ClusterIdentities(ReplicatedAccess access, SecuritySettings settings, TimeSpan deadline)
 {
-    private const int SigningKeyBytes = 32;
-
     /// <summary>Changes that may wait for their turn at this node.</summary>
     private const int WaitingMax = 256;
+
+    private static readonly TimeSpan ConfirmationTimeMax = TimeSpan.FromSeconds(3);
 
     private static readonly Problem NoLeader = ReplyProblems.NotServing(
         "The meta group did not take the change in time, so nothing was changed. Existing logins keep working.");
@@ -72,27 +72,35 @@ internal sealed class ClusterIdentities(ReplicatedAccess access, SecuritySetting
         return await access.SpreadAsync(version).ConfigureAwait(false);
     }
 
+    /// <returns>Null if the meta group does not confirm it in time.</returns>
+    public async Task<AccessState?> NewestAsync() =>
+        await access.ConfirmAsync(ConfirmationTimeMax).ConfigureAwait(false) is { } newest
+            ? AccessState.Decode(newest.Content)
+            : null;
+
+    /// <summary>The state that a change would begin with.</summary>
+    /// <exception cref="RefusalException">No change can be made now.</exception>
+    public async Task<AccessState> ChangeableAsync() =>
+        Changeable(await access.ConfirmAsync(deadline).ConfigureAwait(false) ?? throw new RefusalException(NoLeader));
+
+    private static AccessState Changeable(StoredAccess newest)
+    {
+        var state = newest.MayChange ? AccessState.Decode(newest.Content) : throw new RefusalException(NotUpgraded);
+        return state.SigningKey.Length == 0
+            ? state with { SigningKey = RandomNumberGenerator.GetBytes(AccessState.SigningKeyBytes) }
+            : state;
+    }
+
     /// <returns>The version that has the change.</returns>
     private async Task<long> StoreAsync(Func<AccessState, AccessState> change, long began)
     {
-        while (deadline - TimeProvider.System.GetElapsedTime(began) is { Ticks: > 0 } left
-            && await access.ConfirmAsync(left).ConfigureAwait(false) is { } newest)
-        {
-            var state = newest.MayChange ? AccessState.Decode(newest.Content) : throw new RefusalException(NotUpgraded);
-            if (state.SigningKey.Length == 0)
-            {
-                state = state with { SigningKey = RandomNumberGenerator.GetBytes(SigningKeyBytes) };
-            }
-
-            var next = await _keeper.ApplyAsync(state, change).ConfigureAwait(false);
-            var outcome = await access.ReplaceAsync(newest.Version, next.Encode(), deadline).ConfigureAwait(false);
-            if (outcome != ReplaceOutcome.Conflict)
-            {
-                return outcome == ReplaceOutcome.Applied ? newest.Version + 1 : throw new RefusalException(Undecided);
-            }
-        }
-
-        throw new RefusalException(NoLeader);
+        var (outcome, version) = await access.ChangeAsync(
+            async newest => (await _keeper.ApplyAsync(Changeable(newest), change).ConfigureAwait(false)).Encode(),
+            began,
+            deadline).ConfigureAwait(false);
+        return outcome == ReplaceOutcome.Applied
+            ? version
+            : throw new RefusalException(outcome == ReplaceOutcome.Unknown ? Undecided : NoLeader);
     }
 
     private void Decode()

@@ -11,9 +11,7 @@ internal static class ProviderChanges
     /// <exception cref="RefusalException">The document is not valid, or names an unknown role.</exception>
     public static AccessState Set(AccessState state, ProviderDocument document, string stamp)
     {
-        if (!Uri.TryCreate(document.Issuer, UriKind.Absolute, out var issuer)
-            || issuer is not (({ Scheme: "https" } or { Scheme: "http", IsLoopback: true })
-                and { UserInfo: "", Query: "", Fragment: "" }))
+        if (!IdentityProvider.IsIssuer(document.Issuer))
         {
             throw RefusalException.Malformed(
                 "`issuer` must be an https URL without a query. Only a provider on loopback may use http.");
@@ -28,10 +26,7 @@ internal static class ProviderChanges
             Text(document.UserClaim ?? "sub", "userClaim"),
             Text(document.GroupsClaim ?? "groups", "groupsClaim"),
             [.. groups.Distinct()]);
-
-        // If only the groups change, tokens that were checked stay valid, and their watches stay open.
-        var regrouped = state.Provider is { } old ? old with { Groups = provider.Groups } : provider;
-        return state with { Provider = regrouped with { Stamp = stamp } == provider ? regrouped : provider };
+        return state with { Provider = provider.Replacing(state.Provider, stamp) };
     }
 
     private static string Text(string text, string member) => AccessInput.Text(text, member, TextCharactersMax);

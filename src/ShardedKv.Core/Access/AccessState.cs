@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 
 namespace ShardedKv.Node.Security;
 
-/// <summary>The cluster's users, roles and tokens. The meta group stores it as JSON.</summary>
+/// <summary>The cluster's users, roles and tokens. The meta group and backups store it as JSON.</summary>
 /// <remarks>This is a stored format. A node drops members that it does not know when it makes a change, so a new member
 /// needs a feature level.</remarks>
 /// <param name="SigningKey">Signs the tokens of sessions. The first change creates it.</param>
@@ -19,7 +19,17 @@ internal sealed record AccessState(
     ImmutableArray<Logout> Logouts,
     IdentityProvider? Provider = null)
 {
+    /// <summary>The meta group sends the whole state to every node with each change.</summary>
+    public const int BytesMax = 512 * 1024;
+
+    public const int NameCharactersMax = 64;
+    public const int SigningKeyBytes = 32;
+
     public static readonly AccessState Empty = new(false, [], [], [], [], []);
+
+    public static bool IsName(string name) =>
+        name.Length is > 0 and <= NameCharactersMax && char.IsAsciiLetterOrDigit(name[0])
+        && name.All(letter => char.IsAsciiLetterOrDigit(letter) || letter is '.' or '_' or '@' or '-');
 
     /// <exception cref="JsonException">The content is damaged.</exception>
     public static AccessState Decode(ReadOnlyMemory<byte> content) => content.IsEmpty
@@ -32,8 +42,22 @@ internal sealed record AccessState(
 
     public Role? FindRole(string name) => Role.BuiltIn.Concat(Roles).FirstOrDefault(role => role.Name == name);
 
+    /// <summary>The bytes that count towards <see cref="BytesMax"/>. Logouts have a limit of their own.</summary>
+    public int Size() => (this with { Logouts = [] }).Encode().Length;
+
+    public bool IsAdministrator(User user) =>
+        user.Roles.Any(role => FindRole(role)?.Permissions.HasFlag(Permissions.Administer) == true);
+
+    /// <summary>Whether there is an administrator who can log in.</summary>
+    public bool HasAdministrator(DateTimeOffset now) => Users.Any(user => IsAdministrator(user) && CanLogIn(user, now));
+
     /// <summary>Keeps the secrets out of logs.</summary>
-    public override string ToString() => $"{Users.Length} users and {Roles.Length} roles";
+    public override string ToString() => $"{Users.Length} users, {Roles.Length} roles and {Tokens.Length} tokens";
+
+    private bool CanLogIn(User user, DateTimeOffset now) =>
+        user.PasswordHash is not null
+        || user.Certificate
+        || Tokens.Any(token => token.User == user.Name && token.Expires > now);
 }
 
 /// <param name="Id">Random, so that a new user inherits nothing from a deleted one with the same name.</param>
@@ -69,7 +93,19 @@ internal sealed record IdentityProvider(
     string Audience,
     string UserClaim,
     string GroupsClaim,
-    ImmutableArray<GroupRole> Groups);
+    ImmutableArray<GroupRole> Groups)
+{
+    public static bool IsIssuer(string text) => Uri.TryCreate(text, UriKind.Absolute, out var issuer)
+        && issuer is ({ Scheme: "https" } or { Scheme: "http", IsLoopback: true })
+            and { UserInfo: "", Query: "", Fragment: "" };
+
+    /// <summary>If only the groups change, tokens that were checked stay valid, and their watches stay open.</summary>
+    /// <param name="stamp">A new random text.</param>
+    public IdentityProvider Replacing(IdentityProvider? old, string stamp) => this with
+    {
+        Stamp = old is not null && old with { Stamp = Stamp, Groups = Groups } == this ? old.Stamp : stamp,
+    };
+}
 
 internal sealed record GroupRole(string Group, string Role);
 
