@@ -1,3 +1,4 @@
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
@@ -38,6 +39,11 @@ internal interface IBackupCluster : ITakesCuts
     /// <returns>How many rows of the restore are in its shard. Null if the part is larger than nodes of every version
     /// take, and has failed: send its rows in smaller parts.</returns>
     Task<long?> RestoreAsync(Restore part, CancellationToken cancellation);
+
+    /// <returns>The users, roles and tokens, as <see cref="Node.Security.SavedAccess"/> writes them.</returns>
+    Task<byte[]> SaveUsersAsync(CancellationToken cancellation);
+
+    Task<AccessRestoredDocument> RestoreUsersAsync(AccessRestoreDocument request, CancellationToken cancellation);
 
     /// <returns>Null if the key is absent.</returns>
     Task<Found?> GetAsync(Key key, CancellationToken cancellation);

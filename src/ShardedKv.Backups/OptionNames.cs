@@ -9,5 +9,10 @@ internal sealed record OptionNames(
 
     public static readonly OptionNames Code = new(
         "RestoreOptions.At", "BackupLocation.Cluster", "RestoreOptions.Shards", "RestoreOptions.Overwrite",
-        "RestoreOptions.SkipDamaged", "ListBackupsAsync");
+        "RestoreOptions.SkipDamaged", "ListBackupsAsync")
+    {
+        Users = "RestoreOptions.Users",
+    };
+
+    public string Users { get; init; } = "--users";
 }

@@ -39,6 +39,10 @@ internal sealed record StoredBackup(
     /// and throws <see cref="BackupException"/>.</summary>
     public Func<int, CancellationToken, IEnumerable<Key>>? KeysOf { get; init; }
 
+    /// <summary>The users, roles and tokens, as <see cref="Node.Security.SavedAccess"/> writes them; null if they were
+    /// not saved.</summary>
+    public byte[]? Access { get; init; }
+
     public OptionNames Names { get; init; } = OptionNames.CommandLine;
 
     /// <summary>The same backup, in which these shards have no rows.</summary>

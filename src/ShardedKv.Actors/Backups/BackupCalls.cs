@@ -15,7 +15,7 @@ internal sealed record ShardCall(string Repository, int Shard, string Cut, Shard
 internal sealed record ShardAnswer(PointShard? Written);
 
 /// <summary>Asks the leader of the meta group for a restore point. It is repeated until the point is there.</summary>
-internal sealed record PointCall(Guid Id, bool Full);
+internal sealed record PointCall(Guid Id, bool Full, bool Users);
 
 /// <summary>Both others are null while the leader is still at work.</summary>
 internal sealed record PointAnswer(bool Leads, BackupInfo? Point = null, string? Failure = null);

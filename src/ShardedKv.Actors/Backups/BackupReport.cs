@@ -75,6 +75,7 @@ internal sealed class BackupReport
         AgeMs = Math.Max(0, (long)(TimeProvider.System.GetUtcNow() - point.Time).TotalMilliseconds),
         Keys = point.Keys,
         NewBytes = point.NewBytes,
+        HasUsers = point.Fault is null ? point.HasUsers : null,
         Fault = point.Fault,
     };
 

@@ -11,6 +11,9 @@ internal sealed record BackupSettings(string Target, BackupKey? Key, BackupPolic
     private static readonly TimeSpan DurationMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DurationMax = TimeSpan.FromDays(36_500);
 
+    /// <summary>Whether a restore at the start also restores the users, roles and tokens.</summary>
+    public bool RestoresUsersOnStart { get; init; }
+
     /// <returns>Null if no target is set.</returns>
     /// <exception cref="SettingsException">A value is not valid, or the key cannot be read.</exception>
     public static BackupSettings? Read(SettingsReader read)
@@ -22,7 +25,13 @@ internal sealed record BackupSettings(string Target, BackupKey? Key, BackupPolic
             Duration(read, "backup.full-every"),
             read.OneOf<TimeSpan?>(reread, "off, or 1 second to 100 years", text =>
                 text.Equals("off", StringComparison.OrdinalIgnoreCase) ? null : Duration(read, reread)),
-            read.Bytes("backup.bytes-per-second", 1_024, 1L << 40)));
+            read.Bytes("backup.bytes-per-second", 1_024, 1L << 40))
+        {
+            UnencryptedUsers = read.Switch("backup.unencrypted-users"),
+        })
+        {
+            RestoresUsersOnStart = read.Switch("backup.restore-users-on-start"),
+        };
         if (settings.Target.Length == 0)
         {
             return null;

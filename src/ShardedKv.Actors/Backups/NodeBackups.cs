@@ -24,20 +24,24 @@ internal sealed class NodeBackups
         if (options.Directory is not { } path)
         {
             return _node.Settings.Backup is not null
-                ? await Cluster.TakePointAsync(options.Full, cancellation).ConfigureAwait(false)
+                ? await Cluster.TakePointAsync(options, cancellation).ConfigureAwait(false)
                 : throw new BackupException(
                     BackupFailure.Refused,
                     "sharded-kv.backup.target is not set. Set it, or make a single backup in a directory.");
         }
 
         var directory = await Blocking.RunAsync(() => BackupDirectory.Create(path)).ConfigureAwait(false);
-        var layout = new SingleLayout(Cluster, directory);
+        var layout = new SingleLayout(Cluster, directory)
+        {
+            Access = options.Users ? await Cluster.SaveUsersAsync(cancellation).ConfigureAwait(false) : null,
+        };
         var manifest = await new BackupWriter(Cluster, Progress.Unseen, _ => Task.CompletedTask)
             .RunAsync(layout, cancellation).ConfigureAwait(false);
         return layout.Incomplete is not [var key, ..] ? manifest.Describe() : manifest.Describe() with
         {
             Keys = null,
             NewBytes = null,
+            HasUsers = false,
             Fault = $"lacks parts of {layout.Incomplete.Count} large values, such as {key}",
         };
     }
@@ -72,7 +76,7 @@ internal sealed class NodeBackups
                 Time = backup.Stored.Taken,
                 Keys = keys,
                 Lost = backup.Lost,
-                Warnings = warnings,
+                Warnings = loads && job.UsersLeftOut(backup) is { } hint ? warnings.Add(hint) : warnings,
             };
         }
         finally
@@ -90,6 +94,12 @@ internal sealed class NodeBackups
             $"after the restore, {result.Different.Length} shards differ from the backup. Shard {different.Shard} has "
             + $"{different.Found}, and the backup has {different.Expected}.");
     }
+
+    /// <summary>For a restore at the start, which calls this before it loads the keys, so that they are never served
+    /// without a login. It may be repeated, and replaces users and roles of the same name.</summary>
+    /// <returns>What the operator has to be warned of.</returns>
+    public Task<List<string>> RestoreUsersAsync(StoredBackup backup, CancellationToken cancellation) =>
+        new UsersRestore(backup, overwrite: true).RunAsync(Cluster, cancellation);
 
     public BackupSource Open(BackupLocation location)
     {

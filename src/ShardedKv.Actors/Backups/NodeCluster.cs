@@ -6,6 +6,7 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
@@ -29,6 +30,7 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(15);
 
     private readonly ConcurrentDictionary<NodeName, SemaphoreSlim> _turns = new();
+    private readonly NodeUsers _users = new(node);
 
     public async Task<ConfigurationDocument> ConfigurationAsync(CancellationToken cancellation) =>
         ConfigurationDocuments.Of(NodeOperator.RecordOf(await MetaAsync(cancellation).ConfigureAwait(false)));
@@ -36,7 +38,10 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
     public async Task<ClusterFacts> FactsAsync(CancellationToken cancellation)
     {
         var meta = await MetaAsync(cancellation).ConfigureAwait(false);
-        return new ClusterFacts(meta.Cluster.Value, meta.FeatureLevel, meta.Recovery?.Number ?? 0);
+        return new ClusterFacts(meta.Cluster.Value, meta.FeatureLevel, meta.Recovery?.Number ?? 0)
+        {
+            Access = await _users.SaveNewestKnownAsync(meta.Access.Content).ConfigureAwait(false),
+        };
     }
 
     public Task<Dictionary<int, string>?> TakeCutAsync(CancellationToken cancellation) => RetryAsync(
@@ -143,6 +148,13 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
         },
         cancellation);
 
+    public Task<byte[]> SaveUsersAsync(CancellationToken cancellation) =>
+        RetryAsync("the users could not be read", _users.SaveAsync, cancellation);
+
+    public Task<AccessRestoredDocument> RestoreUsersAsync(
+        AccessRestoreDocument request, CancellationToken cancellation) =>
+        RetryAsync("the cluster did not take the users", () => _users.RestoreAsync(request), cancellation);
+
     public Task<Found?> GetAsync(Key key, CancellationToken cancellation) => RetryAsync(
         $"the key {key} could not be read",
         async () => await node.Store.AskAsync(new Get(key), null, cancellation).ConfigureAwait(false) switch
@@ -167,9 +179,9 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
     }
 
     /// <summary>Has the leader of the meta group take a restore point.</summary>
-    public Task<BackupInfo> TakePointAsync(bool full, CancellationToken cancellation)
+    public Task<BackupInfo> TakePointAsync(BackupOptions options, CancellationToken cancellation)
     {
-        var (call, asked) = (new PointCall(Guid.NewGuid(), full), 0);
+        var (call, asked) = (new PointCall(Guid.NewGuid(), options.Full, options.Users), 0);
         return RetryAsync("no restore point could be requested", AttemptAsync, cancellation);
 
         async Task<BackupInfo> AttemptAsync()

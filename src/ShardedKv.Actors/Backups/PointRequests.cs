@@ -26,7 +26,8 @@ internal sealed class PointRequests
                 }
 
                 _waiting ??= new(new BackupOptions(), new(TaskCreationOptions.RunContinuationsAsynchronously));
-                _waiting = call.Full ? _waiting with { Options = new BackupOptions { Full = true } } : _waiting;
+                var (full, users) = (call.Full || _waiting.Options.Full, call.Users || _waiting.Options.Users);
+                _waiting = _waiting with { Options = new BackupOptions { Full = full, Users = users } };
                 answer = _answers[call.Id] = _waiting.Answer.Task;
                 if (_answers.Count > RememberedMax)
                 {

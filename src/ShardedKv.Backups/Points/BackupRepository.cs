@@ -13,6 +13,8 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key) : I
 
     public string Address => target.Address;
 
+    public bool IsEncrypted => key is not null;
+
     /// <summary>Equal for two nodes that have the same target and key.</summary>
     public string Identity => key is null ? Address : $"{Address} with the key {Convert.ToHexStringLower(key.Id)}";
 

@@ -20,6 +20,11 @@ internal sealed record PointManifest(int Format, ConfigurationDocument Configura
     /// <summary>The layers of earlier points that the cluster has found damaged; null if there are none.</summary>
     public ImmutableArray<DamagedLayer>? Damaged { get; init; }
 
+    /// <summary>The users, roles and tokens, as <see cref="Node.Security.SavedAccess"/> writes them; null if they were
+    /// not saved. Earlier versions ignore them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public byte[]? Access { get; init; }
+
     /// <summary>A large value counts once, except in shards that lack <see cref="PointShard.Keys"/>.</summary>
     [JsonIgnore]
     public long Keys => Shards.Sum(shard => shard.Keys ?? shard.Rows);

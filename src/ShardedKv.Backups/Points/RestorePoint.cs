@@ -29,6 +29,7 @@ internal static class RestorePoint
         {
             ShownId = name.Id.ToString(),
             Point = name.Id.ToString(),
+            Access = manifest.Access,
             KeysOf = (shard, token) => repository.KeysOf(name.Cluster, shards[shard], token),
             Ancestors =
                 [new(name.Cluster, newest.Manifest), .. (manifest.Ancestors ?? []).Take(Ancestor.CountMax - 1)],
@@ -102,6 +103,7 @@ internal static class RestorePoint
         Cluster = point.Cluster,
         Keys = manifest?.Keys,
         NewBytes = manifest?.BytesAddedBy(point.Id),
+        HasUsers = manifest?.Access is not null,
     };
 
     private static ImmutableArray<BackupRow> NextBlock(IEnumerator<BackupRow> rows)

@@ -1,3 +1,5 @@
+using ShardedKv.Node.Security;
+
 namespace ShardedKv.Backups;
 
 /// <summary>The steps of a restore, for all callers: choose a backup, verify what is needed of it, and load that.
@@ -28,6 +30,8 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
     public async Task<VerifiedBackup> VerifyAsync(
         StoredBackup stored, IBackupCluster? cluster, CancellationToken cancellation)
     {
+        // A backup without users is refused before it is read.
+        _ = UsersOf(stored);
         var needed = await NeededAsync(stored, cluster, cancellation).ConfigureAwait(false);
         var backup = await VerifiedBackup.OfAsync(stored, options, needed, show, cancellation).ConfigureAwait(false);
         if (options.Prefix is { } prefix && backup.Survey.Rows == 0)
@@ -58,6 +62,48 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
     public async Task<RestoreResult> LoadAsync(
         VerifiedBackup backup, IBackupCluster cluster, CancellationToken cancellation)
     {
+        if (UsersOf(backup.Stored) is not { } users)
+        {
+            return await LoadKeysAsync(backup, cluster, cancellation).ConfigureAwait(false);
+        }
+
+        await users.CheckAsync(cluster, cancellation).ConfigureAwait(false);
+        var result = await LoadKeysAsync(backup, cluster, cancellation).ConfigureAwait(false);
+        try
+        {
+            foreach (var warning in await users.RunAsync(cluster, cancellation).ConfigureAwait(false))
+            {
+                await warn(warning).ConfigureAwait(false);
+            }
+
+            return result;
+        }
+        catch (BackupException failure)
+        {
+            throw new BackupException(
+                failure.Failure,
+                $"the keys are restored, but the users may not be: {failure.Message.TrimEnd('.')}. If they are, "
+                + $"sessions have ended, and the cluster may require a login. {HowToResume(backup)}",
+                failure);
+        }
+    }
+
+    /// <returns>Null unless a restore of all keys leaves out users that the backup has.</returns>
+    public string? UsersLeftOut(VerifiedBackup backup) =>
+        options is { Users: false, Prefix: null, Shards: null }
+        && backup.Stored.Access is { } access && !SavedAccess.IsEmpty(access)
+            ? $"The backup also has users, roles and tokens. To restore them, run it again with {source.Names.Users}."
+            : null;
+
+    public string HowToResume(VerifiedBackup backup) => backup.Stored.Point is { } point
+        ? $"To resume, run it again with {source.Names.At} {point}."
+        : "To resume, run it again.";
+
+    private UsersRestore? UsersOf(StoredBackup backup) => options.Users ? new(backup, options.Overwrite) : null;
+
+    private async Task<RestoreResult> LoadKeysAsync(
+        VerifiedBackup backup, IBackupCluster cluster, CancellationToken cancellation)
+    {
         try
         {
             var result = await new RestoreRun(cluster, show) { Shards = _shards }
@@ -74,10 +120,6 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
                 lost);
         }
     }
-
-    public string HowToResume(VerifiedBackup backup) => backup.Stored.Point is { } point
-        ? $"To resume, run it again with {source.Names.At} {point}."
-        : "To resume, run it again.";
 
     /// <returns>The backup's shards with keys for the shards that are asked for; null if that may be all.</returns>
     private async Task<HashSet<int>?> NeededAsync(

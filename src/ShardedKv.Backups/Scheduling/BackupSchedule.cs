@@ -5,7 +5,11 @@ namespace ShardedKv.Backups;
 /// <summary>The settings that decide when backups are made, read again and deleted.</summary>
 /// <param name="RereadEvery">Null if backups are not read again.</param>
 internal sealed record BackupPolicy(
-    TimeSpan Interval, TimeSpan KeepFor, TimeSpan FullEvery, TimeSpan? RereadEvery, long BytesPerSecond);
+    TimeSpan Interval, TimeSpan KeepFor, TimeSpan FullEvery, TimeSpan? RereadEvery, long BytesPerSecond)
+{
+    /// <summary>Whether points have the users, roles and tokens even if they are not encrypted.</summary>
+    public bool UnencryptedUsers { get; init; }
+}
 
 /// <summary>What is due when. The leader sends this to the other nodes, so that its successor can go on with it.
 /// </summary>

@@ -136,6 +136,11 @@ internal sealed class BackupScheduler(
                 + $"{FeatureLevels.Recoveries}; upgrade all nodes");
         }
 
+        if (!repository.IsEncrypted && !policy.UnencryptedUsers && request is not { Users: true })
+        {
+            facts = facts with { Access = null };
+        }
+
         var fullEvery = request is { Full: true } ? TimeSpan.MinValue : policy.FullEvery;
         var order = new PointOrder(facts, points, () => _schedule.SinceNewest(), fullEvery, _schedule.Damaged);
         return new PointLayout(cluster, repository, order, time, random);

@@ -89,6 +89,7 @@ internal sealed class BackupDirectory(string path)
             (shard, cancellation) => RowsAsync(files[shard], cancellation), OpenShardsMax)
         {
             IsConsistent = manifest.Consistent,
+            Access = manifest.Access,
         };
     }
 

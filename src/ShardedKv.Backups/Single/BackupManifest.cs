@@ -26,6 +26,11 @@ internal sealed record BackupManifest(
     /// <summary>Whether all shards are of one instant. Earlier versions neither write nor need it.</summary>
     public bool Consistent { get; init; }
 
+    /// <summary>The users, roles and tokens, as <see cref="Node.Security.SavedAccess"/> writes them; null if they were
+    /// not saved. Earlier versions ignore them.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public byte[]? Access { get; init; }
+
     /// <summary>A large value counts once, except in files that lack <see cref="BackupFile.Keys"/>.</summary>
     [JsonIgnore]
     public long Keys => Shards.Sum(shard => shard.Keys ?? shard.Rows);
@@ -37,6 +42,7 @@ internal sealed record BackupManifest(
         Cluster = Configuration.Cluster,
         Keys = Keys,
         NewBytes = Shards.Sum(file => file.Bytes),
+        HasUsers = Access is not null,
     };
 
     /// <summary>JSON whose last member is the SHA-256 of every byte before it.</summary>

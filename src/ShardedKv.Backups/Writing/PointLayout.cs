@@ -18,6 +18,9 @@ internal sealed record ClusterFacts(Guid Cluster, int FeatureLevel, long Recover
 {
     /// <summary>The clusters that this one was restored from.</summary>
     public ImmutableArray<Ancestor> Ancestors { get; init; } = [];
+
+    /// <inheritdoc cref="PointManifest.Access"/>
+    public byte[]? Access { get; init; }
 }
 
 /// <summary>What the scheduler has decided about the next point.</summary>
@@ -82,6 +85,7 @@ internal sealed class PointLayout(
             {
                 Recovery = order.Facts.Recovery,
                 Ancestors = order.Facts.Ancestors,
+                Access = order.Facts.Access,
                 Damaged = damaged is [] ? null : [.. damaged.TakeLast(DamagedMax)],
             };
 

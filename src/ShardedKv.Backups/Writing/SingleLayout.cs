@@ -20,11 +20,15 @@ internal sealed class SingleLayout(IBackupCluster cluster, BackupDirectory direc
     /// <inheritdoc cref="MissingParts.Incomplete"/>
     public IReadOnlyList<Key> Incomplete => _parts.Incomplete;
 
+    /// <inheritdoc cref="BackupManifest.Access"/>
+    public byte[]? Access { get; init; }
+
     public Task BeginAsync(ConfigurationDocument configuration, bool isConsistent, CancellationToken cancellation)
     {
         _manifest = new(BackupManifest.FormatNow, Guid.NewGuid(), _began, configuration, [])
         {
             Consistent = isConsistent,
+            Access = Access,
         };
         return Task.CompletedTask;
     }

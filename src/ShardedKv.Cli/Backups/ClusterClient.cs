@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Globalization;
 using System.Text.Json;
+using System.Text.Json.Serialization.Metadata;
 using ShardedKv.Backups;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
@@ -218,6 +219,20 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         };
     }
 
+    public async Task<byte[]> SaveUsersAsync(CancellationToken cancellation)
+    {
+        await ConfigurationAsync(cancellation).ConfigureAwait(false);
+        var saved = await AskAboutUsersAsync(
+            NodeRequest.To(AuthRoutes.Save), ContractJson.Types.SavedAccessDocument, one => one.Confirmed || IsAsIs,
+            cancellation).ConfigureAwait(false);
+        return saved.Content.Bytes.ToArray();
+    }
+
+    public Task<AccessRestoredDocument> RestoreUsersAsync(
+        AccessRestoreDocument request, CancellationToken cancellation) => AskAboutUsersAsync(
+        NodeRequest.To(AuthRoutes.Restore, ContractJson.Write(request, ContractJson.Types.AccessRestoreDocument)),
+        ContractJson.Types.AccessRestoredDocument, _ => true, cancellation);
+
     public async Task<Found?> GetAsync(Key key, CancellationToken cancellation) =>
         IsAsIs ? null : await _keys.AskAsync(new Get(key), null, cancellation).ConfigureAwait(false) switch
         {
@@ -281,6 +296,28 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             return outcome;
         }
     }
+
+    /// <summary>Saving and restoring users can both be repeated.</summary>
+    private Task<T> AskAboutUsersAsync<T>(
+        NodeRequest request, JsonTypeInfo<T> type, Func<T, bool> isCurrent, CancellationToken cancellation)
+        where T : class => AskAsync<T>(
+        "the users",
+        null,
+        async attempt => await _cluster.Http
+            .SendAsync(IsAsIs ? _cluster.Nodes.Given[0] : attempt.Node, request, NodeHttp.AnswerTimeMax, cancellation)
+            .ConfigureAwait(false) switch
+        {
+            var answer when answer.Read(type) is { } document => isCurrent(document)
+                ? new Verdict<T>.Settled(document)
+                : new Verdict<T>.Elsewhere("the meta group has no leader"),
+
+            // The body is not quoted, because it could hold the hashes of passwords.
+            NodeAnswer.Answered { IsSuccess: true } => new Verdict<T>.Elsewhere("the response is not valid"),
+            NodeAnswer.Answered old when old.Is(ProblemTypes.NoSuchResource) => throw new BackupException(
+                BackupFailure.Refused, "The node runs a version that cannot save or restore users. Upgrade it first."),
+            var refusal => Refused<T>(refusal, request.Target),
+        },
+        cancellation);
 
     /// <summary>What came is not whole: the connection was broken off, or a proxy's page came instead.</summary>
     private static async Task<Verdict<T>> TryAsync<T>(Func<Attempt, Task<Verdict<T>>> ask, Attempt attempt)

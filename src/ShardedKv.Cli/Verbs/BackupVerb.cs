@@ -32,6 +32,11 @@ internal static class BackupVerb
             Description = "Copy what the node at --address has, even without a majority. "
                 + "The backup can then lack acknowledged writes and whole shards.",
         };
+        var users = new Option<bool>("--users")
+        {
+            Description = "Also save the users, roles and tokens. The backup is not encrypted, and then has the "
+                + "hashes of passwords. This needs the permission administer.",
+        };
         var command = new Command(
             "backup",
             "Back up a running cluster to a new directory. The backup has every key with its revision, "
@@ -40,19 +45,20 @@ internal static class BackupVerb
             output,
             shardByShard,
             asIs,
+            users,
         };
         connection.AddTo(command);
         command.Options.Add(timeout);
         command.SetAction((arguments, cancellation) => TransferVerb.RunAsync(
             () => RunAsync(
                 arguments.GetValue(output)!, arguments.GetValue(shardByShard), arguments.GetValue(asIs),
-                connection.Read(arguments),
+                arguments.GetValue(users), connection.Read(arguments),
                 DurationOption.Read("--timeout", arguments.GetValue(timeout)!), cancellation)));
         return command;
     }
 
     private static async Task<ExitCode> RunAsync(
-        string path, bool isShardByShard, bool isAsIs, KvClientOptions options, TimeSpan patience,
+        string path, bool isShardByShard, bool isAsIs, bool withUsers, KvClientOptions options, TimeSpan patience,
         CancellationToken cancellation)
     {
         if (isAsIs && options.Nodes.Count > 1)
@@ -68,7 +74,10 @@ internal static class BackupVerb
             IsShardByShard = isShardByShard,
             IsAsIs = isAsIs,
         };
-        var layout = new SingleLayout(cluster, BackupDirectory.Create(path));
+        var layout = new SingleLayout(cluster, BackupDirectory.Create(path))
+        {
+            Access = withUsers ? await cluster.SaveUsersAsync(cancellation).ConfigureAwait(false) : null,
+        };
         var manifest = await new BackupWriter(cluster, ProgressView.ForConsole().ShowAsync, cluster.Warn)
             .RunAsync(layout, cancellation).ConfigureAwait(false);
         await Output.LineAsync(string.Create(

@@ -59,7 +59,7 @@ internal sealed class BackupsVerb
         if (!isJson)
         {
             await Output.LineAsync(
-                $"{"ID".PadRight(width)}  {"TIME",-23}  {"CLUSTER",-8}  {"KEYS",12}  {"NEW BYTES",14}")
+                $"{"ID".PadRight(width)}  {"TIME",-23}  {"CLUSTER",-8}  {"KEYS",12}  {"NEW BYTES",14}  USERS")
                 .ConfigureAwait(false);
         }
 
@@ -72,7 +72,8 @@ internal sealed class BackupsVerb
     private static string TextOf(BackupInfo row, int idWidth) =>
         $"{row.Id.PadRight(idWidth)}  {PointChoice.Text(row.Time)}  {row.Cluster.ToString()[..8]}  "
         + (row.Fault is null
-            ? string.Create(CultureInfo.InvariantCulture, $"{row.Keys,12}  {row.NewBytes,14}")
+            ? string.Create(CultureInfo.InvariantCulture, $"{row.Keys,12}  {row.NewBytes,14}  ")
+                + (row.HasUsers ? "yes" : "no")
             : $"({row.Fault})");
 
     private static string JsonOf(BackupInfo row) => new JsonObject
@@ -82,6 +83,7 @@ internal sealed class BackupsVerb
         ["cluster"] = row.Cluster,
         ["keys"] = row.Keys,
         ["newBytes"] = row.NewBytes,
+        ["hasUsers"] = row.Fault is null ? row.HasUsers : null,
         ["fault"] = row.Fault,
     }.ToJsonString();
 }

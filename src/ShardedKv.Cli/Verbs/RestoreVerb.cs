@@ -54,6 +54,12 @@ internal sealed class RestoreVerb
         Description = "Leave out the backup's damaged shards, and name what is lost. The exit code is then 1.",
     };
 
+    private readonly Option<bool> _users = new("--users")
+    {
+        Description = "Also restore the users, roles and tokens, and end all sessions. Revoked credentials can return. "
+            + "Replacing other users than your own needs --overwrite. This needs the permission administer.",
+    };
+
     private readonly Option<bool> _check = new("--check", "--dry-run")
     {
         Description = "Verify the whole backup without restoring it. No cluster is contacted.",
@@ -70,7 +76,10 @@ internal sealed class RestoreVerb
             + "Exit code 10 means that the backup is damaged and nothing was written.");
         verb._source.AddTo(command);
         Option[] options =
-            [verb._at, verb._prefix, verb._key64, verb._shards, verb._check, verb._overwrite, verb._skipDamaged];
+        [
+            verb._at, verb._prefix, verb._key64, verb._shards, verb._check, verb._overwrite, verb._skipDamaged,
+            verb._users,
+        ];
         foreach (var option in options)
         {
             command.Options.Add(option);
@@ -96,6 +105,7 @@ internal sealed class RestoreVerb
                 .Select(name => new ShardId(NumberedName.Read('s', name))).ToList(),
             Overwrite = arguments.GetValue(_overwrite),
             SkipDamaged = arguments.GetValue(_skipDamaged),
+            Users = arguments.GetValue(_users),
         };
         using var source = _source.Open(arguments);
         using var cluster = arguments.GetValue(_check) ? null : new ClusterClient(connection, patience);
@@ -111,7 +121,8 @@ internal sealed class RestoreVerb
             await Output.LineAsync(
                 $"{(backup.Lost is null ? "sound" : "sound in part")}: {backup.Stored.Name} of "
                 + $"{PointChoice.Text(backup.Stored.Taken)}, "
-                + $"{backup.Survey.Keys} keys in {backup.Stored.Shards.Count} shards").ConfigureAwait(false);
+                + $"{backup.Survey.Keys} keys in {backup.Stored.Shards.Count} shards"
+                + (backup.Stored.Access is null ? "" : ", with users, roles and tokens")).ConfigureAwait(false);
             return backup.Lost is null ? ExitCode.Ok : ExitCode.Failed;
         }
 
@@ -144,6 +155,11 @@ internal sealed class RestoreVerb
             $"{result.Keys} keys of {backup.Stored.Name} in {result.Shards} shards in {seconds:f1} s "
             + $"({result.Keys / Math.Max(0.001, seconds):f0} keys/s)")).ConfigureAwait(false);
         await Output.LineAsync(Verdict(result)).ConfigureAwait(false);
+        if (job.UsersLeftOut(backup) is { } hint)
+        {
+            await ErrorOutput.LineAsync(hint).ConfigureAwait(false);
+        }
+
         return result.Different.IsEmpty && backup.Lost is null ? ExitCode.Ok : ExitCode.Failed;
     }
 

@@ -33,7 +33,7 @@ internal sealed record AccessRestore(AccessState Saved, bool Overwrite, byte[] S
             throw Refused(
                 "The backup would replace what the cluster has, such as "
                 + $"{string.Join(", ", replaced.Take(NamesShownMax))}. "
-                + "Delete these first, or allow the restore to overwrite.");
+                + "Delete these first, or use the option to overwrite.");
         }
 
         var next = Merge(state);

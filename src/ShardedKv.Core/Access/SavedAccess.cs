@@ -28,6 +28,8 @@ internal static class SavedAccess
         Provider = state.Provider is { } provider ? provider with { Stamp = "" } : null,
     }).Encode();
 
+    public static bool IsEmpty(ReadOnlySpan<byte> content) => content.SequenceEqual(Write(AccessState.Empty));
+
     /// <summary>Every node relies on what is checked here, and the content may come from anywhere.</summary>
     /// <exception cref="BackupException">The content is not valid. The message quotes none of it.</exception>
     public static AccessState Read(ReadOnlySpan<byte> content)

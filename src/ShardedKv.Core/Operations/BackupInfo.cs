@@ -18,6 +18,9 @@ public sealed record BackupInfo
     /// <summary>The bytes that it has added to its target. Null if it has a <see cref="Fault"/>.</summary>
     public long? NewBytes { get; init; }
 
+    /// <summary>Whether the users, roles and tokens were saved in it. False if it has a <see cref="Fault"/>.</summary>
+    public bool HasUsers { get; init; }
+
     /// <summary>What is known to be wrong with it, such as <c>is damaged</c>. Null if nothing is.</summary>
     public string? Fault { get; init; }
 }

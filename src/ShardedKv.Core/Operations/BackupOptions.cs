@@ -9,4 +9,8 @@ public sealed record BackupOptions
     /// <summary>Makes a single backup in this directory on the caller's machine instead. It must be new or empty.
     /// </summary>
     public string? Directory { get; init; }
+
+    /// <summary>Saves the users, roles and tokens, with the hashes of their secrets, even if the backup is not
+    /// encrypted. An encrypted restore point always has them.</summary>
+    public bool Users { get; init; }
 }

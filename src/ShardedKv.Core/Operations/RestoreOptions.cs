@@ -24,4 +24,9 @@ public sealed record RestoreOptions
 
     /// <summary>Leaves out the backup's damaged shards instead of failing.</summary>
     public bool SkipDamaged { get; init; }
+
+    /// <summary>Also restores the users, roles and tokens, and ends all sessions. Credentials that were revoked after
+    /// the backup are valid again. Replacing a user or role that the cluster has needs <see cref="Overwrite"/>.
+    /// </summary>
+    public bool Users { get; init; }
 }

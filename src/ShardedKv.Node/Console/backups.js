@@ -70,6 +70,7 @@ function scheduleOf(backups) {
         ['Age', point => span(point.ageMs), 'number wide'],
         ['Keys', keysOf, 'number'],
         ['New data', point => size(point.newBytes), 'number'],
+        ['Users', point => point.fault ? unknown : point.hasUsers ? 'yes' : 'no', 'wide'],
         ['ID', point => point.id, 'wide'],
       ]),
       pointCount > points.length && hint(`These are the newest ${points.length} of ${counted(pointCount, 'point')}. `,

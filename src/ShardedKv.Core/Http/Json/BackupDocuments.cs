@@ -58,6 +58,9 @@ internal sealed class RestorePointDocument
     [Field("The bytes that it has added to the target. Absent if it has a `fault`.")]
     public long? NewBytes { get; set; }
 
+    [Field("True if it has the users, roles and tokens. Absent if it has a `fault`.")]
+    public bool? HasUsers { get; set; }
+
     [Field("What is known to be wrong with it, such as `is damaged`. Absent if nothing is.")]
     public string? Fault { get; set; }
 }
