@@ -42,7 +42,7 @@ internal static class TakeBackupVerb
         {
             throw answer switch
             {
-                { IsUnknownPath: true } => new TransferException(
+                NodeAnswer.Answered old when old.Is(ProblemTypes.NoSuchResource) => new TransferException(
                     ExitCode.Refused, "restore points can be requested once all nodes are upgraded."),
                 NodeAnswer.Answered { Status: < 500 and not 429 } => new(ExitCode.Refused, answer.Words),
                 NodeAnswer.Lost => new(

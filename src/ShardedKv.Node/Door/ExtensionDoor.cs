@@ -1,5 +1,6 @@
 using Akka.Actor;
 using ShardedKv.Actors;
+using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Regions;
@@ -116,8 +117,9 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
         extension.Backups.ReadAsync(cancellation);
 
     /// <inheritdoc />
-    public Task<BackupInfo> TakePointAsync(bool isFull, CancellationToken cancellation) =>
-        extension.Operator.BackUpAsync(new BackupOptions { Full = isFull }, cancellation);
+    public async Task<RestorePointDocument> TakePointAsync(bool isFull, CancellationToken cancellation) =>
+        BackupReport.DocumentOf(
+            await extension.Operator.BackUpAsync(new() { Full = isFull }, cancellation).ConfigureAwait(false));
 
     public void Dispose() => _metrics.Dispose();
 }

@@ -20,5 +20,5 @@ internal interface IInspectsNodes
     Task<BackupsDocument?> BackupsAsync(CancellationToken cancellation);
 
     /// <exception cref="BackupException">The restore point could not be taken.</exception>
-    Task<BackupInfo> TakePointAsync(bool isFull, CancellationToken cancellation);
+    Task<RestorePointDocument> TakePointAsync(bool isFull, CancellationToken cancellation);
 }

@@ -101,8 +101,8 @@ internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes
     public Task<BackupsDocument?> BackupsAsync(CancellationToken cancellation) =>
         Task.FromResult<BackupsDocument?>(new() { Scheduled = false });
 
-    public Task<BackupInfo> TakePointAsync(bool isFull, CancellationToken cancellation) => Task.FromResult(
-        new BackupInfo { Id = "20270131T020000123Z-7f3a", Time = default, Cluster = default, Keys = 1, NewBytes = 2 });
+    public Task<RestorePointDocument> TakePointAsync(bool isFull, CancellationToken cancellation) =>
+        Task.FromResult(new RestorePointDocument { Id = "20270131T020000123Z-7f3a", Keys = 1, NewBytes = 2 });
 
     public byte[] Metrics() => "# nothing\n"u8.ToArray();
 

@@ -1,4 +1,3 @@
-using ShardedKv.Actors.Backups;
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Operations;
 using ShardedKv.Node.Door;
@@ -15,7 +14,7 @@ internal static class RestorePointEndpoint
             var point = door is IInspectsNodes nodes
                 ? await nodes.TakePointAsync(isFull, exchange.Gone).ConfigureAwait(false)
                 : throw new BackupException(BackupFailure.Refused, "this node stores no data; ask one that does");
-            var json = ContractJson.Line(BackupReport.DocumentOf(point), ContractJson.Types.RestorePointDocument);
+            var json = ContractJson.Line(point, ContractJson.Types.RestorePointDocument);
             await exchange.ContentAsync(json, "application/json").ConfigureAwait(false);
         }
         catch (BackupException failure)
