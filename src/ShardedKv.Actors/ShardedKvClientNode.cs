@@ -122,6 +122,8 @@ public sealed class ShardedKvClientNode : IExtension
 
     internal RequestInstruments Requests { get; }
 
+    internal bool IsRestoring => _readiness.IsRestoring;
+
     /// <summary>Returns this actor system's client, and starts it on the first call.</summary>
     /// <param name="system">The actor system.</param>
     /// <param name="options">The nodes to contact. Only the first call uses them.</param>

@@ -107,12 +107,13 @@ public sealed class ShardedKvExtension : IExtension
                 : Start(settings);
             Access = new ReplicatedAccess(this, _node, condition.Access, calls);
             Inspector = new NodeInspector(this, DecidedSettings.Of(system), calls, clients);
-            Backups = new BackupReport(this, calls);
+            (Backups, Origin) = (new BackupReport(this, calls), new ClusterOrigin(this));
             Ended = EndAsync(_node, end, door);
             _readiness = new ReadinessWatch(_node, Ended, gate);
             _ = _readiness.RunAsync(Logging.GetLogger(system, typeof(ReadinessWatch)));
             Store = new RegionStore(Partitions, system, settings.Region.Deadline, _readiness);
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
+            _ = new StartRestore(this, condition, calls, Logging.GetLogger(system, typeof(StartRestore))).RunAsync();
             ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
 
             LinkProbe? Probe() => opened is null ? null : new LinkProbe(opened.Links, settings, system, clock);
@@ -211,12 +212,16 @@ public sealed class ShardedKvExtension : IExtension
 
     internal BackupReport Backups { get; }
 
+    internal ClusterOrigin Origin { get; }
+
     internal PortWarnings Ports => _condition.Ports;
 
     /// <summary>Why the node takes no requests for now; null if it takes them.</summary>
     internal string? Refusal => _gate.RefusalOf(CallKind.Request);
 
     internal StartWait StartWait => _gate.Start;
+
+    internal bool IsRestoring => _readiness.IsRestoring;
 
     /// <summary>
     /// Returns the default <c>sharded-kv</c> settings and the registration of the store's serializer, as a fallback for
@@ -252,6 +257,9 @@ public sealed class ShardedKvExtension : IExtension
             _node.Tell(new MoveLeader(group, from, $"{to.Host}:{to.Port}"), ActorRefs.NoSender);
         }
     }
+
+    /// <summary>Sends a change to the meta group. It may get lost.</summary>
+    internal void Propose(ChangeOrigin change) => _node.Tell(change, ActorRefs.NoSender);
 
     /// <summary>Reports the nodes, groups and shards as this node sees them.</summary>
     /// <param name="wait">

@@ -16,6 +16,8 @@ internal sealed class BackupKeyException(string file, string fault)
 internal sealed class BackupDamageException(string file, long position, string reason)
     : BackupException(BackupFailure.Damaged, $"{file} is damaged at byte {position}: {reason}")
 {
+    public string File => file;
+
     /// <param name="consequence">Whole sentences, the last without its full stop.</param>
     public BackupDamageException With(string consequence) => new(file, position, $"{reason.TrimEnd('.')}. {consequence}");
 }

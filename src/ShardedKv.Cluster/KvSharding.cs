@@ -57,7 +57,8 @@ public static class KvSharding
         {
             if (hosts)
             {
-                await RegionStart.WaitForJournalAsync(system, typeName, settings, stores.Refused).ConfigureAwait(false);
+                await RegionStart.WaitForJournalAsync(system, typeName, settings, store, stores.Refused)
+                    .ConfigureAwait(false);
             }
 
             return await WhileClearAsync(stores, () => StartRegionAsync(placement)).ConfigureAwait(false);

@@ -12,7 +12,8 @@ internal static class RegionStart
     /// <summary>Without Akka.Hosting, an application gets this long to start its other shard regions.</summary>
     public static readonly TimeSpan OtherRegionsTime = TimeSpan.FromSeconds(1);
 
-    /// <summary>After this the region starts anyway, so that it forwards messages and logs what fails.</summary>
+    /// <summary>After this the region starts anyway, so that it forwards messages and logs what fails. The time
+    /// for which the store restores a backup does not count.</summary>
     private static readonly TimeSpan JournalWaitMax = TimeSpan.FromMinutes(5);
 
     private static readonly TimeSpan JournalAnswerMax = TimeSpan.FromSeconds(30);
@@ -46,7 +47,7 @@ internal static class RegionStart
     /// messages that it has been given. Until the region starts, other members get the shards.</remarks>
     /// <param name="givenUp">Ends the wait.</param>
     public static async Task WaitForJournalAsync(
-        ActorSystem system, string typeName, ClusterShardingSettings settings, Task givenUp)
+        ActorSystem system, string typeName, ClusterShardingSettings settings, StoreView store, Task givenUp)
     {
         var usesJournal = settings.RememberEntities && (settings.StateStoreMode == StateStoreMode.Persistence
             || settings.RememberEntitiesStore == RememberEntitiesStore.Eventsourced);
@@ -69,6 +70,7 @@ internal static class RegionStart
                     typeName, health.Description);
             }
 
+            began = store.IsRestoring() ? Stopwatch.GetTimestamp() : began;
             await Task.Delay(JournalPause).ConfigureAwait(false);
         }
     }

@@ -15,6 +15,9 @@ internal sealed record StoreView(Func<KvPlacement> Placement, Func<GroupId, KvLe
     /// <summary>Whether a node has said that it is about to stop.</summary>
     public Func<NodeName, bool> IsStopping { get; init; } = static _ => false;
 
+    /// <summary>Whether the cluster still restores the backup that it was founded for.</summary>
+    public Func<bool> IsRestoring { get; init; } = static () => false;
+
     /// <exception cref="InvalidOperationException">It has none.</exception>
     public static StoreView Of(ActorSystem system)
     {
@@ -23,7 +26,10 @@ internal sealed record StoreView(Func<KvPlacement> Placement, Func<GroupId, KvLe
             var client = ShardedKvClientNode.Get(system);
 
             // Sharding's coordinator runs here only where clients have entities too.
-            return new StoreView(() => client.Placement, client.NewestLeader, static (_, _, _) => { });
+            return new StoreView(() => client.Placement, client.NewestLeader, static (_, _, _) => { })
+            {
+                IsRestoring = () => client.IsRestoring,
+            };
         }
 
         // Get would start a node.
@@ -36,6 +42,10 @@ internal sealed record StoreView(Func<KvPlacement> Placement, Func<GroupId, KvLe
         }
 
         var node = ShardedKvExtension.Get(system);
-        return new StoreView(() => node.Placement, node.NewestLeader, node.MoveLeader) { IsStopping = node.IsStopping };
+        return new StoreView(() => node.Placement, node.NewestLeader, node.MoveLeader)
+        {
+            IsStopping = node.IsStopping,
+            IsRestoring = () => node.IsRestoring,
+        };
     }
 }

@@ -22,6 +22,8 @@ internal sealed class HostedStore(IServiceProvider services) : IServesBlockingCa
 
     public bool IsStarting => Started is not { } store || KvReadiness.IsStarting(store);
 
+    public bool IsRestoring => Started is { } store && KvReadiness.IsRestoring(store);
+
     /// <summary>Null until the actor system has started the store.</summary>
     private IKvStore? Started => _store
         ?? (services.GetRequiredService<IReadOnlyActorRegistry>().TryGet<ShardedKvRegion>(out _)

@@ -102,15 +102,25 @@ internal sealed class JournalAccess
                 $"{silent} of the journal's {replies.Length} partitions are unavailable{cause}");
     }
 
-    /// <summary>Waits for a store that has never served, up to <see cref="JournalSettings.StartTimeout"/>. After that
-    /// the usual timeout runs, and its failure says what the store waits for.</summary>
+    /// <summary>Waits for a store that has never served, up to <see cref="JournalSettings.StartTimeout"/>, which
+    /// begins anew while a restore runs. After that the usual timeout runs, and its failure says what the store waits
+    /// for.</summary>
     /// <remarks>An answer ends the wait too, because a node that misses the leader of one group serves the others.
     /// </remarks>
     private async Task WaitForStartAsync(IKvStore store)
     {
         var (began, probe) = (Stopwatch.GetTimestamp(), new StoreCalls(store, StartProbeTimeout, _terminated));
-        while (KvReadiness.IsStarting(store) && Stopwatch.GetElapsedTime(began) < Settings.StartTimeout)
+        while (KvReadiness.IsStarting(store))
         {
+            if (KvReadiness.IsRestoring(store))
+            {
+                began = Stopwatch.GetTimestamp();
+            }
+            else if (Stopwatch.GetElapsedTime(began) >= Settings.StartTimeout)
+            {
+                return;
+            }
+
             if (!StoreCalls.IsTemporary(await probe.AskAsync(new Get(Keys.Index.Layout)).ConfigureAwait(false)))
             {
                 return;

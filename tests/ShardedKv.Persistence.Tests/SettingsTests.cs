@@ -13,7 +13,7 @@ public sealed class SettingsTests : DoubleSpec
     [InlineData("name = \"a{b}\"", "name must be 1 to 64 letters")]
     [InlineData("start = yes", "start must be none, node or client")]
     [InlineData("timeout = 0s", "timeout must be a time of 100ms to 1h")]
-    [InlineData("start-timeout = 8m", "start-timeout must be a time of 0s to 5m, or to the journal plugin's recovery")]
+    [InlineData("start-timeout = 25h", "start-timeout must be a time of 0s to 5m, or to the journal plugin's recovery")]
     [InlineData("inline-size-max = 1GiB", "inline-size-max must be a size of 32KiB to 512KiB")]
     public void A_wrong_setting_is_named_with_what_is_allowed(string setting, string message)
     {

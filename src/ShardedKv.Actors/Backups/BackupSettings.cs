@@ -11,6 +11,9 @@ internal sealed record BackupSettings(string Target, BackupKey? Key, BackupPolic
     private static readonly TimeSpan DurationMin = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan DurationMax = TimeSpan.FromDays(36_500);
 
+    /// <summary>Null if a cluster that this node helps to found may start empty.</summary>
+    public StartChoice? RestoreOnStart { get; init; }
+
     /// <summary>Whether a restore at the start also restores the users, roles and tokens.</summary>
     public bool RestoresUsersOnStart { get; init; }
 
@@ -19,6 +22,7 @@ internal sealed record BackupSettings(string Target, BackupKey? Key, BackupPolic
     public static BackupSettings? Read(SettingsReader read)
     {
         const string reread = "backup.reread-every";
+        const string restore = "backup.restore-on-start";
         var settings = new BackupSettings(read.Text("backup.target"), null, new BackupPolicy(
             Duration(read, "backup.interval"),
             Duration(read, "backup.keep-for"),
@@ -31,10 +35,16 @@ internal sealed record BackupSettings(string Target, BackupKey? Key, BackupPolic
         })
         {
             RestoresUsersOnStart = read.Switch("backup.restore-users-on-start"),
+            RestoreOnStart = read.OneOf(
+                restore,
+                "off, on, at least four digits from the beginning of a cluster's id, or the id of a restore point",
+                text => StartChoice.Parse(text) ?? (read.Switch(restore) ? StartChoice.Newest : null)),
         };
         if (settings.Target.Length == 0)
         {
-            return null;
+            return settings.RestoreOnStart is null
+                ? null
+                : throw new SettingsException(read.Path(restore), $"needs {read.Path("backup.target")}");
         }
 
         const string keyFile = "backup.encryption-key-file";

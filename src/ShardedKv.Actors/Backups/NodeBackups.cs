@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
 using ShardedKv.Core.Operations;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Backups;
 
@@ -69,12 +70,19 @@ internal sealed class NodeBackups
             });
             var backup = await job.VerifyAsync(loads || options.Shards is not null ? Cluster : null, cancellation)
                 .ConfigureAwait(false);
-            var keys = loads ? await LoadAsync(job, backup, cancellation).ConfigureAwait(false) : backup.Survey.Keys;
+            var result = loads ? await LoadAsync(job, backup, Cluster, cancellation).ConfigureAwait(false) : null;
+            if (result is not null)
+            {
+                await job.RecordOriginAsync(backup, result, async (point, ancestors) =>
+                    (await _node.Origin.AdoptAsync(point, ancestors, cancellation).ConfigureAwait(false)
+                        as Unavailable)?.Reason).ConfigureAwait(false);
+            }
+
             return new RestoreReport
             {
                 Backup = backup.Stored.ShownId,
                 Time = backup.Stored.Taken,
-                Keys = keys,
+                Keys = result?.Keys ?? backup.Survey.Keys,
                 Lost = backup.Lost,
                 Warnings = loads && job.UsersLeftOut(backup) is { } hint ? warnings.Add(hint) : warnings,
             };
@@ -85,11 +93,11 @@ internal sealed class NodeBackups
         }
     }
 
-    /// <returns>The number of keys.</returns>
-    public async Task<long> LoadAsync(RestoreJob job, VerifiedBackup backup, CancellationToken cancellation)
+    public static async Task<RestoreResult> LoadAsync(
+        RestoreJob job, VerifiedBackup backup, NodeCluster cluster, CancellationToken cancellation)
     {
-        var result = await job.LoadAsync(backup, Cluster, cancellation).ConfigureAwait(false);
-        return result.Different is not [var different, ..] ? result.Keys : throw new BackupException(
+        var result = await job.LoadAsync(backup, cluster, cancellation).ConfigureAwait(false);
+        return result.Different is not [var different, ..] ? result : throw new BackupException(
             BackupFailure.Refused,
             $"after the restore, {result.Different.Length} shards differ from the backup. Shard {different.Shard} has "
             + $"{different.Found}, and the backup has {different.Expected}.");

@@ -32,6 +32,9 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
     private readonly ConcurrentDictionary<NodeName, SemaphoreSlim> _turns = new();
     private readonly NodeUsers _users = new(node);
 
+    /// <summary>It is for the restore that the cluster was founded for, whose rows alone pass.</summary>
+    public bool IsOfStart { get; init; }
+
     public async Task<ConfigurationDocument> ConfigurationAsync(CancellationToken cancellation) =>
         ConfigurationDocuments.Of(NodeOperator.RecordOf(await MetaAsync(cancellation).ConfigureAwait(false)));
 
@@ -41,6 +44,7 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
         return new ClusterFacts(meta.Cluster.Value, meta.FeatureLevel, meta.Recovery?.Number ?? 0)
         {
             Access = await _users.SaveNewestKnownAsync(meta.Access.Content).ConfigureAwait(false),
+            Ancestors = ClusterOrigin.AncestorsOf(meta.Origin),
         };
     }
 
@@ -141,7 +145,8 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
         async () =>
         {
             var replies = await Task.WhenAll(RestoreCodec.DecodeParts(RestoreCodec.Encode(part))
-                .Select(one => node.Store.AskAsync(one, null, cancellation))).ConfigureAwait(false);
+                .Select(one => node.Store.AskAsync(one with { IsOfStart = IsOfStart }, null, cancellation)))
+                .ConfigureAwait(false);
             return replies[0] is Restored
                 ? replies.OfType<Restored>().Max(restored => restored.Rows)
                 : throw FailureOf(replies[0]);
@@ -192,6 +197,11 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
             {
                 throw new BackupException(
                     BackupFailure.Refused, "restore points can be requested once all nodes are upgraded.");
+            }
+
+            if (meta.Origin.Obstacle is { } restore)
+            {
+                throw new NodeCallException(restore, isAnswered: true);
             }
 
             for (var others = replicas.Length; others > 0;)

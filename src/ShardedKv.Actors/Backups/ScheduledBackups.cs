@@ -96,7 +96,7 @@ internal sealed class ScheduledBackups(
     }
 
     private bool IsInCharge() => condition.LeadsMetaGroup && !node.Ended.IsCompleted
-        && condition.Access.State is { Configurations.IsEmpty: false };
+        && condition.Access.State is { Configurations.IsEmpty: false, Origin.IsRestoring: false };
 
     private void Serve(BackupScheduler scheduler, ShardUploads uploads)
     {

@@ -232,6 +232,11 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
                 + $"from here and that their actor systems are also named {Context.System.Name}");
         }
 
+        if (_meta?.Origin.Obstacle is { } restore)
+        {
+            return new NodeHealth.NotServing(restore);
+        }
+
         return _meta is null || _meta.Configurations.IsEmpty
             ? new NodeHealth.NotServing("waiting for the store's nodes to form their cluster")
             : new NodeHealth.Serving();

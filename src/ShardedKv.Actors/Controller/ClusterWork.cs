@@ -142,7 +142,7 @@ internal sealed class ClusterWork
             case MetaConfirmed confirmed:
                 _node.Confirmed(confirmed.Asked.Asker, confirmed.Asked.Question, confirmed.State);
                 break;
-            case ReplaceAccess change:
+            case MetaCommand change:
                 _node.Propose(change);
                 break;
             case MoveLeader wish:

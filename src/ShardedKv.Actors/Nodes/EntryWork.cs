@@ -36,7 +36,7 @@ internal sealed class EntryWork(
 
     public void See(PeerIdentity peer)
     {
-        entry.PeerSeen(new NodeHello(peer.Record(), peer.Cluster));
+        entry.PeerSeen(new NodeHello(peer.Record(), peer.Cluster) { RestoresOnStart = peer.RestoresOnStart });
         if (peer.YieldedTo is { } established)
         {
             entry.PeerYielded(peer.Cluster, established);

@@ -114,7 +114,7 @@ internal sealed class NodeActor(NodeSpec spec) : UntypedActor, IWithTimers
             case NodeDue.Direct:
                 _node.Direct();
                 break;
-            case OperationQuery or ConfirmedMetaQuery or MetaConfirmed or MoveLeader or ReplaceAccess:
+            case OperationQuery or ConfirmedMetaQuery or MetaConfirmed or MoveLeader or ReplaceAccess or ChangeOrigin:
                 _node.DirectSoon(_node.Cluster.Handle(message, Sender, _node.MetaReplica));
                 break;
             case JournalRemoved removed:

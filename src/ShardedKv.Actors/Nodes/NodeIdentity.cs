@@ -20,6 +20,7 @@ internal static class NodeIdentity
         {
             Zone = settings.Zone,
             LinkAddress = links?.Address ?? "",
+            RestoresOnStart = settings.Backup?.RestoreOnStart is not null,
         };
 
     private static string AddressOf(ActorSystem system, ILinkTransport? links)

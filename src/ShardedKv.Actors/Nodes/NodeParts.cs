@@ -52,7 +52,7 @@ internal sealed class NodeParts : IDisposable
             new ClusterEntry(
                 record, [.. settings.BootstrapNodes.Select(n => n.Name)], directory.Bootstrap,
                 ClusterAges.NewId(Guid.NewGuid(), clock.Wall), directory.Path,
-                listens: spec.Door?.Links is TcpLinks, YieldedMark.Read(directory.Path)),
+                listens: spec.Door?.Links is TcpLinks, YieldedMark.Read(directory.Path), Self.RestoresOnStart),
             directory, Peers, _log, Enter, Withdraw, Yield);
         var isListed = DecidedSettings.GatheringOf(context.System) is null && settings.Dns is null;
         Founding = new FoundingWork(spec, this, timers, isListed);

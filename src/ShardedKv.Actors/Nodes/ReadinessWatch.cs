@@ -21,6 +21,8 @@ internal sealed class ReadinessWatch(IActorRef node, Task<string> ended, NodeGat
 
     public bool IsStarting => gate.Start.Reason is not null && FinalReason is null;
 
+    public bool IsRestoring => gate.Start.IsRestoring && IsStarting;
+
     /// <summary>Why the node will not serve requests; null if it may.</summary>
     private string? FinalReason => ended.IsCompletedSuccessfully ? ended.Result : gate.Death ?? gate.Closed;
 

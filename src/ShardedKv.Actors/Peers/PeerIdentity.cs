@@ -19,6 +19,9 @@ internal sealed record PeerIdentity(
     /// <summary>As <see cref="Core.Bootstrap.ClusterEntry.YieldedTo"/>.</summary>
     public ClusterId? YieldedTo { get; init; }
 
+    /// <summary>As <see cref="Core.Bootstrap.NodeHello.RestoresOnStart"/>.</summary>
+    public bool RestoresOnStart { get; init; }
+
     /// <summary>The node's record as g0 keeps it.</summary>
     public NodeRecord Record() => new(Node, Incarnation, Address, HttpAddress) { Zone = Zone, LinkAddress = LinkAddress };
 }

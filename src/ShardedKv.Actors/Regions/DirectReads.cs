@@ -39,11 +39,11 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
     /// <summary>Whether this member's lease lets it use a shard now. Null without failover.</summary>
     public Func<ShardId, bool>? MayUse { get; init; }
 
-    /// <summary>Null while the cluster is not known.</summary>
+    /// <summary>Null while the cluster is not known, or is restoring.</summary>
     public RoutingView? Routes => _routes;
 
     /// <param name="routes">Must not change any more.</param>
-    public void Follow(RoutingView routes) => _routes = routes.IsKnown ? routes : null;
+    public void Follow(RoutingView routes) => _routes = routes.IsOpen ? routes : null;
 
     /// <summary>The port takes the place of that of the group's previous replica.</summary>
     public void Add(ReadPort port) => _ports[port.Group] = port;

@@ -157,6 +157,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 if (_place == 0)
                 {
                     _partitions.Direct.Follow(_router.Routes.Copy());
+                    _gate.Start.IsRestoring = meta.Origin.IsRestoring;
                 }
 
                 break;

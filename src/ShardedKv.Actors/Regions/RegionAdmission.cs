@@ -44,8 +44,9 @@ internal sealed class RegionAdmission(
         var charge = client.Ask?.Door == RequestDoor.Http ? 0 : RequestBytes + bytes;
         charge += isOrdered ? SenderOrder<RegionClient>.BytesOf(request) : 0;
 
-        // Overload must not cost a holder its lock, or keep the keys of a transaction locked.
-        var isUrgent = request.Type.Has(RequestTraits.Urgent);
+        // Overload must not cost a holder its lock, or keep the keys of a transaction locked. Nor may requests that
+        // wait for a restore keep it from ending.
+        var isUrgent = request.Type.Has(RequestTraits.Urgent) || request is Restore { IsOfStart: true };
         if ((!isUrgent && Waiting + _queue.Admitted + InOtherPartitions >= options.RequestsMax) || !TryCharge(charge, isUrgent))
         {
             refuse(request, client, (KvReply?)router.RefusalOf(request) ?? _busy);

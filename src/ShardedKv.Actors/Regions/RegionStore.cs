@@ -17,6 +17,8 @@ internal sealed class RegionStore(
 
     public bool IsStarting => readiness is { IsStarting: true };
 
+    public bool IsRestoring => readiness is { IsRestoring: true };
+
     public Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) =>
         readiness?.CheckAsync(wait, cancellation) ?? Task.FromResult<Unready?>(null);
 

@@ -8,12 +8,20 @@ internal sealed class StartWait
 {
     private volatile string? _reason;
     private volatile bool _isOver;
+    private volatile bool _isRestoring;
 
     /// <summary>As the node's health check last said it. Null once the wait is over.</summary>
     public string? Reason
     {
         get => _isOver ? null : _reason;
         set => _reason = value;
+    }
+
+    /// <inheritdoc cref="IReportsReadiness.IsRestoring"/>
+    public bool IsRestoring
+    {
+        get => _isRestoring;
+        set => _isRestoring = value;
     }
 
     /// <summary>For good: the failures of a node that has served have other causes.</summary>

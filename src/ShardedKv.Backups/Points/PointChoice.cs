@@ -26,13 +26,8 @@ internal sealed partial class PointChoice(
         }
 
         var time = at is null ? DateTimeOffset.MaxValue : TimeOf(at);
-        var clusters = named.Select(point => point.Cluster).ToHashSet();
-        while (withDescendants && _clusters.FirstOrDefault(other => !clusters.Contains(other.Key)
-            && AncestorsOf(other.Key).Any(ancestor => clusters.Contains(ancestor.Cluster))) is { } descendant)
-        {
-            clusters.Add(descendant.Key);
-        }
-
+        var own = named.Select(point => point.Cluster);
+        var clusters = withDescendants ? WithDescendants(own) : own.Distinct();
         var fitting = clusters.Select(one => PointHistory.Until(_clusters[one], time)).OfType<PointName>().ToList();
         var current = fitting.FindAll(one => !fitting.Any(other => other != one && HasReplaced(other.Cluster, one)));
         return (current.Count > 0 ? current : fitting) switch
@@ -49,6 +44,19 @@ internal sealed partial class PointChoice(
                 + string.Join(", ", several.Select(one => $"{one.Cluster} (until {Text(one.Id.Time)})"))
                 + $". Choose one with {names.Cluster}, or give a point's id with {names.At}."),
         };
+    }
+
+    /// <summary>These clusters, and all that were restored from them, directly or through others.</summary>
+    public HashSet<Guid> WithDescendants(IEnumerable<Guid> ancestors)
+    {
+        var clusters = ancestors.ToHashSet();
+        while (_clusters.FirstOrDefault(other => !clusters.Contains(other.Key)
+            && AncestorsOf(other.Key).Any(ancestor => clusters.Contains(ancestor.Cluster))) is { } descendant)
+        {
+            clusters.Add(descendant.Key);
+        }
+
+        return clusters;
     }
 
     public PointName NewestOf(Guid cluster) => _clusters[cluster].Last();

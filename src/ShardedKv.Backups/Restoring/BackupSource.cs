@@ -4,6 +4,8 @@ namespace ShardedKv.Backups;
 /// <see cref="BackupException"/>.</summary>
 internal sealed class BackupSource(BackupRepository repository, OptionNames names, TimeProvider time) : IDisposable
 {
+    private const int ManifestsAskedMax = 8;
+
     private PointHold? _hold;
 
     public BackupRepository Repository => repository;
@@ -39,7 +41,8 @@ internal sealed class BackupSource(BackupRepository repository, OptionNames name
     public bool IsEmpty(CancellationToken cancellation) => IsDirectory && !Directory.Exists(repository.Address)
         ? throw new BackupTargetException($"{repository.Address} cannot be used: there is no such directory")
         : !IsSingle && repository.Points(null, cancellation) is []
-            && !repository.Target.List(PointName.AllLayers, cancellation).Any();
+            && !repository.Target.List(PointName.AllLayers, cancellation).Any()
+            && !(IsDirectory && Directory.EnumerateFiles(repository.Address, BackupFile.AnyName).Any());
 
     /// <param name="limit">For each cluster.</param>
     /// <returns>Cluster by cluster, the oldest of each first, and the points that the limit has left out.</returns>
@@ -89,8 +92,14 @@ internal sealed class BackupSource(BackupRepository repository, OptionNames name
             ? points
             : throw new BackupException(BackupFailure.Refused, $"{repository.Address} has no restore points.");
 
-    public PointChoice Choice(List<PointName> points, CancellationToken cancellation) =>
-        new(points, point => repository.TryRead(point, cancellation).Manifest?.Ancestors ?? [], names);
+    /// <remarks>A damaged manifest must not hide that its cluster has replaced an older one, so earlier ones are
+    /// asked.</remarks>
+    public PointChoice Choice(List<PointName> points, CancellationToken cancellation) => new(
+        points,
+        newest => points.Where(point => point.Cluster == newest.Cluster).Reverse().Take(ManifestsAskedMax)
+            .Select(point => repository.TryRead(point, cancellation).Manifest)
+            .FirstOrDefault(manifest => manifest is not null)?.Ancestors ?? [],
+        names);
 
     /// <summary>Lets the cluster delete the point that was read.</summary>
     public void Release()

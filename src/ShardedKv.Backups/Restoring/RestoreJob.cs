@@ -88,6 +88,25 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
         }
     }
 
+    /// <summary>After a complete restore of a point into an empty cluster, has that cluster remember its origin.
+    /// Its own points then count as newer than those of the cluster that it replaces.</summary>
+    /// <param name="record">Is given the point and the <see cref="Ancestor.Newest"/> of each ancestor. It returns why
+    /// it has failed, or null.</param>
+    public async Task RecordOriginAsync(
+        VerifiedBackup backup, RestoreResult result, Func<string, string[], Task<string?>> record)
+    {
+        if (result is { WasEmpty: true, Different.IsEmpty: true } && options is { Prefix: null, Shards: null }
+            && backup is { Lost: null, Stored.Point: { } point }
+            && await record(point, [.. backup.Stored.Ancestors.Select(one => one.Newest)]).ConfigureAwait(false)
+                is { } failure)
+        {
+            await warn(
+                "The cluster could not record where it was restored from, so a later restore from the same target will "
+                + $"ask which cluster is meant. To record it, run this restore again. The reason was: {failure}")
+                .ConfigureAwait(false);
+        }
+    }
+
     /// <returns>Null unless a restore of all keys leaves out users that the backup has.</returns>
     public string? UsersLeftOut(VerifiedBackup backup) =>
         options is { Users: false, Prefix: null, Shards: null }

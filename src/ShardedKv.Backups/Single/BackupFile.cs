@@ -12,6 +12,9 @@ internal sealed record BackupFile(int Shard, string File, long Bytes, long Rows,
     /// ignores this field.</summary>
     public long? Keys { get; init; }
 
+    /// <summary>A pattern that also matches the files of a backup that was interrupted.</summary>
+    public const string AnyName = "shard-*.skvb*";
+
     public static string NameOf(int shard) => string.Create(CultureInfo.InvariantCulture, $"shard-{shard:d5}.skvb");
 
     /// <param name="export">It has been read to its end.</param>

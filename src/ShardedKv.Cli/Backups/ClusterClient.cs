@@ -104,6 +104,27 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         return cut?.Shards.ToDictionary(shard => shard.Shard, shard => shard.Cut);
     }
 
+    /// <returns>Why it has failed; null if it has not, or if the nodes are too old to record an origin.</returns>
+    public async Task<string?> RecordOriginAsync(string point, string[] ancestors, CancellationToken cancellation)
+    {
+        var origin = new OriginDocument { Point = point, Ancestors = ancestors };
+        var request =
+            NodeRequest.To(ClusterRoutes.Origin, ContractJson.Write(origin, ContractJson.Types.OriginDocument));
+        var verdict = await _cluster.AskAsync<string?>(
+            patience,
+            async attempt => await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation)
+                .ConfigureAwait(false) switch
+            {
+                NodeAnswer.Answered { IsSuccess: true } or NodeAnswer.Answered { Status: 404 or 501 }
+                    or { IsUnknownPath: true } => new Verdict<string?>.Settled(null),
+                var refused when refused is NodeAnswer.Answered { Status: < 500 } or { Foreign.Status: < 500 } =>
+                    new Verdict<string?>.Settled(refused.Words),
+                var other => new Verdict<string?>.Elsewhere(other.Words),
+            },
+            cancellation).ConfigureAwait(false);
+        return verdict is Verdict<string?>.Settled settled ? settled.Value : verdict.Said;
+    }
+
     public Task KeepCutAsync(int shard, string cut, CancellationToken cancellation)
     {
         var request = new NodeRequest(HttpMethod.Head, ClusterRoutes.ExportTarget(shard, cut)) { IsRead = true };

@@ -150,6 +150,9 @@ internal sealed class RestoreVerb
         var watch = Stopwatch.StartNew();
         var result = await job.LoadAsync(backup, cluster, cancellation).ConfigureAwait(false);
         var seconds = watch.Elapsed.TotalSeconds;
+        await job.RecordOriginAsync(
+            backup, result, (point, ancestors) => cluster.RecordOriginAsync(point, ancestors, cancellation))
+            .ConfigureAwait(false);
         await Output.LineAsync(string.Create(
             CultureInfo.InvariantCulture,
             $"{result.Keys} keys of {backup.Stored.Name} in {result.Shards} shards in {seconds:f1} s "

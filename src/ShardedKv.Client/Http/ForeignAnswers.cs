@@ -68,6 +68,7 @@ internal static class ForeignAnswers
             Resource.Recovery => Has(answer, "survivors", "shardsAtRisk"),
             Resource.Cut => Has(answer, "shards"),
             Resource.Restore => Has(answer, "rows"),
+            Resource.Origin => Has(answer, "ancestors"),
             _ => answer.MediaType is null or "application/json",
         };
     }

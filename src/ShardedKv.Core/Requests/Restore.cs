@@ -28,6 +28,10 @@ public sealed record Restore(
     /// <summary>Far beyond what a shard can have counted to, and as far from where counting ends.</summary>
     public const long FloorMax = 1L << 62;
 
+    /// <summary>It is of the restore that a new cluster begins with, for which all other requests wait. This is never
+    /// encoded, so only the node that leads that restore can set it.</summary>
+    internal bool IsOfStart { get; init; }
+
     public override bool IsWrite => true;
 
     internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)Range.First);

@@ -58,6 +58,10 @@ public static class KvReadiness
     internal static bool IsStarting(IKvStore store) =>
         KvStore.Of(store).Whole is IReportsReadiness { IsStarting: true };
 
+    /// <inheritdoc cref="IReportsReadiness.IsRestoring"/>
+    internal static bool IsRestoring(IKvStore store) =>
+        KvStore.Of(store).Whole is IReportsReadiness { IsRestoring: true };
+
     /// <inheritdoc cref="IReportsReadiness.CheckAsync"/>
     internal static async Task<Unready?> CheckAsync(IKvStore store, TimeSpan wait, CancellationToken cancellation)
     {

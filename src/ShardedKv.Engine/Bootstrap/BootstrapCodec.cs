@@ -12,6 +12,7 @@ public static class BootstrapCodec
     public static byte[] Encode(BootstrapRecord record)
     {
         var message = new BootstrapMessage { Format = 1, Cluster = Ids.Write(record.Cluster.Value) };
+        message.RestoresOnStart = record.RestoresOnStart;
         message.Members.AddRange(record.Members.Select(member => new BootstrapMemberMessage
         {
             Name = member.Name.Value,
@@ -38,6 +39,9 @@ public static class BootstrapCodec
         {
             Zone = member.Zone,
         });
-        return new BootstrapRecord(new ClusterId(Ids.Read(message.Cluster)), [.. members]);
+        return new BootstrapRecord(new ClusterId(Ids.Read(message.Cluster)), [.. members])
+        {
+            RestoresOnStart = message.RestoresOnStart,
+        };
     }
 }

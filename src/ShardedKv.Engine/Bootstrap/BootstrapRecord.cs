@@ -9,6 +9,9 @@ namespace ShardedKv.Core.Bootstrap;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record BootstrapRecord(ClusterId Cluster, ImmutableArray<BootstrapMember> Members)
 {
+    /// <summary>One of the members has asked for a restore, so the cluster serves nothing before that.</summary>
+    internal bool RestoresOnStart { get; init; }
+
     /// <returns>Null when the node is not a member.</returns>
     public BootstrapMember? Find(NodeName node) => Members.FirstOrDefault(member => member.Name == node);
 

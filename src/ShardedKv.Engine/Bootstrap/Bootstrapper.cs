@@ -14,6 +14,7 @@ public sealed class Bootstrapper
     private readonly NodeRecord self;
     private readonly ImmutableArray<NodeName> named;
     private readonly ClusterId candidate;
+    private readonly bool restoresOnStart;
     private readonly SortedDictionary<NodeName, NodeHello> reachable = [];
     private readonly Queue<BootstrapEffect> effects = [];
     private BootstrapRecord? persisting;
@@ -26,6 +27,14 @@ public sealed class Bootstrapper
     /// <param name="candidate">The id of the cluster that this node would make; a random one, from the shell.</param>
     /// <exception cref="ArgumentException">No node is named, or one twice.</exception>
     public Bootstrapper(NodeRecord self, ImmutableArray<NodeName> named, BootstrapRecord? kept, ClusterId candidate)
+        : this(self, named, kept, candidate, restoresOnStart: false)
+    {
+    }
+
+    /// <param name="restoresOnStart">As in <see cref="NodeHello"/>.</param>
+    internal Bootstrapper(
+        NodeRecord self, ImmutableArray<NodeName> named, BootstrapRecord? kept, ClusterId candidate,
+        bool restoresOnStart)
     {
         if (named.IsDefaultOrEmpty || named.Distinct().Count() != named.Length)
         {
@@ -36,6 +45,7 @@ public sealed class Bootstrapper
         this.self = self;
         this.named = named;
         this.candidate = candidate;
+        this.restoresOnStart = restoresOnStart;
         if (kept is not null)
         {
             Restart(kept);
@@ -169,6 +179,7 @@ public sealed class Bootstrapper
         }
 
         var members = ImmutableArray.CreateBuilder<BootstrapMember>(named.Length);
+        var restores = restoresOnStart;
         foreach (var name in named)
         {
             var node = self;
@@ -191,6 +202,7 @@ public sealed class Bootstrapper
                 }
 
                 node = hello.Node;
+                restores |= hello.RestoresOnStart;
             }
 
             members.Add(new BootstrapMember(name, node.Incarnation, new ReplicaId(members.Count + 1), node.Address, node.HttpAddress)
@@ -199,7 +211,7 @@ public sealed class Bootstrapper
             });
         }
 
-        Persist(new BootstrapRecord(candidate, members.MoveToImmutable()));
+        Persist(new BootstrapRecord(candidate, members.MoveToImmutable()) { RestoresOnStart = restores });
     }
 
     /// <summary>Meets a peer as a member of the cluster. One that comes with another data directory has lost the one that the record names: g0 takes it in as a new node,

@@ -15,6 +15,7 @@ internal sealed class ClusterEntry
     private readonly Queue<BootstrapEffect> effects = [];
     private readonly ImmutableArray<NodeName> first;
     private readonly ClusterId candidate;
+    private readonly bool restoresOnStart;
     private Bootstrapper? bootstrapper;
     private Joiner? joiner;
 
@@ -27,12 +28,13 @@ internal sealed class ClusterEntry
     /// <param name="directory">The data directory's path, for the operator.</param>
     /// <param name="listens">The only bootstrap node founds no cluster before <see cref="StopListening"/>.</param>
     /// <param name="yieldedTo">As the data directory has it from <see cref="ClusterYields"/>.</param>
+    /// <param name="restoresOnStart">As in <see cref="NodeHello"/>.</param>
     public ClusterEntry(
         NodeRecord self, ImmutableArray<NodeName> first, BootstrapRecord? kept, ClusterId candidate, string directory,
-        bool listens = false, ClusterId? yieldedTo = null)
+        bool listens = false, ClusterId? yieldedTo = null, bool restoresOnStart = false)
     {
         (this.self, this.first, this.candidate) = (self, first, candidate);
-        this.directory = directory;
+        (this.directory, this.restoresOnStart) = (directory, restoresOnStart);
         var isNamed = first.Contains(self.Name);
         WaitingFor = isNamed
             ? "the other bootstrap nodes"
@@ -50,7 +52,7 @@ internal sealed class ClusterEntry
         else if (isNamed && (kept is null || kept.Find(self.Name)?.Incarnation == self.Incarnation))
         {
             // A wiped node that came back as a new one is named too, but has the record of a joiner.
-            bootstrapper = new Bootstrapper(self, first, kept, candidate);
+            bootstrapper = new Bootstrapper(self, first, kept, candidate, restoresOnStart);
             LookAtBootstrapper();
         }
         else
@@ -109,7 +111,7 @@ internal sealed class ClusterEntry
         if (IsListening)
         {
             IsListening = false;
-            bootstrapper = new Bootstrapper(self, first, kept: null, candidate);
+            bootstrapper = new Bootstrapper(self, first, kept: null, candidate, restoresOnStart);
             LookAtBootstrapper();
         }
     }

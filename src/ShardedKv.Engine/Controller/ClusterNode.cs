@@ -1,7 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Raft;
@@ -79,8 +78,9 @@ internal sealed class ClusterNode<TAsker>
     public void Follow(MetaState meta)
     {
         // A replica of g0 that restarts without a leader may not apply the end of its log. Without a saved copy, its
-        // node would then accept credentials that were revoked.
-        if (meta.Access.Version != (Meta?.Access.Version ?? 0))
+        // node would then accept credentials that were revoked, or wait for a restore that is over.
+        var isRestored = Meta is { Origin.IsRestoring: true } && !meta.Origin.IsRestoring;
+        if (isRestored || meta.Access.Version != (Meta?.Access.Version ?? 0))
         {
             effects.Enqueue(new ClusterEffect.Save(MetaStateCodec.Encode(meta)));
         }
@@ -102,11 +102,11 @@ internal sealed class ClusterNode<TAsker>
         LookAtAskers();
     }
 
-    /// <summary>Sends a change of users and roles to g0's leader. It may get lost, so the caller repeats it until
-    /// <see cref="AccessRecord.OutcomeOf"/> knows the outcome.</summary>
-    public void Propose(ReplaceAccess change)
+    /// <summary>Sends a change of users and roles, or of the origin, to g0's leader. It may get lost, so the caller
+    /// repeats it until g0's state shows the outcome.</summary>
+    public void Propose(MetaCommand change)
     {
-        if (Meta?.FeatureLevel >= FeatureLevels.Logins)
+        if (Meta?.FeatureLevel >= MetaCommandCodec.LevelOf(change))
         {
             proposals.Propose(change, view.Local, accessTurns.Next(Meta, view.There));
         }

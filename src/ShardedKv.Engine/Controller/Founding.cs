@@ -20,7 +20,10 @@ internal static class Founding
             settings.Limits,
             settings.ShardCount,
             [.. nodes],
-            new Placement(MetaState.MetaGroup, 1, [.. replicas]));
+            new Placement(MetaState.MetaGroup, 1, [.. replicas]))
+        {
+            RestoresOnStart = settings.Bootstrap.RestoresOnStart,
+        };
     }
 
     /// <summary>The next step while there is no configuration.</summary>

@@ -94,6 +94,14 @@ internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects
     }
 
     /// <summary>Without what is the nodes' affair. Clients may run an older program than the cluster, whose level does not wait for them: operations that it does not know it could not read.</summary>
+    /// <remarks>Clients get no shard map while the cluster is restoring. So even those of a version that knows nothing
+    /// of that restore wait, as they do for a cluster that is forming.</remarks>
     private static MetaState OfClients(MetaState state) =>
-        state with { Operations = [], Drained = [], Pinned = [], Access = AccessRecord.None };
+        (state.Origin.IsRestoring ? state with { Configurations = [], Planned = null, PlannedFor = null } : state) with
+        {
+            Operations = [],
+            Drained = [],
+            Pinned = [],
+            Access = AccessRecord.None,
+        };
 }

@@ -33,7 +33,7 @@ internal sealed class MetaProposals(Queue<ClusterEffect> effects, Func<NodeRecor
     {
         var bytes = message[1..];
         var command = MetaCommandCodec.Decode(bytes);
-        if (command is not (RegisterNode or SubmitOperation or ReplaceAccess))
+        if (command is not (RegisterNode or SubmitOperation or ReplaceAccess or ChangeOrigin))
         {
             throw new CoreFormatException("only the meta group's leader may propose this command");
         }

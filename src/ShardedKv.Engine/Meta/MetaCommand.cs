@@ -28,6 +28,9 @@ public sealed record InitializeMeta(
 {
     /// <summary>The new cluster's; from 1 to what every node of it knows.</summary>
     public int FeatureLevel { get; init; } = FeatureLevels.Known;
+
+    /// <inheritdoc cref="OriginRecord.IsRestoring"/>
+    internal bool RestoresOnStart { get; init; }
 }
 
 /// <summary>Adds a node or changes its addresses. As another incarnation (from level 6 on) it is a new node under the name: what the old one held is lost.</summary>

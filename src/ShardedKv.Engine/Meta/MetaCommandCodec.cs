@@ -20,6 +20,7 @@ public static class MetaCommandCodec
         InitializeMeta initialize => initialize.FeatureLevel,
         RestoreMeta restore => restore.State.FeatureLevel,
         DropReplica or SubmitOperation { Body: Cancel or Drain { Retirement: not null } } => FeatureLevels.Deployments,
+        ChangeOrigin => FeatureLevels.Backups,
         ReplaceAccess => FeatureLevels.Logins,
         ReplaceVerdicts => FeatureLevels.Failover,
         SubmitOperation { Body: Move { Reason: not null } } => FeatureLevels.Operators,
@@ -55,6 +56,9 @@ public static class MetaCommandCodec
                     Expected = change.Expected,
                     Content = ByteString.CopyFrom(change.Content.Span),
                 };
+                break;
+            case ChangeOrigin origin:
+                message.ChangeOrigin = origin.ToMessage();
                 break;
             case ReplaceVerdicts verdicts:
                 message.ReplaceVerdicts = verdicts.Next.ToMessage();
@@ -128,6 +132,7 @@ public static class MetaCommandCodec
                 new ReplaceAccess(request, message.ReplaceAccess.Expected, message.ReplaceAccess.Content.Memory),
             MetaCommandMessage.CommandOneofCase.ReplaceVerdicts =>
                 new ReplaceVerdicts(request, VerdictRecord.Of(message.ReplaceVerdicts)),
+            MetaCommandMessage.CommandOneofCase.ChangeOrigin => ChangeOrigin.Of(request, message.ChangeOrigin),
             MetaCommandMessage.CommandOneofCase.RegisterNode =>
                 new RegisterNode(request, Messages.Read(message.RegisterNode)),
             MetaCommandMessage.CommandOneofCase.AcquireEpoch => Read(request, message.AcquireEpoch),
@@ -157,6 +162,7 @@ public static class MetaCommandCodec
             ShardCount = initialize.ShardCount,
             MetaPlacement = PlacementCodec.Write(initialize.MetaPlacement),
             FeatureLevel = Messages.WriteLevel(initialize.FeatureLevel),
+            RestoresOnStart = initialize.RestoresOnStart,
         };
         message.Nodes.AddRange(initialize.Nodes.Select(Messages.Write));
         return message;
@@ -171,6 +177,7 @@ public static class MetaCommandCodec
         PlacementCodec.Read(message.MetaPlacement))
     {
         FeatureLevel = Messages.ReadLevel(message.FeatureLevel),
+        RestoresOnStart = message.RestoresOnStart,
     };
 
     private static AcquireEpochMessage Write(AcquireEpoch acquire)

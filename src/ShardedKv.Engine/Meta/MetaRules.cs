@@ -48,6 +48,7 @@ internal static class MetaRules
             RaiseLevel raise => Raise(state, raise),
             ReplaceAccess change => Replace(state, change),
             ReplaceVerdicts change => Replace(state, change.Next),
+            ChangeOrigin change => Change(state, change),
             _ => throw new InvariantException("every type of meta command is handled"),
         };
         return (ReferenceEquals(next, state) ? state : Changed(next, index), reply);
@@ -103,6 +104,7 @@ internal static class MetaRules
                 NextReplica: replicas.Max(replica => replica.Replica.Value) + 1)
             {
                 FeatureLevel = command.FeatureLevel,
+                Origin = command.RestoresOnStart ? OriginRecord.Awaited : OriginRecord.None,
             },
             new MetaAccepted());
     }
@@ -148,6 +150,14 @@ internal static class MetaRules
         next.Version == state.Verdicts.Version + 1
             ? (state with { Verdicts = next }, new MetaAccepted())
             : (state, ConflictAt(state));
+
+    private static (MetaState, MetaReply) Change(MetaState state, ChangeOrigin change)
+    {
+        var origin = state.Origin.After(change);
+        return ReferenceEquals(origin, state.Origin)
+            ? (state, ConflictAt(state))
+            : (state with { Origin = origin }, new MetaAccepted());
+    }
 
     private static (MetaState, MetaReply) Form(MetaState state, FormGroup command)
     {

@@ -66,6 +66,8 @@ public sealed record MetaState(
 
     internal AccessRecord Access { get; init; } = AccessRecord.None;
 
+    internal OriginRecord Origin { get; init; } = OriginRecord.None;
+
     internal VerdictRecord Verdicts { get; init; } = VerdictRecord.None;
 
     /// <summary>As <see cref="PinnedShards.Of"/>, when the last operation finished. Empty below its feature level.

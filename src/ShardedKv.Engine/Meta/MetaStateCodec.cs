@@ -62,6 +62,7 @@ public static class MetaStateCodec
         message.Drained.AddRange(state.Drained.Select(Write));
         message.Recovery = state.Recovery?.ToMessage();
         message.Access = state.Access.ToMessage();
+        message.Origin = state.Origin.ToMessage();
         message.Verdicts = state.Verdicts.ToMessage();
         message.Pinned.AddRange(state.Pinned.Select(shard => shard.Value));
         if (state.Planned is { } planned && state.PlannedFor is { } operation)
@@ -104,6 +105,7 @@ public static class MetaStateCodec
             Drained = [.. message.Drained.Select(Read)],
             Recovery = message.Recovery is null ? null : RecoveryRecord.Of(message.Recovery),
             Access = AccessRecord.Of(message.Access),
+            Origin = OriginRecord.Of(message.Origin),
             Verdicts = VerdictRecord.Of(message.Verdicts),
             Pinned = [.. message.Pinned.Select(shard => new ShardId(shard))],
             PlannedFor = message.PlannedFor.IsEmpty ? null : new RequestId(Ids.Read(message.PlannedFor)),

@@ -25,6 +25,13 @@ internal static class HealthRules
             return new NodeHealth.NotServing($"waiting for {waitingFor}");
         }
 
+        if (meta.Origin.Obstacle is { } restore)
+        {
+            return new NodeHealth.NotServing(leaderless.Count > 0
+                ? $"{restore}; this node knows no leader for {string.Join(", ", leaderless)}"
+                : restore);
+        }
+
         return leaderless.Count > 0
             ? new NodeHealth.NotServing($"this node knows no leader for {string.Join(", ", leaderless)}")
             : behind.Count > 0

@@ -7,8 +7,8 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Routing;
 
 /// <summary>Checks each client's request, and hands it to the part of the router that carries it out.</summary>
-/// <remarks>A request stays here while the cluster is not known, while too many scans are running, or while it has a
-/// predecessor that it cannot name to the shard.</remarks>
+/// <remarks>A request stays here while the cluster is not known or is restoring, while too many scans are running, or
+/// while it has a predecessor that it cannot name to the shard.</remarks>
 internal sealed class RouterAdmission<TClient>(
     RouterOptions options,
     RoutingView routes,
@@ -23,7 +23,8 @@ internal sealed class RouterAdmission<TClient>(
     {
         var end = now.Milliseconds + (long)options.DeadlineOf(request, deadline).TotalMilliseconds;
         var pending = new PendingRequest<TClient>(table.NextNumber(), client, request, end) { Predecessor = after };
-        if (table.Count >= options.RequestsMax || !table.TryBegin(request))
+        var isFull = table.Count >= options.RequestsMax && request is not Restore { IsOfStart: true };
+        if (isFull || !table.TryBegin(request))
         {
             outbox.Answer(pending, new Busy(options.RetryPauseMax));
         }
@@ -49,7 +50,7 @@ internal sealed class RouterAdmission<TClient>(
         }
 
         var request = pending.Request;
-        if (!routes.IsKnown)
+        if (!routes.Admits(request))
         {
             Pause(pending, now);
         }

@@ -13,6 +13,9 @@ internal sealed class RoutingView
     /// <summary>No request can be sent until this is true.</summary>
     public bool IsKnown => Configuration.Number.Value != 0;
 
+    /// <summary>The cluster is known, and does not wait for the restore that it was founded for.</summary>
+    public bool IsOpen => IsKnown && !Meta.Origin.IsRestoring;
+
     public MetaState Meta => _meta ?? throw new InvalidOperationException("The cluster is not known yet.");
 
     /// <summary>Null while the cluster is not known.</summary>
@@ -20,7 +23,12 @@ internal sealed class RoutingView
 
     public Configuration Configuration { get; private set; } = Configuration.Empty;
 
-    /// <returns>True if the state has a newer configuration.</returns>
+    /// <summary>Whether a request may be sent now. A revocation may during a restore, because it writes no key, and
+    /// because the restore's own requests would wait for it.</summary>
+    public bool Admits(KvRequest request) =>
+        IsOpen || (IsKnown && request is Restore { IsOfStart: true } or { RevokedWriter: not null });
+
+    /// <returns>True if the state has a newer configuration, or ends the restore at the cluster's start.</returns>
     public bool Update(MetaState meta)
     {
         if (_meta is not null && meta.Version <= _meta.Version)
@@ -30,10 +38,11 @@ internal sealed class RoutingView
 
         // The lost nodes may have published configurations that a recovery has undone.
         var isRecovered = meta.Recovery?.Number != _meta?.Recovery?.Number;
+        var isRestored = _meta is { Origin.IsRestoring: true } && !meta.Origin.IsRestoring;
         _meta = meta;
         if (meta.Configurations is not [.., var newest] || (newest.Number <= Configuration.Number && !isRecovered))
         {
-            return false;
+            return isRestored;
         }
 
         Configuration = newest;

@@ -17,7 +17,7 @@ namespace ShardedKv.Node.Door;
 
 /// <summary>The door of this process's actor system.</summary>
 internal sealed class ExtensionDoor(ShardedKvExtension extension)
-    : IStoreDoor, IExportsCuts, IReportsLiveness, IKnowsAddresses, IInspectsNodes, IDisposable
+    : IStoreDoor, IExportsCuts, IReportsLiveness, IKnowsAddresses, IInspectsNodes, IRecordsOrigin, IDisposable
 {
     private readonly MeterCollector _metrics = new(extension.Meter);
 
@@ -120,6 +120,10 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     public async Task<RestorePointDocument> TakePointAsync(bool isFull, CancellationToken cancellation) =>
         BackupReport.DocumentOf(
             await extension.Operator.BackUpAsync(new() { Full = isFull }, cancellation).ConfigureAwait(false));
+
+    /// <inheritdoc />
+    public Task<KvReply?> RecordOriginAsync(string point, string[] ancestors, CancellationToken cancellation) =>
+        extension.Origin.AdoptAsync(point, ancestors, cancellation);
 
     public void Dispose() => _metrics.Dispose();
 }

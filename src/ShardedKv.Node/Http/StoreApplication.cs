@@ -157,6 +157,7 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             Resource.Cut => new CutEndpoint(door, settings).HandleAsync(context),
             Resource.RestorePoint => RestorePointEndpoint.HandleAsync(context, door, target.IsFull),
             Resource.Export or Resource.Restore => _shards.HandleAsync(context, target),
+            Resource.Origin => new OriginEndpoint(door).HandleAsync(context),
             Resource.Change => _changes.HandleAsync(context, target.Controller!),
             Resource.Recovery => new RecoveryEndpoint(door).HandleAsync(context, target),
             Resource.Operations => _operations.HandleAsync(context, target.Controller!),

@@ -15,7 +15,7 @@ using ShardedKv.Node.Door;
 namespace ShardedKv.Node.Tests.Fakes;
 
 /// <summary>A store in memory behind the door; its PutHash appends. <see cref="Next"/> makes it answer with a refusal instead.</summary>
-internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes
+internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes, IRecordsOrigin
 {
     private readonly Lock _gate = new();
     private readonly Dictionary<Key, (byte[] Value, Revision Revision)> _values = [];
@@ -38,6 +38,9 @@ internal sealed class MemoryDoor : IStoreDoor, IExportsCuts, IInspectsNodes
     public Task<(IEnumerable<HotKey> Keys, NodeName[] Missing)> HotKeysAsync(
         KeyRange range, CancellationToken cancellation) =>
         Task.FromResult<(IEnumerable<HotKey>, NodeName[])>(([new HotKey("cart/17"u8.ToArray(), 8, 1)], [new("n3")]));
+
+    public Task<KvReply?> RecordOriginAsync(string point, string[] ancestors, CancellationToken cancellation) =>
+        Task.FromResult<KvReply?>(null);
 
     public Task<SettingsDocument?> SettingsAsync(NodeName? name, CancellationToken cancellation) =>
         Task.FromResult<SettingsDocument?>(new() { Node = "n1", Settings = [new() { Name = "shards", Value = "8" }] });

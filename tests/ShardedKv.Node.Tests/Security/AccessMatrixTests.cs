@@ -30,7 +30,7 @@ public sealed class AccessMatrixTests(SecuredNodes nodes)
         ("monitor", "getBackups"),
         ("operate", "join leave move drain cancel planRecovery recover breakLock"),
         ("backup+read", "takeCut takeRestorePoint exportShard"),
-        ("backup+write", "restoreShard"),
+        ("backup+write", "restoreShard recordOrigin"),
         ("administer", "getAccess requireLogin allowAnonymous addUser changeUser deleteUser addRole changeRole"),
         ("administer", "deleteRole createToken revokeToken setProvider removeProvider saveAccess restoreAccess"),
     ];

@@ -71,6 +71,18 @@ internal sealed class CutShardDocument
     public string Cut { get; set; } = "";
 }
 
+[Document("Origin", "The restore point that a cluster was restored from.")]
+internal sealed class OriginDocument
+{
+    [Field("The point's id.")]
+    [JsonRequired]
+    public string Point { get; set; } = "";
+
+    [Field("The name of the newest manifest of the point's cluster, and of each cluster that it descends from.")]
+    [JsonRequired]
+    public string[] Ancestors { get; set; } = [];
+}
+
 [Document("Restored", "The progress of a restore.")]
 internal sealed class RestoredDocument
 {

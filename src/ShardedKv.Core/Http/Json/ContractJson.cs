@@ -90,6 +90,7 @@ internal static class ContractJson
 [JsonSerializable(typeof(DrainDocument))]
 [JsonSerializable(typeof(CancelDocument))]
 [JsonSerializable(typeof(CutDocument))]
+[JsonSerializable(typeof(OriginDocument))]
 [JsonSerializable(typeof(RecoveryPlanDocument))]
 [JsonSerializable(typeof(RestoredDocument))]
 [JsonSerializable(typeof(LoginDocument))]

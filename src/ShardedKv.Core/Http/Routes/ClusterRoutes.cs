@@ -108,6 +108,28 @@ internal static class ClusterRoutes
         ],
     };
 
+    public static readonly HttpRoute Origin = new("PUT", "/v1/origin", Resource.Origin, "recordOrigin")
+    {
+        Tag = RouteTags.Cluster,
+        Rule = RouteRule.Restore,
+        Summary = "Record where the cluster was restored from",
+        Description = "`skv restore` sends this after a complete restore into an empty cluster. The cluster's own "
+            + "restore points then count as newer than those of its ancestors.",
+        Body = new(typeof(OriginDocument))
+        {
+            Example = """
+                {"point":"20270131T020000123Z-7f3a",
+                "ancestors":["points/5f0c1b7e-9a2d-4c38-b6e1-f4a7d3c90e25/20270131T020000123Z-7f3a.after.none"]}
+                """,
+        },
+        Responses = () =>
+        [
+            new(200, "What was recorded.") { Contents = [new(typeof(OriginDocument))] },
+            Responses.Malformed, Responses.BodyStalled, Responses.TooLarge, Responses.BodyNotTaken,
+            Responses.NotKnownYet, Responses.NothingDone,
+        ],
+    };
+
     public static readonly HttpRoute Join = new("POST", "/v1/controller/join", Resource.Change, "join")
     {
         Tag = RouteTags.Cluster,
@@ -307,7 +329,7 @@ internal static class ClusterRoutes
 
     public static readonly ImmutableArray<HttpRoute> All =
     [
-        Status, Configuration, Cut, Export, Restore, Join, Leave, Move, Drain, Cancel, RecoveryPlan, Recover,
+        Status, Configuration, Cut, Export, Restore, Origin, Join, Leave, Move, Drain, Cancel, RecoveryPlan, Recover,
         Operations, Operation, Query, Addresses,
     ];
 

@@ -26,6 +26,7 @@ internal enum Resource
     RestorePoint,
     Export,
     Restore,
+    Origin,
     Change,
     Recovery,
     Operations,

@@ -1,0 +1,84 @@
+using System.Collections.Immutable;
+using System.Diagnostics;
+using System.Text;
+using ShardedKv.Backups;
+using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Actors.Backups;
+
+/// <summary>Reads and changes the meta group's <see cref="OriginRecord"/>. Any thread.</summary>
+/// <remarks>The record's ancestors are their <see cref="Ancestor.Newest"/> manifests' names, one on each line.
+/// </remarks>
+internal sealed class ClusterOrigin(ShardedKvExtension node)
+{
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(50);
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(10);
+
+    /// <summary>A proposal may get lost, so it is repeated after so many looks.</summary>
+    private const int LooksPerProposal = 10;
+
+    /// <summary>The node's own copy; null until it knows its cluster's shards.</summary>
+    public MetaState? Known => node.Access.Known.State is { Configurations.IsEmpty: false } state ? state : null;
+
+    public static ImmutableArray<Ancestor> AncestorsOf(OriginRecord origin) =>
+    [
+        .. Encoding.UTF8.GetString(origin.Ancestors.Span).Split('\n').Select(PointName.Parse).OfType<PointName>()
+            .Select(point => new Ancestor(point.Cluster, point.Manifest)),
+    ];
+
+    /// <summary>Records that an operator has restored all of a point into the empty cluster.</summary>
+    /// <param name="ancestors">The <see cref="Ancestor.Newest"/> of each.</param>
+    /// <returns>Null if it is recorded, and otherwise the failure.</returns>
+    public async Task<KvReply?> AdoptAsync(string point, string[] ancestors, CancellationToken cancellation)
+    {
+        if (PointId.Parse(point) is null || ancestors.Length is 0 or > Ancestor.CountMax
+            || !ancestors.All(name => name is not null && PointName.Parse(name) is not null))
+        {
+            return new Rejected(
+                RejectReason.Malformed,
+                $"an origin needs the id of a restore point, and the names of 1 to {Ancestor.CountMax} manifests");
+        }
+
+        if (Known is { FeatureLevel: < FeatureLevels.Backups })
+        {
+            return new Rejected(RejectReason.FeatureLevel, "an origin can be recorded once all nodes are upgraded");
+        }
+
+        var change = ChangeOf(OriginStep.Adopt, point, ancestors);
+        return await ChangeAsync(change, IsAdopted, cancellation).ConfigureAwait(false)
+            ? null
+            : new Unavailable(Known?.Origin.Obstacle ?? "the meta group did not record the origin in time");
+
+        bool IsAdopted(OriginRecord origin) =>
+            origin.Point == point && origin.Ancestors.Span.SequenceEqual(change.Ancestors.Span);
+    }
+
+    public static ChangeOrigin ChangeOf(OriginStep step, string text, IEnumerable<string>? ancestors = null) =>
+        new(new RequestId(Guid.NewGuid()), step, text, Encoding.UTF8.GetBytes(string.Join('\n', ancestors ?? [])));
+
+    /// <param name="isDecided">Whether the change has been applied, or never can be.</param>
+    /// <returns>False if that has not happened in time.</returns>
+    public async Task<bool> ChangeAsync(
+        ChangeOrigin change, Func<OriginRecord, bool> isDecided, CancellationToken cancellation)
+    {
+        var waited = Stopwatch.StartNew();
+        for (var looks = 0; Known is not { } state || !isDecided(state.Origin); looks++)
+        {
+            if (waited.Elapsed > Patience)
+            {
+                return false;
+            }
+
+            if (looks % LooksPerProposal == 0)
+            {
+                node.Propose(change);
+            }
+
+            await Task.Delay(LookInterval, cancellation).ConfigureAwait(false);
+        }
+
+        return true;
+    }
+}

@@ -1,0 +1,75 @@
+using Google.Protobuf;
+using ShardedKv.Core.Formats;
+
+namespace ShardedKv.Core.Meta;
+
+/// <summary>The backup that the cluster's data came from, or is still to come from.</summary>
+/// <param name="IsRestoring">The cluster was founded to restore a backup, and serves nothing until that is done. Only
+/// the cluster's first command sets it.</param>
+/// <param name="Point">Names the restore point. It is empty until one has been chosen, and if there was none.</param>
+/// <param name="Status">What a restore is doing, or why it has failed, for the health checks of all nodes.</param>
+/// <param name="Ancestors">What this cluster's backups say of their descent. The meta group never reads it.</param>
+internal sealed record OriginRecord(bool IsRestoring, string Point, string Status, ReadOnlyMemory<byte> Ancestors)
+{
+    public static readonly OriginRecord None = new(false, "", "", default);
+
+    public static readonly OriginRecord Awaited = None with { IsRestoring = true };
+
+    /// <summary>Why the cluster serves nothing; null if it is not restoring.</summary>
+    public string? Obstacle => !IsRestoring ? null
+        : Status.Length > 0 ? Status
+        : "the new cluster is looking for a backup to restore (sharded-kv.backup.restore-on-start)";
+
+    /// <summary>Two nodes may both believe that they lead the restore, so only the first choice of a point counts.
+    /// </summary>
+    /// <returns>This very record if the change does not apply to it.</returns>
+    public OriginRecord After(ChangeOrigin change) => change.Step switch
+    {
+        OriginStep.Report when IsRestoring => this with { Status = change.Text },
+        OriginStep.Choose when IsRestoring && Point.Length == 0 => this with { Point = change.Text },
+        OriginStep.Finish when IsRestoring && Point == change.Text => new(false, Point, "", change.Ancestors),
+        OriginStep.Adopt when !IsRestoring => new(false, change.Text, "", change.Ancestors),
+        _ => this,
+    };
+
+    public static OriginRecord Of(OriginMessage? message) =>
+        message is null ? None : new(message.IsRestoring, message.Point, message.Status, message.Ancestors.Memory);
+
+    /// <returns>Null if there is nothing to say, so that the stored state stays as older versions write it.</returns>
+    public OriginMessage? ToMessage() => !IsRestoring && Point.Length == 0 && Ancestors.IsEmpty ? null : new()
+    {
+        IsRestoring = IsRestoring,
+        Point = Point,
+        Status = Status,
+        Ancestors = UnsafeByteOperations.UnsafeWrap(Ancestors),
+    };
+}
+
+/// <summary>The numbers are stored.</summary>
+internal enum OriginStep
+{
+    /// <summary>Sets the status of the restore at the start.</summary>
+    Report = 1,
+
+    /// <summary>Fixes that restore's point, before its first row is written.</summary>
+    Choose = 2,
+
+    /// <summary>Ends that restore, so that the cluster begins to serve. Without a point, the target was empty.
+    /// </summary>
+    Finish = 3,
+
+    /// <summary>Records a complete restore that an operator has made into the empty cluster.</summary>
+    Adopt = 4,
+}
+
+/// <summary>Changes the <see cref="OriginRecord"/>.</summary>
+/// <param name="Text">The status for <see cref="OriginStep.Report"/>, and otherwise the point.</param>
+internal sealed record ChangeOrigin(
+    RequestId Request, OriginStep Step, string Text, ReadOnlyMemory<byte> Ancestors = default) : MetaCommand(Request)
+{
+    public static ChangeOrigin Of(RequestId request, ChangeOriginMessage message) =>
+        new(request, (OriginStep)message.Step, message.Text, message.Ancestors.Memory);
+
+    public ChangeOriginMessage ToMessage() =>
+        new() { Step = (int)Step, Text = Text, Ancestors = ByteString.CopyFrom(Ancestors.Span) };
+}

@@ -1,0 +1,357 @@
+using System.Net;
+using System.Security.Cryptography;
+using System.Text.RegularExpressions;
+using Akka.Actor;
+using Akka.Persistence;
+using Akka.Persistence.Query;
+using Akka.Streams.Dsl;
+using ShardedKv.Actors;
+using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Operations;
+using ShardedKv.Core.Requests;
+using ShardedKv.Testing.Processes;
+
+namespace ShardedKv.Persistence.Tests;
+
+/// <summary>Embedded clusters with <c>sharded-kv.backup.restore-on-start</c>, and a directory as their target.
+/// </summary>
+public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
+{
+    private const string On = "backup.restore-on-start = on";
+
+    private static readonly TimeSpan Patience = TimeSpan.FromSeconds(60);
+
+    private readonly TestFolder _folder = new();
+    private readonly List<ActorSystem> _systems = [];
+    private LinkNetwork _network = new();
+    private int _disks;
+
+    private string Target => _folder.Sub("target");
+
+    [Fact]
+    public async Task The_same_settings_start_empty_and_then_find_the_newest_data_after_each_of_two_disasters()
+    {
+        var node = await ReadyAsync(On);
+        Assert.Null(await node.Store.GetAsync<string>("owner"));
+        await BackUpAndLoseAsync(node, "ann");
+
+        node = await ReadyAsync(On);
+        Assert.Equal("ann", await node.Store.GetAsync<string>("owner"));
+        await BackUpAndLoseAsync(node, "bob");
+
+        node = await ReadyAsync(On);
+        Assert.Equal("bob", await node.Store.GetAsync<string>("owner"));
+    }
+
+    [Fact]
+    public async Task The_setting_has_no_effect_on_a_cluster_that_was_founded_without_it()
+    {
+        await BackUpAndLoseAsync(await ReadyAsync(), "ann");
+        await ReadyAsync();
+        await StopAsync();
+
+        Assert.Null(await (await ReadyAsync(On)).Store.GetAsync<string>("owner"));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task An_id_that_stays_in_the_settings_never_brings_back_old_data_unnoticed()
+    {
+        var first = await BackUpAndLoseAsync(await ReadyAsync(), "ann");
+        var (byPoint, byCluster) = (Choose(first.Id), Choose($"{first.Cluster}"[..8]));
+        var second = await BackUpAndLoseAsync(await ReadyAsync(byPoint), "bob");
+
+        Assert.Equal("bob", await (await ReadyAsync(byCluster)).Store.GetAsync<string>("owner"));
+        await LoseAsync();
+
+        var reason = await ReasonAsync(Start(byPoint).Store, "has been restored before");
+        Assert.Contains($"{second.Cluster}"[..8], reason, StringComparison.Ordinal);
+        await StopAsync();
+        var confirmed = await ReadyAsync(Choose(reason.Split('"')[1]));
+        Assert.Equal("ann", await confirmed.Store.GetAsync<string>("owner"));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Unrelated_clusters_need_a_choice_and_a_damaged_point_needs_another()
+    {
+        var node = await ReadyAsync();
+        await node.Store.PutAsync("owner", "ann");
+        var sound = await node.Operator.BackUpAsync();
+        var damaged = await BackUpAndLoseAsync(node, "bob");
+        await BackUpAndLoseAsync(await ReadyAsync(), "eve");
+        Array.ForEach(
+            Directory.GetFiles(Path.Combine(Target, "data", $"{damaged.Cluster}", damaged.Id), "*.rows"), File.Delete);
+
+        await ReasonAsync(Start(On).Store, "restore points of 2 clusters.*Choose one with sharded-kv.backup");
+        await StopAsync();
+        var reason = await ReasonAsync(Start(Choose($"{sound.Cluster}")).Store, "is damaged. Name an earlier point");
+        await StopAsync();
+
+        Assert.DoesNotContain("owner", reason, StringComparison.Ordinal);
+        Assert.Equal("ann", await (await ReadyAsync(Choose(sound.Id))).Store.GetAsync<string>("owner"));
+    }
+
+    [Fact]
+    public async Task A_wrong_key_stops_the_start_until_it_is_corrected()
+    {
+        var (right, wrong) = (KeySetting("right"), KeySetting("wrong"));
+        await BackUpAndLoseAsync(await ReadyAsync(right), "ann");
+
+        var node = Start($"{On}, {wrong}");
+        await ReasonAsync(node.Store, "cannot restore.*Correct sharded-kv.backup.encryption-key-file");
+        var refused = await node.Store.AskAsync(
+            new Get(Key.FromText("owner")) { Tier = ReadTier.Eventual }, TimeSpan.FromMilliseconds(100));
+        Assert.Contains("encryption-key-file", Assert.IsType<Unavailable>(refused).Reason, StringComparison.Ordinal);
+        await StopAsync();
+
+        Assert.Equal("ann", await (await ReadyAsync($"{On}, {right}")).Store.GetAsync<string>("owner"));
+    }
+
+    [Fact]
+    public async Task A_founder_without_the_setting_waits_as_the_others_do()
+    {
+        Directory.Delete(Target);
+
+        var first = Start("", 1, nodes: 2);
+        Start(On, 2, nodes: 2);
+
+        // The reason depends on which of them leads.
+        await ReasonAsync(first.Store, "n1 leads the restore, but lacks sharded-kv.backup.restore|no such directory");
+    }
+
+    [Fact]
+    public async Task Limits_that_are_too_tight_for_the_backup_stop_the_start()
+    {
+        await BackUpAndLoseAsync(await ReadyAsync(), "ann");
+
+        await ReasonAsync(Start($"{On}, limits.key-bytes-max = 2").Store, "allows only 2.*sharded-kv.limits");
+    }
+
+    [Fact]
+    public async Task A_client_node_and_its_persistent_actor_and_query_wait_for_a_mount_that_is_missing()
+    {
+        var node = await ReadyAsync();
+        Assert.Equal(1, await CountAsync(_systems[0]));
+        await BackUpAndLoseAsync(node, "ann");
+        Directory.Move(Target, _folder.Sub("unmounted"));
+
+        Start(On);
+        var system = Create("web", "akka.persistence.sharded-kv.start = client", nodes: 1);
+        var client = ShardedKvClientNode.Get(system);
+        var counted = CountAsync(system);
+        var events = ShardedKvPersistence.Get(system).ReadJournal.CurrentEventsByPersistenceId("counter", 0, 1)
+            .RunWith(Sink.Seq<EventEnvelope>(), system);
+        await ReasonAsync(client.Store, "there is no such directory");
+        Assert.IsType<NodeHealth.NotServing>(await client.HealthAsync());
+        Assert.IsType<Unavailable>(
+            await client.Store.AskAsync(new Put(Key.FromText("owner"), new byte[1]), TimeSpan.FromMilliseconds(100)));
+        Directory.Move(_folder.Sub("unmounted"), Target);
+
+        Assert.Equal(2, await counted);
+        Assert.Single(await events.WaitAsync(Patience));
+        Assert.Equal("ann", await client.Store.GetAsync<string>("owner"));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task The_time_of_a_restore_does_not_count_against_the_journals_timeouts()
+    {
+        Directory.Delete(Target);
+        var node = Start(On, akka: "akka.persistence.sharded-kv { start-timeout = 0s, timeout = 3s }");
+        await ReasonAsync(node.Store, "there is no such directory");
+
+        var counted = CountAsync(_systems[0]);
+        await Assert.ThrowsAsync<KvUnavailableException>(() => node.Store.WaitUntilReadyAsync(TimeSpan.FromSeconds(4)));
+        Directory.CreateDirectory(Target);
+
+        Assert.Equal(1, await counted);
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task An_interrupted_restore_goes_on_with_its_own_point_even_without_the_setting()
+    {
+        var source = await ReadyAsync();
+        await Task.WhenAll(Enumerable.Range(0, 100).Select(number => source.Store.PutAsync($"row/{number}", number)));
+        await source.Store.PutAsync("owner", "ann");
+        await source.Operator.BackUpAsync();
+        var newer = await BackUpAndLoseAsync(source, "bob");
+        var manifest = Directory.GetFiles(Target, $"{newer.Id}.after.*", SearchOption.AllDirectories).Single();
+        File.Move(manifest, _folder.Sub("newer"));
+
+        // The only replica of one group is on a node whose disk counts as full, so the restore stops halfway.
+        const string Spread = "groups = 3, replication-factor = 1";
+        Start($"{On}, {Spread}", 1, nodes: 3);
+        Start($"{On}, {Spread}", 2, nodes: 3);
+        var full = Start($"{On}, {Spread}, disk.free-bytes-min = 1000000GiB", 3, nodes: 3);
+        await ReasonAsync(full.Store, @"\(restoring: [1-9]\d?% of 101 rows\)");
+        await StopAsync();
+        File.Move(_folder.Sub("newer"), manifest);
+
+        var store = Enumerable.Range(1, 3).Select(number => Start(Spread, number, nodes: 3)).ToList()[2].Store;
+        await store.WaitUntilReadyAsync(Patience);
+        Assert.Equal(("ann", 100), (await store.GetAsync<string>("owner"), await store.CountAsync("row/")));
+    }
+
+    [Fact]
+    public async Task A_restore_from_code_records_the_origin_for_the_next_disaster()
+    {
+        var first = await BackUpAndLoseAsync(await ReadyAsync(), "ann");
+        var node = await ReadyAsync();
+
+        var report = await node.Operator.RestoreAsync(new RestoreOptions { At = first.Id });
+        await BackUpAndLoseAsync(node, "bob");
+
+        Assert.Empty(report.Warnings);
+        Assert.Equal("bob", await (await ReadyAsync(On)).Store.GetAsync<string>("owner"));
+    }
+
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_restore_by_skv_records_the_origin_for_the_next_disaster()
+    {
+        var first = await BackUpAndLoseAsync(await ReadyAsync(), "ann");
+        await using (var cluster = await RunningCluster.StartAsync(
+            _folder.Sub("cluster"), FreePorts.Blocks(1), "--nodes", "1", "--shards", "2",
+            "--set", $"sharded-kv.backup.target=\"{Target}\"", "--set", "sharded-kv.backup.interval=1s"))
+        {
+            var address = cluster.Addresses[0];
+            var (code, _, errors) =
+                await SkvProcess.RunAsync(["restore", "--from", Target, "--at", first.Id, "--address", $"{address}"]);
+            Assert.True(code == 0, errors);
+            using var http = new HttpClient { BaseAddress = address };
+            using var origin = new StringContent($$"""{"point":"{{first.Id}}","ancestors":[null]}""");
+            using var bad = await http.PutAsync("/v1/origin", origin);
+            Assert.Equal(HttpStatusCode.BadRequest, bad.StatusCode);
+            (await http.PutAsync("/v1/kv/owner", new StringContent("bob"))).EnsureSuccessStatusCode();
+
+            // One point may have been begun before the write.
+            using var patience = new CancellationTokenSource(Patience);
+            for (var before = Manifests(); Manifests() < before + 2;)
+            {
+                await Task.Delay(TimeSpan.FromMilliseconds(50), patience.Token);
+            }
+        }
+
+        var found = Assert.IsType<Found>(await (await ReadyAsync(On)).Store.AskAsync(new Get(Key.FromText("owner"))));
+        Assert.Equal("bob"u8.ToArray(), found.Value.ToArray());
+
+        int Manifests() => Directory.GetDirectories(Path.Combine(Target, "points"))
+            .Sum(cluster => Directory.GetFiles(cluster, "*.after.*Z-????").Length);
+    }
+
+    [Theory]
+    [InlineData("backup.restore-on-start = newest", "must be off, on, ")]
+    [InlineData("backup.restore-on-start = on, backup.target = \"\"", "needs sharded-kv.backup.target")]
+    public void A_wrong_setting_is_named(string settings, string message)
+    {
+        var failure = Assert.Throws<SettingsException>(() => Start(settings));
+
+        Assert.Equal("sharded-kv.backup.restore-on-start", failure.Path);
+        Assert.Contains(message, failure.Message, StringComparison.Ordinal);
+    }
+
+    public Task InitializeAsync() => Task.FromResult(Directory.CreateDirectory(Target));
+
+    public Task DisposeAsync() => StopAsync();
+
+    public void Dispose() => _folder.Dispose();
+
+    private static string Choose(string id) => $"backup.restore-on-start = \"{id}\"";
+
+    private static Task<long> CountAsync(ActorSystem system) =>
+        system.ActorOf(Props.Create(() => new Counter())).Ask<long>("count", Patience);
+
+    /// <summary>Waits until the store gives such a reason for not being ready.</summary>
+    private static async Task<string> ReasonAsync(IKvStore store, string pattern)
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        while (true)
+        {
+            var unready = await Assert.ThrowsAsync<KvUnavailableException>(
+                () => store.WaitUntilReadyAsync(TimeSpan.FromMilliseconds(100)));
+            if (Regex.IsMatch(unready.Message, pattern))
+            {
+                return unready.Message;
+            }
+
+            Assert.False(patience.IsCancellationRequested, $"Waited for '{pattern}', but: {unready.Message}");
+        }
+    }
+
+    private string KeySetting(string name)
+    {
+        File.WriteAllText(_folder.Sub(name), Convert.ToBase64String(RandomNumberGenerator.GetBytes(32)));
+        return $"backup.encryption-key-file = \"{_folder.Sub(name).Replace('\\', '/')}\"";
+    }
+
+    private async Task<BackupInfo> BackUpAndLoseAsync(ShardedKvExtension node, string owner)
+    {
+        await node.Store.PutAsync("owner", owner);
+        var point = await node.Operator.BackUpAsync().WaitAsync(Patience);
+        await LoseAsync();
+        return point;
+    }
+
+    /// <summary>The next nodes start with empty data directories.</summary>
+    private Task LoseAsync()
+    {
+        _disks++;
+        return StopAsync();
+    }
+
+    private async Task StopAsync()
+    {
+        await Task.WhenAll(_systems.Select(system => system.Terminate()));
+        _systems.Clear();
+        _network = new LinkNetwork();
+    }
+
+    private async Task<ShardedKvExtension> ReadyAsync(string settings = "")
+    {
+        var node = Start(settings);
+        await node.Store.WaitUntilReadyAsync(Patience);
+        return node;
+    }
+
+    private ShardedKvExtension Start(string settings, int number = 1, int nodes = 1, string akka = "")
+    {
+        var directory = _folder.Sub($"disks{_disks}/n{number}");
+        var config = $$"""
+            {{akka}}
+            sharded-kv {
+              node { name = n{{number}}, data-directory = "{{directory.Replace('\\', '/')}}" }
+              shards = 6
+              journal.segmented-log { segment-bytes = 8MiB, write-bytes-max = 4MiB }
+              backup { target = "{{Target.Replace('\\', '/')}}", interval = 36500d, write-hold-max = 1s }
+              {{settings}}
+            }
+            """;
+        return ShardedKvExtension.Get(Create($"n{number}", config, nodes));
+    }
+
+    private ActorSystem Create(string name, string settings, int nodes)
+    {
+        var founders = string.Join(',', Enumerable.Range(1, nodes).Select(number => $"\"n{number}@n{number}:1\""));
+        var config = NodeSpec.Plugins + $$"""
+            akka { loglevel = OFF, stdout-loglevel = OFF }
+            sharded-kv.bootstrap.nodes = [{{founders}}]
+            {{settings}}
+            """;
+        var system = ActorSystem.Create(
+            "shop", BootstrapSetup.Create().WithConfig(config).And(_network.NodeSetup($"{name}:1")));
+        _systems.Add(system);
+        return system;
+    }
+
+    private sealed class Counter : ReceivePersistentActor
+    {
+        public Counter() => Command<string>(text => Persist(text, _ => Sender.Tell(LastSequenceNr)));
+
+        public override string PersistenceId => "counter";
+    }
+}
