@@ -215,9 +215,7 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
     public async Task A_restore_by_skv_records_the_origin_for_the_next_disaster()
     {
         var first = await BackUpAndLoseAsync(await ReadyAsync(), "ann");
-        await using (var cluster = await RunningCluster.StartAsync(
-            _folder.Sub("cluster"), FreePorts.Blocks(1), "--nodes", "1", "--shards", "2",
-            "--set", $"sharded-kv.backup.target=\"{Target}\"", "--set", "sharded-kv.backup.interval=1s"))
+        await using (var cluster = await StartProgramAsync("cluster", ""))
         {
             var address = cluster.Addresses[0];
             var (code, _, errors) =
@@ -228,20 +226,35 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
             using var bad = await http.PutAsync("/v1/origin", origin);
             Assert.Equal(HttpStatusCode.BadRequest, bad.StatusCode);
             (await http.PutAsync("/v1/kv/owner", new StringContent("bob"))).EnsureSuccessStatusCode();
-
-            // One point may have been begun before the write.
-            using var patience = new CancellationTokenSource(Patience);
-            for (var before = Manifests(); Manifests() < before + 2;)
-            {
-                await Task.Delay(TimeSpan.FromMilliseconds(50), patience.Token);
-            }
+            await NextPointAsync();
         }
 
         var found = Assert.IsType<Found>(await (await ReadyAsync(On)).Store.AskAsync(new Get(Key.FromText("owner"))));
         Assert.Equal("bob"u8.ToArray(), found.Value.ToArray());
+    }
 
-        int Manifests() => Directory.GetDirectories(Path.Combine(Target, "points"))
-            .Sum(cluster => Directory.GetFiles(cluster, "*.after.*Z-????").Length);
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task A_cluster_that_required_a_login_comes_back_with_its_users()
+    {
+        var settings = $"{On}, backup.restore-users-on-start = on, {KeySetting("key")}";
+        using var http = new HttpClient();
+        await using (var lost = await StartProgramAsync("lost", settings))
+        {
+            const string User = """{"name":"ann","password":"a long password","addRoles":["admin"]}""";
+            using var body = new StringContent(User, null, "application/json");
+            (await http.PostAsync(new Uri(lost.Addresses[0], "/v1/auth/users/add"), body)).EnsureSuccessStatusCode();
+            http.DefaultRequestHeaders.Authorization = new("Basic", Convert.ToBase64String("ann:a long password"u8));
+            (await http.PostAsync(new Uri(lost.Addresses[0], "/v1/auth/enable"), null)).EnsureSuccessStatusCode();
+            await NextPointAsync();
+        }
+
+        await using var restored = await StartProgramAsync("restored", settings);
+
+        var key = new Uri(restored.Addresses[0], "/v1/kv/owner");
+        Assert.Equal(HttpStatusCode.NotFound, (await http.GetAsync(key)).StatusCode);
+        http.DefaultRequestHeaders.Authorization = null;
+        Assert.Equal(HttpStatusCode.Unauthorized, (await http.GetAsync(key)).StatusCode);
     }
 
     [Theory]
@@ -281,6 +294,23 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
 
             Assert.False(patience.IsCancellationRequested, $"Waited for '{pattern}', but: {unready.Message}");
         }
+    }
+
+    private Task<RunningCluster> StartProgramAsync(string folder, string settings) => RunningCluster.StartAsync(
+        _folder.Sub(folder), FreePorts.Blocks(1), "--nodes", "1", "--shards", "2",
+        "--set", $"sharded-kv={{backup.target = \"{Target}\", backup.interval = 1s, {settings}}}");
+
+    /// <summary>Waits for two scheduled points, because one may have been begun already.</summary>
+    private async Task NextPointAsync()
+    {
+        using var patience = new CancellationTokenSource(Patience);
+        for (var before = Manifests(); Manifests() < before + 2;)
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(50), patience.Token);
+        }
+
+        int Manifests() => Directory.GetDirectories(Target, "points").SelectMany(Directory.GetDirectories)
+            .Sum(cluster => Directory.GetFiles(cluster, "*.after.*Z-????").Length);
     }
 
     private string KeySetting(string name)

@@ -103,12 +103,6 @@ internal sealed class NodeBackups
             + $"{different.Found}, and the backup has {different.Expected}.");
     }
 
-    /// <summary>For a restore at the start, which calls this before it loads the keys, so that they are never served
-    /// without a login. It may be repeated, and replaces users and roles of the same name.</summary>
-    /// <returns>What the operator has to be warned of.</returns>
-    public Task<List<string>> RestoreUsersAsync(StoredBackup backup, CancellationToken cancellation) =>
-        new UsersRestore(backup, overwrite: true).RunAsync(Cluster, cancellation);
-
     public BackupSource Open(BackupLocation location)
     {
         var own = _node.Settings.Backup;

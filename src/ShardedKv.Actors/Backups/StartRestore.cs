@@ -159,10 +159,18 @@ internal sealed class StartRestore(
             "Restoring {0} of cluster {1} from {2}", point, stored.Configuration.Cluster, source.Repository.Address);
         var job = new RestoreJob(source, new RestoreOptions(), ShowAsync, warning =>
         {
-            log.Warning("{0}", warning);
+            Warn(warning);
             return Task.CompletedTask;
         });
+        var users = node.Settings.Backup!.RestoresUsersOnStart ? new UsersRestore(stored, overwrite: true) : null;
         var backup = await job.VerifyAsync(stored, cluster, cancellation).ConfigureAwait(false);
+
+        // The users come before the choice, from which a leader without that setting could finish the restore.
+        if (users is not null)
+        {
+            (await users.RunAsync(cluster, cancellation).ConfigureAwait(false)).ForEach(Warn);
+        }
+
         if (await DecideAsync(OriginStep.Choose, point, cancellation).ConfigureAwait(false) != point)
         {
             return;
@@ -172,6 +180,8 @@ internal sealed class StartRestore(
         await NodeBackups.LoadAsync(job, backup, cluster, cancellation).ConfigureAwait(false);
         var finish = ClusterOrigin.ChangeOf(OriginStep.Finish, point, stored.Ancestors.Select(one => one.Newest));
         await RecordAsync(finish, origin => !origin.IsRestoring, cancellation).ConfigureAwait(false);
+
+        void Warn(string warning) => log.Warning("{0}", warning);
 
         Task ShowAsync(string what, long total, string unit, Func<Action<long>, Task> work)
         {
