@@ -44,6 +44,19 @@ public sealed class BackupPlanningTests
         Assert.Equal(points[..2], PointHistory.Expired(points, 2.5 * Hour, Hour));
     }
 
+    [Fact]
+    public void A_point_of_a_second_leader_that_nothing_builds_on_does_not_make_earlier_ones_expire()
+    {
+        var first = Measured(0)[0];
+
+        // Both were taken after five hours, but the second leader had just restarted and had measured only one.
+        var beside = PointName.At(Hour, default, PointId.At(Midnight, 2), first);
+        var newest = PointName.At(5 * Hour, default, PointId.At(Midnight, 3), first);
+
+        Assert.Empty(PointHistory.Expired([first, beside, newest], 2 * Hour, Hour));
+        Assert.Equal([first, beside], PointHistory.Expired([first, beside, newest], 5 * Hour, Hour));
+    }
+
     [Theory]
     [InlineData(new[] { 0, 1, 2, 3, -720 }, 1, 1)]
     [InlineData(new[] { 0, 1, 2, -720, 4 }, 1, 1)]

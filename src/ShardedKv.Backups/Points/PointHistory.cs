@@ -19,9 +19,16 @@ internal static class PointHistory
     /// is known only from wall clocks.</param>
     public static List<PointName> Expired(List<PointName> points, TimeSpan since, TimeSpan interval)
     {
-        var clock = TimeSpan.Zero;
+        var (clock, child) = (TimeSpan.Zero, default(PointName));
         for (var place = points.Count - 1; place > 0; place--)
         {
+            // A second leader's point that nothing builds on can be younger than its place and its clock say.
+            if (child?.Clock is not null && !child.IsChildOf(points[place]) && points.Take(place).Any(child.IsChildOf))
+            {
+                continue;
+            }
+
+            child = points[place];
             if (points[place].Clock is { } measured)
             {
                 clock = measured;

@@ -1,3 +1,5 @@
+using ShardedKv.Storage.Files;
+
 namespace ShardedKv.Backups;
 
 /// <summary>A small file in the target that keeps a point from being deleted while it is read or built on.</summary>
@@ -41,20 +43,22 @@ internal sealed class PointHold : IDisposable
         (_target, _time, _renewedAt) = (target, time, time.GetTimestamp());
         _name = $"{PointName.ManifestsOf(cluster)}{Mark}{read}.{written}.{Guid.NewGuid():n}";
         Write(cancellation);
-        _timer = time.CreateTimer(_ => RenewSoon(), null, RenewInterval, RenewInterval);
+        _timer = time.CreateTimer(hold => ((PointHold)hold!).RenewSoon(), this, RenewInterval, RenewInterval);
     }
 
     /// <summary>Whether it may have been taken for a leftover at some time.</summary>
     public bool HasLapsed => _hasLapsed || _time.GetElapsedTime(Volatile.Read(ref _renewedAt)) > Lifetime / 2;
 
+    /// <summary>An unfinished manifest counts as a hold of no point, so that it too is deleted after a crash.</summary>
     public static List<Held> List(IBackupTarget target, Guid cluster, CancellationToken cancellation)
     {
         var beginning = PointName.ManifestsOf(cluster) + Mark;
         return
         [
             .. from file in target.List(PointName.ManifestsOf(cluster), cancellation)
-               where file.Name.StartsWith(beginning, StringComparison.Ordinal)
-               let ids = file.Name[beginning.Length..].Split('.')
+               let isHold = file.Name.StartsWith(beginning, StringComparison.Ordinal)
+               where isHold || file.Name.EndsWith(Durably.UnfinishedSuffix, StringComparison.Ordinal)
+               let ids = (isHold ? file.Name[beginning.Length..] : "").Split('.')
                select new Held(file.Name, PointId.Parse(ids[0]), PointId.Parse(ids.ElementAtOrDefault(1) ?? "")),
         ];
     }

@@ -61,6 +61,9 @@ internal sealed record BackupSchedule
 
     public TimeSpan SinceNewest() => Now - NewestAt;
 
+    /// <summary>How old a point is at least. That is known only of the newest.</summary>
+    public TimeSpan AgeOf(PointName? point) => point?.Id.ToString() == Newest ? SinceNewest() : TimeSpan.Zero;
+
     /// <summary>How long it is from the last failure to the next attempt.</summary>
     public TimeSpan Pause(BackupPolicy policy) => Failures == 0
         ? TimeSpan.Zero

@@ -29,6 +29,9 @@ internal sealed class BackupScheduler(
     private volatile BackupSchedule _schedule = new() { Rereads = random.Next(ushort.MaxValue) };
     private volatile Tuple<PointName, PointManifest>? _newest;
 
+    /// <summary>It is not part of the schedule, which other nodes may change while a point is being written.</summary>
+    private TimeSpan _sinceCut;
+
     public BackupSchedule Schedule => _schedule;
 
     public bool IsAttemptDue => _schedule.IsAttemptDue(policy, time.GetUtcNow());
@@ -36,7 +39,11 @@ internal sealed class BackupScheduler(
     public bool IsRereadDue => _newest is var (_, manifest) && _schedule.IsRereadDue(policy, manifest.Shards.Length);
 
     /// <param name="elapsed">Measured by a monotonic clock.</param>
-    public void Pass(TimeSpan elapsed) => Change(schedule => schedule with { Now = schedule.Now + elapsed });
+    public void Pass(TimeSpan elapsed) => Change(schedule =>
+    {
+        _sinceCut += elapsed;
+        return schedule with { Now = schedule.Now + elapsed };
+    });
 
     /// <summary>Takes over the schedule of the leader.</summary>
     public void Follow(BackupSchedule leaders)
@@ -98,12 +105,14 @@ internal sealed class BackupScheduler(
         try
         {
             Reread(point, shard, cancellation);
-            Change(schedule => schedule with { Rereads = (schedule.Rereads + 1) & int.MaxValue });
         }
         catch (BackupException failure)
         {
             observer.Warn($"Shard {shard.Shard} of restore point {point.Id} could not be reread: {failure.Message}");
         }
+
+        // Also after a failure, so that one unreadable file does not keep the other shards from being read.
+        Change(schedule => schedule with { Rereads = (schedule.Rereads + 1) & int.MaxValue });
     });
 
     private static string Shortened(string reason) => reason[..Math.Min(reason.Length, ReasonLengthMax)];
@@ -142,8 +151,17 @@ internal sealed class BackupScheduler(
         }
 
         var fullEvery = request is { Full: true } ? TimeSpan.MinValue : policy.FullEvery;
-        var order = new PointOrder(facts, points, () => _schedule.SinceNewest(), fullEvery, _schedule.Damaged);
+        var order = new PointOrder(facts, points, NoteCut, fullEvery, _schedule.Damaged);
         return new PointLayout(cluster, repository, order, time, random);
+    }
+
+    private TimeSpan NoteCut(PointName? parent)
+    {
+        lock (_gate)
+        {
+            _sinceCut = TimeSpan.Zero;
+            return _schedule.AgeOf(parent);
+        }
     }
 
     private async Task<BackupInfo> WriteAsync(PointLayout layout, long began, CancellationToken cancellation)
@@ -156,7 +174,7 @@ internal sealed class BackupScheduler(
             Change(schedule => schedule with
             {
                 Newest = name.Id.ToString(),
-                NewestAt = schedule.NewestAt + layout.TakenAfter,
+                NewestAt = schedule.Now - _sinceCut,
                 Damaged = schedule.Damaged.RemoveAll(found => manifest.Damaged?.Any(
                     noted => (noted.Shard, noted.Point) == (found.Shard, found.Point)) == true),
                 Failures = 0,
@@ -190,8 +208,8 @@ internal sealed class BackupScheduler(
             _ = needsRoom ? null : pruning.Sweep();
             var held = ReleaseLeftovers(pruning).Select(hold => hold.Read).ToHashSet();
             var points = repository.Points(id, cancellation);
-            var age = points.LastOrDefault()?.Id.ToString() == _schedule.Newest ? _schedule.SinceNewest() : default;
-            var since = (points.LastOrDefault()?.Clock ?? TimeSpan.Zero) + age - policy.KeepFor;
+            var newest = points.LastOrDefault();
+            var since = (newest?.Clock ?? TimeSpan.Zero) + _schedule.AgeOf(newest) - policy.KeepFor;
             pruning.Delete(PointHistory.Expired(points, since, policy.Interval).Where(one => !held.Contains(one.Id)));
             _ = needsRoom ? pruning.Sweep() : null;
         }

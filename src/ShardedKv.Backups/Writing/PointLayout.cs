@@ -25,11 +25,11 @@ internal sealed record ClusterFacts(Guid Cluster, int FeatureLevel, long Recover
 
 /// <summary>What the scheduler has decided about the next point.</summary>
 /// <param name="Points">The cluster's points so far, the oldest first.</param>
-/// <param name="SinceNewest">How long ago the newest of them was taken, at least.</param>
+/// <param name="NoteCut">Is called at each cut with the newest of them, and returns its age, at least.</param>
 /// <param name="FullEvery">A shard whose full copy is this old is copied in full again.</param>
 /// <param name="Damaged">Layers that have been found damaged since the newest point.</param>
 internal sealed record PointOrder(
-    ClusterFacts Facts, List<PointName> Points, Func<TimeSpan> SinceNewest, TimeSpan FullEvery,
+    ClusterFacts Facts, List<PointName> Points, Func<PointName?, TimeSpan> NoteCut, TimeSpan FullEvery,
     ImmutableArray<DamagedLayer> Damaged);
 
 /// <summary>Stores a backup as a restore point, which has only what has changed since its parent.</summary>
@@ -57,18 +57,13 @@ internal sealed class PointLayout(
     /// <summary>Whether the cut was taken, so that a failure may be the target's.</summary>
     public bool HasBegun => _name is not null;
 
-    /// <summary>What the scheduler's measure of the newest point's age was at the cut.</summary>
-    public TimeSpan TakenAfter { get; private set; }
-
     public Task BeginAsync(ConfigurationDocument configuration, bool isConsistent, CancellationToken cancellation) =>
         Blocking.RunAsync(() =>
         {
-            Dispose();
-
             // The time is read after the cut, so that a point has no write that was sent after its time.
             var id = PointId.At(time.GetUtcNow(), NewSalt());
-            TakenAfter = order.SinceNewest();
-            var clock = (_parent?.Clock ?? TimeSpan.Zero) + TakenAfter + TimeSpan.FromMilliseconds(1);
+            var clock = (_parent?.Clock ?? TimeSpan.Zero) + order.NoteCut(_parent) + TimeSpan.FromMilliseconds(1);
+            Dispose();
             _name = order.Facts.FeatureLevel >= FeatureLevels.Backups || _parent?.Clock is not null
                 ? PointName.At(clock, configuration.Cluster, id, _parent)
                 : new PointName(configuration.Cluster, id, _parent?.Id);

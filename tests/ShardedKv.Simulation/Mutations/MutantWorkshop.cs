@@ -6,9 +6,10 @@ namespace ShardedKv.Simulation.Mutations;
 /// the program, so that a mutant costs the build of one project.</summary>
 internal sealed class MutantWorkshop : IDisposable
 {
-    private static readonly string[] Projects = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine"];
+    private static readonly string[] Projects =
+        ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", Backups];
 
-    private const string Tests = "ShardedKv.Engine.Tests";
+    private const string Backups = "ShardedKv.Backups";
 
     private readonly string _root;
     private readonly string _scratch = Directory.CreateTempSubdirectory("shardedkv-mutants-").FullName;
@@ -33,11 +34,15 @@ internal sealed class MutantWorkshop : IDisposable
         {
             throw new InvalidOperationException($"the cores do not build:\n{output}");
         }
+
+        CopyFiles(OutputOf(Projects[^1]), SoundFolder);
     }
 
     public string ProgramFolder => Path.Combine(_scratch, "program");
 
     public string OutputFolder => Path.Combine(_scratch, "output");
+
+    private string SoundFolder => Path.Combine(_scratch, "sound");
 
     /// <summary>The program with this bug and no other.</summary>
     /// <exception cref="InvalidOperationException">It does not build.</exception>
@@ -68,18 +73,20 @@ internal sealed class MutantWorkshop : IDisposable
         }
     }
 
-    /// <summary>The engine's unit tests over the bug that is planted now; they are built when first asked for.</summary>
+    /// <summary>The tests of backups, or else the engine's, over the bug that is planted now. They are built when
+    /// first asked for.</summary>
     /// <returns>The path of their assembly.</returns>
     /// <exception cref="InvalidOperationException">They do not build.</exception>
-    public string UnitTests()
+    public string UnitTests(Mutation mutation)
     {
-        var folder = Path.Combine(_scratch, "tests");
+        var tests = mutation.File.Split('/')[1] == Backups ? $"{Backups}.Tests" : "ShardedKv.Engine.Tests";
+        var folder = Path.Combine(_scratch, tests);
         if (!Directory.Exists(folder))
         {
-            var project = Path.Combine(_root, "tests", Tests);
-            if (Build(project, []) is (false, var output))
+            var project = Path.Combine(_root, "tests", tests);
+            if (Build(project, ["-p:RunAnalyzers=false"]) is (false, var output))
             {
-                throw new InvalidOperationException($"{Tests} does not build:\n{output}");
+                throw new InvalidOperationException($"{tests} does not build:\n{output}");
             }
 
             CopyFiles(Path.Combine(project, "bin", "Release", "net10.0"), folder);
@@ -90,7 +97,7 @@ internal sealed class MutantWorkshop : IDisposable
             File.Copy(Path.Combine(ProgramFolder, $"{project}.dll"), Path.Combine(folder, $"{project}.dll"), overwrite: true);
         }
 
-        return Path.Combine(folder, $"{Tests}.dll");
+        return Path.Combine(folder, $"{tests}.dll");
     }
 
     public void Dispose() => Directory.Delete(_scratch, recursive: true);
@@ -110,9 +117,8 @@ internal sealed class MutantWorkshop : IDisposable
         }
     }
 
-    /// <summary>This program's own, sound one.</summary>
     private void Deploy(string project) =>
-        File.Copy(Path.Combine(AppContext.BaseDirectory, $"{project}.dll"), Path.Combine(ProgramFolder, $"{project}.dll"), overwrite: true);
+        File.Copy(Path.Combine(SoundFolder, $"{project}.dll"), Path.Combine(ProgramFolder, $"{project}.dll"), overwrite: true);
 
     private string OutputOf(string project) => Path.Combine(_scratch, "src", project, "bin", "Release", "net10.0");
 

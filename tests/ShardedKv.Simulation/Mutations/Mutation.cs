@@ -11,7 +11,7 @@ internal sealed record Mutation(string Name, string File, string Breaks, string 
     /// <summary>Shown by these; other worlds have nothing to do with it.</summary>
     public WorldKind Worlds { get; init; }
 
-    /// <summary>Part of the names of the engine's unit tests that fail on it, where other parts of a whole cluster make up for it; null: the simulator finds it.</summary>
+    /// <summary>Part of the names of the unit tests that fail on it, where other parts of a whole cluster make up for it; null: the simulator finds it.</summary>
     public string? FoundBy { get; init; }
 
     private const string FoundByName = "found by: ";

@@ -50,7 +50,7 @@ internal static class MutationCommand
         foreach (var mutation in mutations)
         {
             workshop.Plant(mutation);
-            var verdict = mutation.FoundBy is { } tests ? MutantTests.Run(workshop.UnitTests(), tests) : Hunt(workshop, mutation.Worlds, seed, seeds, time);
+            var verdict = mutation.FoundBy is { } tests ? MutantTests.Run(workshop.UnitTests(mutation), tests) : Hunt(workshop, mutation.Worlds, seed, seeds, time);
             found += verdict is MutantVerdict.Found ? 1 : 0;
             output.WriteLine($"| {mutation.Name} | {mutation.Breaks} | {Tell(verdict)} |");
         }
