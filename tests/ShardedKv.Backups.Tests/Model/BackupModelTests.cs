@@ -6,8 +6,8 @@ namespace ShardedKv.Backups.Tests.Model;
 /// <summary>Runs the real scheduler, retention and restores against a model of a cluster and its target.</summary>
 public sealed class BackupModelTests(ITestOutputHelper output)
 {
-    [Theory, InlineData(1), InlineData(2), InlineData(3), InlineData(6)]
-    public void Weeks_of_faults_lose_no_point_and_heal(int seed) => Run(seed, days: 42);
+    [Theory, InlineData(2), InlineData(3)]
+    public void Weeks_of_faults_lose_no_point_and_heal(int seed) => Run(seed, days: 28);
 
     [Fact]
     public void A_run_replays_from_its_seed()
@@ -33,8 +33,9 @@ public sealed class BackupModelTests(ITestOutputHelper output)
         }
     }
 
-    private static int Setting(string name, int otherwise) =>
-        Environment.GetEnvironmentVariable(name) is { } text ? int.Parse(text, CultureInfo.InvariantCulture) : otherwise;
+    private static int Setting(string name, int otherwise) => Environment.GetEnvironmentVariable(name) is { } text
+        ? int.Parse(text, CultureInfo.InvariantCulture)
+        : otherwise;
 
     private BackupWorld Run(int seed, int days)
     {

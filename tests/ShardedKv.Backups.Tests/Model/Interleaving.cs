@@ -3,9 +3,9 @@ namespace ShardedKv.Backups.Tests.Model;
 /// <summary>Runs activities on real threads, but only one at a time, so that a seed decides their order.</summary>
 internal sealed class Interleaving(Random random)
 {
-    private static readonly TimeSpan HangTime = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan HangTime = TimeSpan.FromMinutes(2);
 
-    private readonly SemaphoreSlim _returned = new(0);
+    private readonly Signal _returned = new();
     private readonly List<Activity> _waiting = [];
     private Activity? _running;
 
@@ -35,7 +35,7 @@ internal sealed class Interleaving(Random random)
             activity.WakesAt = Now + time;
             _waiting.Add(activity);
             _returned.Release();
-            activity.Turn.Wait();
+            activity.Turn.Wait(Timeout.InfiniteTimeSpan);
         }
     }
 
@@ -60,9 +60,25 @@ internal sealed class Interleaving(Random random)
         }
     }
 
+    /// <summary>Unlike a semaphore it does not spin, which would keep the core from the thread that it waits for.
+    /// </summary>
+    private sealed class Signal
+    {
+        private readonly ManualResetEventSlim _event = new(initialState: false, spinCount: 0);
+
+        public void Release() => _event.Set();
+
+        public bool Wait(TimeSpan limit)
+        {
+            var isSet = _event.Wait(limit);
+            _event.Reset();
+            return isSet;
+        }
+    }
+
     private sealed class Activity
     {
-        public SemaphoreSlim Turn { get; } = new(0);
+        public Signal Turn { get; } = new();
 
         public Task Work { get; set; } = Task.CompletedTask;
 

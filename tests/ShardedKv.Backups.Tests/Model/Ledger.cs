@@ -61,10 +61,9 @@ internal sealed class Ledger
         name = name with { Bytes = _world.Storage.SizeOf(file) };
         var (cut, attempt) = _expected[name.Id.ToString()];
         var point = new KnownPoint(All.Count, name, _repository.ManifestOf(name, default), cut, attempt);
-        var order = _repository.Points(name.Cluster, default);
+        var following = _repository.Points(name.Cluster, default).SkipWhile(other => other.Id != name.Id).Skip(1);
         _world.Check(
-            !order.SkipWhile(other => other.Id != name.Id).Any(later => All.GetValueOrDefault($"{later.Id}") is { } known
-                && point.IsAfter(known)),
+            !following.Any(other => point.IsAfter(All[other.Id.ToString()])),
             $"the new point {point.Id} is ordered before an earlier one");
         All.Add(point.Id, point);
         _unexpired.Add(point);

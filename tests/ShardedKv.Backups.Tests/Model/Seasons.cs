@@ -2,18 +2,18 @@ using ShardedKv.Core.Groups;
 
 namespace ShardedKv.Backups.Tests.Model;
 
-/// <summary>Alternates storms with calm days, after which everything must have healed. Wrong clocks stay wrong.</summary>
+/// <summary>Alternates storms with calm days, after which all must have healed. Wrong clocks stay wrong.</summary>
 internal sealed class Seasons(BackupWorld world)
 {
     private static readonly BackupPolicy Policy = BackupWorld.Policy;
 
     /// <summary>The longest time between two points, with a wall clock that stands still.</summary>
-    private static readonly TimeSpan GapMax = (Policy.Interval * 1.1) + TimeSpan.FromMinutes(20);
+    private static readonly TimeSpan GapMax = (Policy.Interval * 1.1) + BackupWorld.StepMax;
 
     /// <summary>Shard 0 changes so rarely that only the rereading finds its damage.</summary>
     public static void WriteSome(BackupWorld world)
     {
-        if (world.Random.Next(2000) is < 200 and var luck)
+        if (world.Random.Next(500) is < 200 and var luck)
         {
             world.Cluster.Write(luck == 0 ? 0 : luck < 20 ? 1 : 2);
         }
@@ -46,7 +46,7 @@ internal sealed class Seasons(BackupWorld world)
         world.Check(points.Count <= (Policy.KeepFor / Policy.Interval) + 3, $"there are {points.Count} points");
 
         // The layers of the points that have just expired stay until the next pass.
-        var recent = Enumerable.Range(points[0].Number - 2, 2).Select(number => world.Ledger.All.Values.ElementAt(number));
+        var recent = world.Ledger.All.Values.Take(points[0].Number).TakeLast(2);
         var needed = points.Concat(recent).SelectMany(point => point.Layers.Append(point.File));
         var left = world.Storage.Names.Except(needed).FirstOrDefault();
         world.Check(left is null, $"{left} is left over");

@@ -38,7 +38,7 @@ internal sealed class Storm
             (0.015, "deleter", Delete),
             (0.003, "crash of a visitor", () => _visitors.ForEach(visitor => visitor.Machine.HasCrashed = true)),
         ];
-        _events = _events.ConvertAll(one => one with { Chance = one.Chance * Any([0, 1, 1, 3]) });
+        _events = _events.ConvertAll(one => one with { Chance = one.Chance * Any([0, 1, 2, 4]) });
     }
 
     public void Run(TimeSpan time)
@@ -114,11 +114,12 @@ internal sealed class Storm
     private Func<Visitor, Task> Restore()
     {
         var (at, loads) = (_random.Next(4) == 0 ? null : AnyPoint()?.Id, _random.Next(3) > 0);
+        var shard = new ShardId(_random.Next(ModelCluster.ShardCount));
         var options = new RestoreOptions
         {
             At = at,
             Prefix = _random.Next(4) == 0 ? Key.FromText("a/") : null,
-            Shards = at is not null && _random.Next(4) == 0 ? [new ShardId(_random.Next(ModelCluster.ShardCount))] : null,
+            Shards = at is not null && _random.Next(4) == 0 ? [shard] : null,
             SkipDamaged = _random.Next(2) == 0,
         };
         return visitor => visitor.RestoreAsync(options, loads);

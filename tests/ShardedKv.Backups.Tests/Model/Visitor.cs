@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using System.Runtime.CompilerServices;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 
@@ -20,7 +21,7 @@ internal sealed class Visitor(BackupWorld world, Machine machine)
         {
             await visit(this);
         }
-        catch (BackupException failure) when (failure is BackupTargetException or { InnerException: BackupTargetException })
+        catch (BackupException failure) when (IsOfTarget(failure))
         {
             world.Note("failed visit");
         }
@@ -80,7 +81,7 @@ internal sealed class Visitor(BackupWorld world, Machine machine)
         {
             await RestoreAsync(stored, point, wanted, options, loads);
         }
-        catch (BackupException failure) when (failure is not (BackupTargetException or { InnerException: BackupTargetException }))
+        catch (BackupException failure) when (!IsOfTarget(failure))
         {
             var isUnheld = machine.HasMissedHold && !world.Storage.Has(point.File);
             var isDamaged = wanted.Keys.Any(shard => world.Ledger.IsDamaged(point, shard)
@@ -126,6 +127,9 @@ internal sealed class Visitor(BackupWorld world, Machine machine)
         }
     }
 
+    private static bool IsOfTarget(BackupException failure) =>
+        failure is BackupTargetException or { InnerException: BackupTargetException };
+
     private bool IsGoneOrUnreadable(KnownPoint point) =>
         !world.Storage.Has(point.File) || world.Storage.Damaged.Contains(point.File);
 
@@ -147,7 +151,7 @@ internal sealed class Visitor(BackupWorld world, Machine machine)
     /// <summary>A restore reads its shards side by side, in an order that no seed controls. So the first read of each
     /// of its steps reads them all in turn, and the others get what that has found.</summary>
     private async IAsyncEnumerable<ImmutableArray<BackupRow>> ReadAsync(
-        int shard, [System.Runtime.CompilerServices.EnumeratorCancellation] CancellationToken cancellation)
+        int shard, [EnumeratorCancellation] CancellationToken cancellation)
     {
         foreach (var block in await (await _step.Value)[shard])
         {
