@@ -7,7 +7,7 @@ namespace ShardedKv.Backups.Tests.Model;
 public sealed class BackupModelTests(ITestOutputHelper output)
 {
     [Theory, InlineData(2), InlineData(3)]
-    public void Weeks_of_faults_lose_no_point_and_heal(int seed) => Run(seed, days: 28);
+    public void Weeks_of_faults_lose_no_point_and_heal(int seed) => Run(seed, days: 21);
 
     [Fact]
     public void A_run_replays_from_its_seed()

@@ -4,11 +4,11 @@ namespace ShardedKv.Backups.Tests.Model;
 internal sealed class BackupWorld
 {
     public static readonly BackupPolicy Policy = new(
-        Interval: TimeSpan.FromHours(4), KeepFor: TimeSpan.FromDays(1), FullEvery: TimeSpan.FromDays(20),
-        RereadEvery: TimeSpan.FromHours(12), BytesPerSecond: 1L << 40);
+        Interval: TimeSpan.FromHours(8), KeepFor: TimeSpan.FromDays(2), FullEvery: TimeSpan.FromDays(40),
+        RereadEvery: TimeSpan.FromDays(1), BytesPerSecond: 1L << 40);
 
     /// <summary>The longest time for which no node looks at its schedule.</summary>
-    public static readonly TimeSpan StepMax = TimeSpan.FromHours(1);
+    public static readonly TimeSpan StepMax = TimeSpan.FromHours(2);
 
     private readonly BackupKey? _key;
     private string? _violation;

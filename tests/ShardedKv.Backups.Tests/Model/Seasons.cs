@@ -28,7 +28,7 @@ internal sealed class Seasons(BackupWorld world)
         world.Run(GapMax);
         for (var season = 0; world.Activities.Now < time; season++)
         {
-            new Storm(world).Run(TimeSpan.FromDays(1 + (4 * world.Random.NextDouble())));
+            new Storm(world).Run(TimeSpan.FromDays(2 + (8 * world.Random.NextDouble())));
             Calm();
             (season % 2 == 0 ? (Action)DamageNewest : FillTarget)();
         }

@@ -3,7 +3,7 @@ using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Backups.Tests.Model;
 
-/// <summary>Some days of faults and visitors. Each storm has its own mix, so that no kind of fault always hides another.
+/// <summary>Some days of faults and visitors. Each storm has its own mix, so that no fault always hides another.
 /// </summary>
 internal sealed class Storm
 {
@@ -63,7 +63,7 @@ internal sealed class Storm
     private T Any<T>(IReadOnlyList<T> choices) => choices[_random.Next(choices.Count)];
 
     private WallClock AnyClock() => new(
-        TimeSpan.FromHours(Any([0, 1, 5, 48, 24 * 365 * 30]) * ((2 * _random.NextDouble()) - 1)),
+        TimeSpan.FromHours(Any([0, 1, 10, 100, 24 * 365 * 30]) * ((2 * _random.NextDouble()) - 1)),
         StandsStill: _random.Next(5) == 0);
 
     private void Elect(ModelNode next)
