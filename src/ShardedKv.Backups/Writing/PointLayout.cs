@@ -43,6 +43,7 @@ internal sealed class PointLayout(
     private const int DamagedMax = 1024;
 
     private static readonly TimeSpan DiscardTimeMax = TimeSpan.FromSeconds(30);
+    private static readonly TimeSpan ClockErrorMax = TimeSpan.FromMinutes(1);
 
     private readonly PointName? _parent = order.Points.LastOrDefault();
     private Dictionary<int, PointShard> _before = [];
@@ -61,9 +62,10 @@ internal sealed class PointLayout(
         Blocking.RunAsync(() =>
         {
             // The time is read after the cut, so that a point has no write that was sent after its time.
-            var id = PointId.At(time.GetUtcNow(), NewSalt());
-            var clock = (_parent?.Clock ?? TimeSpan.Zero) + order.NoteCut(_parent) + TimeSpan.FromMilliseconds(1);
+            var (now, sinceParent) = (time.GetUtcNow(), order.NoteCut(_parent));
             Dispose();
+            var id = NewId(configuration.Cluster, now, sinceParent, cancellation);
+            var clock = (_parent?.Clock ?? TimeSpan.Zero) + sinceParent + TimeSpan.FromMilliseconds(1);
             _name = order.Facts.FeatureLevel >= FeatureLevels.Backups || _parent?.Clock is not null
                 ? PointName.At(clock, configuration.Cluster, id, _parent)
                 : new PointName(configuration.Cluster, id, _parent?.Id);
@@ -150,17 +152,22 @@ internal sealed class PointLayout(
 
     private static BackupException Failed(string reason) => new(BackupFailure.Unavailable, reason);
 
-    /// <summary>A point names its parent by the salt, so recent points must not share one.</summary>
-    private ushort NewSalt()
+    /// <summary>A point names its parent by the salt, so recent points must not share one. A wrong clock may
+    /// also repeat the time of a deleted point whose layers are still in use, and those must not be overwritten.
+    /// </summary>
+    private PointId NewId(Guid ofCluster, DateTimeOffset now, TimeSpan sinceParent, CancellationToken cancellation)
     {
+        var gap = PointId.At(now, 0).Time - _parent?.Id.Time;
+        var mayRepeat = gap <= TimeSpan.Zero || gap > sinceParent + ClockErrorMax;
         var taken = order.Points.TakeLast(ushort.MaxValue / 2).Select(point => point.Id.Salt).ToHashSet();
-        ushort salt;
+        PointId id;
         do
         {
-            salt = (ushort)random.Next(1, ushort.MaxValue);
+            id = PointId.At(now, (ushort)random.Next(1, ushort.MaxValue));
         }
-        while (taken.Contains(salt));
-        return salt;
+        while (taken.Contains(id.Salt)
+            || (mayRepeat && repository.Target.List(PointName.LayersOf(ofCluster, $"{id}"), cancellation).Any()));
+        return id;
     }
 
     /// <summary>For a shard of the parent. Earlier versions have recorded only the times of wall clocks.</summary>

@@ -13,6 +13,7 @@ public sealed class BackupScenarioTests
     public void A_point_without_changes_writes_no_layer_and_makes_few_calls()
     {
         Take();
+        _world.Activities.Now += TimeSpan.FromSeconds(1);
         var calls = _world.Storage.Calls;
 
         var point = Take();
@@ -53,6 +54,24 @@ public sealed class BackupScenarioTests
         _world.Run(Policy.RereadEvery!.Value);
 
         Assert.False(_world.Ledger.IsDamaged(_world.Ledger.Present[^1]));
+    }
+
+    [Fact]
+    public async Task A_clock_that_stands_still_does_not_repeat_the_id_of_layers_that_are_in_use()
+    {
+        var first = await TakeWithSameLuckAsync();
+        var second = Take();
+        var deletion = new PointDeletion(NewSource(), null, default);
+        deletion.Delete(deletion.Before(second.Id), ignoresHolds: false);
+
+        var third = await TakeWithSameLuckAsync();
+
+        Assert.Equal(first!.Time, third!.Time);
+        Assert.NotEqual(first.Id, third.Id);
+
+        Task<BackupInfo?> TakeWithSameLuckAsync() => new BackupScheduler(
+            _world.Leader, _world.RepositoryOf(NewMachine()), Policy, _world.Leader, NewMachine(), new Random(1))
+            .AttemptAsync(new BackupOptions(), default);
     }
 
     [Fact]

@@ -5,7 +5,9 @@ internal sealed record WallClock(TimeSpan Error = default, bool StandsStill = fa
 {
     private static readonly DateTimeOffset Began = new(2027, 1, 31, 0, 0, 0, TimeSpan.Zero);
 
-    public DateTimeOffset At(TimeSpan now) => Began + Error + (StandsStill ? default : now);
+    /// <summary>A clock that stands still creeps, because the model knows even deleted points by their ids.</summary>
+    public DateTimeOffset At(TimeSpan now) =>
+        Began + Error + (StandsStill ? TimeSpan.FromMilliseconds(now.TotalHours) : now);
 }
 
 /// <summary>One process, with its clocks and timers.</summary>
