@@ -144,7 +144,10 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key) : I
     private IEnumerable<LayerRow> Merged(
         Guid cluster, int shard, ImmutableArray<Layer> layers, LayerPart part, CancellationToken cancellation) =>
         Layers.Merge(layers.Select(layer => RowsIn(new FrameReader(
-            target, PointName.LayerFile(cluster, layer.Point, shard, part), layer.BytesOf(part), cancellation))));
+            target, PointName.LayerFile(cluster, layer.Point, shard, part), layer.BytesOf(part), cancellation)
+        {
+            IsDispensable = part == LayerPart.Keys,
+        })));
 
     private IEnumerable<LayerRow> RowsIn(FrameReader file) => file.Frames(key, isKeyProven: true).SelectMany(frame =>
     {

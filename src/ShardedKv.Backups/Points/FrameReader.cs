@@ -17,6 +17,9 @@ internal sealed class FrameReader(IBackupTarget target, string name, long size, 
 
     public string ShownAs => $"{target.Address}/{name}";
 
+    /// <summary>The caller can do without the file, so any failure to read it counts as damage.</summary>
+    public bool IsDispensable { get; init; }
+
     /// <summary>Where the frame begins that was read last.</summary>
     public long FrameAt { get; private set; }
 
@@ -86,6 +89,18 @@ internal sealed class FrameReader(IBackupTarget target, string name, long size, 
             : throw Damage("a frame cannot be decompressed");
     }
 
+    private bool TryRead()
+    {
+        try
+        {
+            return target.Read(name, _position, _unread, cancellation);
+        }
+        catch (BackupTargetException failure) when (IsDispensable)
+        {
+            throw Damage(failure.Message);
+        }
+    }
+
     private void Fill(Span<byte> bytes)
     {
         while (!bytes.IsEmpty)
@@ -94,7 +109,7 @@ internal sealed class FrameReader(IBackupTarget target, string name, long size, 
             {
                 cancellation.ThrowIfCancellationRequested();
                 _unread = _buffer.AsMemory(0, (int)Math.Clamp(size - _position, 0, _buffer.Length));
-                if (_unread.IsEmpty || !target.Read(name, _position, _unread, cancellation))
+                if (_unread.IsEmpty || !TryRead())
                 {
                     throw Damage("it is missing or truncated");
                 }

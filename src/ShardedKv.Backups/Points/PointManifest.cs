@@ -96,6 +96,9 @@ internal sealed record DamagedLayer(int Shard, string Point)
 {
     /// <summary>The <see cref="PointName.Clock"/> of the first point that knew of it.</summary>
     public TimeSpan NotedAt { get; init; }
+
+    /// <summary>The target has only refused to give it. It is replaced, but it may well be sound.</summary>
+    public bool IsInDoubt { get; init; }
 }
 
 /// <param name="Point">The id of the point that wrote it.</param>

@@ -39,7 +39,7 @@ internal static class RestorePoint
             int shard, [EnumeratorCancellation] CancellationToken token)
         {
             using var rows = repository.RowsOf(name.Cluster, shards[shard], token).GetEnumerator();
-            while (await Task.Run(() => ReadUnlessDeleted(() => NextBlock(rows), token), token)
+            while (await Blocking.RunAsync(() => ReadUnlessDeleted(() => NextBlock(rows), token))
                 .ConfigureAwait(false) is { IsEmpty: false } block)
             {
                 yield return block;
@@ -79,7 +79,7 @@ internal static class RestorePoint
         foreach (var point in points)
         {
             var (manifest, fault) = read(point);
-            damaged.UnionWith(manifest?.Damaged ?? []);
+            damaged.UnionWith((manifest?.Damaged ?? []).Where(layer => !layer.IsInDoubt));
             fault ??= manifest!.Shards.Where(shard => damaged.Any(shard.Uses)).ToList() is [var first, .. var others]
                 ? $"has a damaged copy of shard {first.Shard}" + (others is [] ? "" : $" and {others.Count} more")
                 : null;

@@ -14,7 +14,7 @@ internal sealed record ShardBackup(string Point, PointShard? Before)
 
     /// <param name="time">The shard's time in milliseconds.</param>
     /// <param name="stateHash">As <see cref="PointShard.StateHash"/>. Without it, the rows are always compared.</param>
-    /// <param name="rows">They are read twice if an earlier layer turns out to be damaged.</param>
+    /// <param name="rows">They are read twice if an earlier layer is damaged or cannot be read.</param>
     /// <exception cref="BackupException">The target has failed.</exception>
     public PointShard Write(
         BackupRepository repository, BackupHeader header, long time, ulong? stateHash, IEnumerable<BackupRow> rows,

@@ -33,7 +33,11 @@ internal sealed record BackupSchedule
     /// <summary>When that point was taken, or else when it was first seen.</summary>
     public TimeSpan NewestAt { get; init; }
 
+    /// <summary>When expired points were last deleted.</summary>
     public TimeSpan? PrunedAt { get; init; }
+
+    /// <summary>When the files that no point needs were last looked for.</summary>
+    public TimeSpan? SweptAt { get; init; }
 
     /// <summary>The files of holds that were in the target at <see cref="HoldsAt"/>.</summary>
     public ImmutableArray<string> Holds { get; init; } = [];
@@ -79,6 +83,11 @@ internal sealed record BackupSchedule
 
     public bool IsPruningDue(BackupPolicy policy) =>
         PrunedAt is not { } last || Now - last >= new[] { PruningPauseMax, policy.KeepFor / 8 }.Min();
+
+    /// <summary>Listing all files of a large target takes many requests, which a point without changes should not.
+    /// </summary>
+    public bool IsSweepOverdue(BackupPolicy policy) =>
+        SweptAt is not { } last || Now - last >= new[] { TimeSpan.FromDays(1), policy.KeepFor / 8 }.Min();
 
     public bool IsRereadDue(BackupPolicy policy, int shards) => Now - RereadAt >= policy.RereadEvery / shards;
 

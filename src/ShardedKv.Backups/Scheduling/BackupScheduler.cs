@@ -32,6 +32,17 @@ internal sealed class BackupScheduler(
     /// <summary>It is not part of the schedule, which other nodes may change while a point is being written.</summary>
     private TimeSpan _sinceCut;
 
+    /// <summary>When a pass deletes the layers that no point needs.</summary>
+    private enum Sweep
+    {
+        IfOverdue,
+        Now,
+
+        /// <summary>At once, and with those of the points that have just expired, because the target may be full.
+        /// </summary>
+        ForRoom,
+    }
+
     public BackupSchedule Schedule => _schedule;
 
     public bool IsAttemptDue => _schedule.IsAttemptDue(policy, time.GetUtcNow());
@@ -69,7 +80,8 @@ internal sealed class BackupScheduler(
             facts = await cluster.FactsAsync(cancellation).ConfigureAwait(false);
             layout = await Blocking.RunAsync(() => Plan(facts, request, cancellation)).ConfigureAwait(false);
             var point = layout is null ? null : await WriteAsync(layout, began, cancellation).ConfigureAwait(false);
-            await Blocking.RunAsync(() => Prune(facts.Cluster, false, cancellation)).ConfigureAwait(false);
+            var sweep = point is { NewBytes: > 0 } ? Sweep.Now : Sweep.IfOverdue;
+            await Blocking.RunAsync(() => Prune(facts.Cluster, sweep, cancellation)).ConfigureAwait(false);
             return point;
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested)
@@ -84,8 +96,8 @@ internal sealed class BackupScheduler(
             observer.Failed(reason, _schedule.Pause(policy));
             if (facts is not null)
             {
-                await Blocking.RunAsync(() => Prune(facts.Cluster, layout is { HasBegun: true }, cancellation))
-                    .ConfigureAwait(false);
+                var sweep = layout is { HasBegun: true } ? Sweep.ForRoom : Sweep.IfOverdue;
+                await Blocking.RunAsync(() => Prune(facts.Cluster, sweep, cancellation)).ConfigureAwait(false);
             }
 
             throw new BackupException(BackupFailure.Unavailable, $"the backup has failed: {reason}", failure);
@@ -151,7 +163,10 @@ internal sealed class BackupScheduler(
         }
 
         var fullEvery = request is { Full: true } ? TimeSpan.MinValue : policy.FullEvery;
-        var order = new PointOrder(facts, points, NoteCut, fullEvery, _schedule.Damaged);
+        var order = new PointOrder(facts, points, NoteCut, fullEvery, _schedule.Damaged)
+        {
+            MayIgnoreParent = _schedule.Failures > 1,
+        };
         return new PointLayout(cluster, repository, order, time, random);
     }
 
@@ -193,9 +208,9 @@ internal sealed class BackupScheduler(
 
     /// <summary>The layers of expired points stay until the next pass, for readers that have no right to hold a point.
     /// </summary>
-    /// <param name="needsRoom">Deletes the layers at once, because the target may be full.</param>
-    private void Prune(Guid id, bool needsRoom, CancellationToken cancellation)
+    private void Prune(Guid id, Sweep sweep, CancellationToken cancellation)
     {
+        var needsRoom = sweep == Sweep.ForRoom;
         if (!needsRoom && !_schedule.IsPruningDue(policy))
         {
             return;
@@ -205,13 +220,21 @@ internal sealed class BackupScheduler(
         try
         {
             var pruning = new Pruning(repository, id, cancellation);
-            _ = needsRoom ? null : pruning.Sweep();
+            if (sweep == Sweep.Now || (sweep == Sweep.IfOverdue && _schedule.IsSweepOverdue(policy)))
+            {
+                pruning.Sweep();
+                Change(schedule => schedule with { SweptAt = schedule.Now });
+            }
+
             var held = ReleaseLeftovers(pruning).Select(hold => hold.Read).ToHashSet();
             var points = repository.Points(id, cancellation);
             var newest = points.LastOrDefault();
             var since = (newest?.Clock ?? TimeSpan.Zero) + _schedule.AgeOf(newest) - policy.KeepFor;
             pruning.Delete(PointHistory.Expired(points, since, policy.Interval).Where(one => !held.Contains(one.Id)));
-            _ = needsRoom ? pruning.Sweep() : null;
+            if (needsRoom)
+            {
+                pruning.Sweep();
+            }
         }
         catch (BackupException failure)
         {
@@ -246,6 +269,28 @@ internal sealed class BackupScheduler(
 
     private void Reread(PointName point, PointShard shard, CancellationToken cancellation)
     {
+        // A file that cannot be read twice, although its manifest can in between, is replaced too.
+        var fault = FaultOf(point, shard, cancellation);
+        if (fault is BackupTargetException)
+        {
+            repository.ManifestOf(point, cancellation);
+            fault = FaultOf(point, shard, cancellation);
+            repository.ManifestOf(point, cancellation);
+        }
+
+        // The files of a point that has been deleted are missing, but that is no damage.
+        if (fault is not null && repository.Exists(point, cancellation))
+        {
+            var layer = shard.Layers.LastOrDefault(
+                one => fault.Message.Contains(one.Point, StringComparison.Ordinal), shard.Layers[^1]);
+            var found = new DamagedLayer(shard.Shard, layer.Point) { IsInDoubt = fault is BackupTargetException };
+            Change(schedule => schedule with { Damaged = schedule.Damaged.Remove(found).Add(found) });
+            observer.Warn($"{fault.Message}. The next restore point copies shard {shard.Shard} in full again");
+        }
+    }
+
+    private BackupException? FaultOf(PointName point, PointShard shard, CancellationToken cancellation)
+    {
         try
         {
             var pace = new ReadPace(policy.BytesPerSecond, cancellation);
@@ -253,18 +298,12 @@ internal sealed class BackupScheduler(
             {
                 pace.Pass(row);
             }
+
+            return null;
         }
-        catch (BackupDamageException failure)
+        catch (BackupException failure)
         {
-            // The files of a point that has been deleted are missing, but that is no damage.
-            if (repository.Exists(point, cancellation))
-            {
-                var layer = shard.Layers.LastOrDefault(
-                    one => failure.Message.Contains(one.Point, StringComparison.Ordinal), shard.Layers[^1]);
-                var found = new DamagedLayer(shard.Shard, layer.Point);
-                Change(schedule => schedule with { Damaged = schedule.Damaged.Remove(found).Add(found) });
-                observer.Warn($"{failure.Message}. The next restore point copies shard {shard.Shard} in full again");
-            }
+            return failure;
         }
     }
 }

@@ -30,7 +30,12 @@ internal sealed record ClusterFacts(Guid Cluster, int FeatureLevel, long Recover
 /// <param name="Damaged">Layers that have been found damaged since the newest point.</param>
 internal sealed record PointOrder(
     ClusterFacts Facts, List<PointName> Points, Func<PointName?, TimeSpan> NoteCut, TimeSpan FullEvery,
-    ImmutableArray<DamagedLayer> Damaged);
+    ImmutableArray<DamagedLayer> Damaged)
+{
+    /// <summary>Attempts keep failing, so a newest point that the target refuses to give leads to a full copy.
+    /// </summary>
+    public bool MayIgnoreParent { get; init; }
+}
 
 /// <summary>Stores a backup as a restore point, which has only what has changed since its parent.</summary>
 internal sealed class PointLayout(
@@ -70,7 +75,7 @@ internal sealed class PointLayout(
                 ? PointName.At(clock, configuration.Cluster, id, _parent)
                 : new PointName(configuration.Cluster, id, _parent?.Id);
             _hold = new PointHold(repository.Target, configuration.Cluster, _parent?.Id, id, time, cancellation);
-            var parent = _parent is null ? null : repository.TryRead(_parent, cancellation).Manifest;
+            var parent = ReadParent(cancellation);
             if (parent?.Recovery > order.Facts.Recovery)
             {
                 throw Failed(
@@ -152,6 +157,18 @@ internal sealed class PointLayout(
 
     private static BackupException Failed(string reason) => new(BackupFailure.Unavailable, reason);
 
+    private PointManifest? ReadParent(CancellationToken cancellation)
+    {
+        try
+        {
+            return _parent is null ? null : repository.TryRead(_parent, cancellation).Manifest;
+        }
+        catch (BackupTargetException) when (order.MayIgnoreParent)
+        {
+            return null;
+        }
+    }
+
     /// <summary>A point names its parent by the salt, so recent points must not share one. A wrong clock may
     /// also repeat the time of a deleted point whose layers are still in use, and those must not be overwritten.
     /// </summary>
@@ -188,7 +205,7 @@ internal sealed class PointLayout(
         [
             .. (parent?.Damaged ?? []).Where(layer => layer.NotedAt > oldest)
                 .Concat(order.Damaged.Concat(missing).Select(layer => layer with { NotedAt = clock }))
-                .DistinctBy(layer => (layer.Shard, layer.Point)),
+                .DistinctBy(layer => (layer.Shard, layer.Point, layer.IsInDoubt)),
         ];
     }
 }

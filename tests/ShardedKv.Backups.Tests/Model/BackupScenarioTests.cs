@@ -56,6 +56,23 @@ public sealed class BackupScenarioTests
         Assert.False(_world.Ledger.IsDamaged(_world.Ledger.Present[^1]));
     }
 
+    [Theory, InlineData(".rows"), InlineData(".keys"), InlineData(".after.")]
+    public void Files_that_can_no_longer_be_read_are_replaced(string kind)
+    {
+        var point = Take();
+        var files = point.Layers.Append(point.File).Where(file => file.Contains(kind, StringComparison.Ordinal));
+        _world.Storage.Unreadable.UnionWith(files);
+        _world.Cluster.Write(0);
+
+        _world.Run(Policy.RereadEvery!.Value + Policy.Interval);
+
+        var newest = _world.Ledger.Present[^1];
+        Assert.NotEqual(point.Id, newest.Id);
+        Assert.DoesNotContain(
+            Enumerable.Range(0, ModelCluster.ShardCount).SelectMany(newest.RowsFilesOf),
+            _world.Storage.Unreadable.Contains);
+    }
+
     [Fact]
     public async Task A_clock_that_stands_still_does_not_repeat_the_id_of_layers_that_are_in_use()
     {

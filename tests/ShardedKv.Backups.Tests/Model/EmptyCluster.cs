@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using ShardedKv.Core.Backups;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
@@ -36,6 +37,11 @@ internal sealed class EmptyCluster(ConfigurationDocument configuration) : IBacku
 
     public Task KeepCutAsync(int shard, string cut, CancellationToken cancellation) =>
         throw new NotSupportedException();
+
+    public Task<byte[]> SaveUsersAsync(CancellationToken cancellation) => throw new NotSupportedException();
+
+    public Task<AccessRestoredDocument> RestoreUsersAsync(
+        AccessRestoreDocument request, CancellationToken cancellation) => throw new NotSupportedException();
 
     public Task<Found?> GetAsync(Key key, CancellationToken cancellation) => throw new NotSupportedException();
 

@@ -199,6 +199,7 @@ internal static class ProblemTypes
     public static readonly ProblemType TwoKeys = Invalid(400, "two-keys", "The key is given twice");
     public static readonly ProblemType UnknownAsIs = Invalid(400, "unknown-as-is", "Unknown value of as-is");
     public static readonly ProblemType UnknownContent = Invalid(400, "unknown-content", "Unknown content");
+    public static readonly ProblemType UnknownFull = Invalid(400, "unknown-full", "Unknown value of full");
     public static readonly ProblemType UnknownOrder = Invalid(400, "unknown-order", "Unknown order");
     public static readonly ProblemType UnknownParameter = Invalid(400, "unknown-parameter", "Unknown query parameter");
     public static readonly ProblemType UnknownRead = Invalid(400, "unknown-read", "Unknown read tier");

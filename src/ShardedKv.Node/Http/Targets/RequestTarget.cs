@@ -148,7 +148,7 @@ internal readonly record struct RequestTarget(
             {
                 if (Encoding.UTF8.GetString(value ?? []) is not (("true" or "false") and var given))
                 {
-                    return new Problem(ProblemTypes.Malformed, "The parameter full must be true or false.");
+                    return new Problem(ProblemTypes.UnknownFull, "The parameter full must be true or false.");
                 }
 
                 target = target with { IsFull = given == "true" };
