@@ -13,10 +13,11 @@ public sealed class StoredRecoveryTests : IDisposable
     private readonly TestFolder _folder = new();
     private readonly HttpClient _http = new() { Timeout = TimeSpan.FromSeconds(20) };
 
-    public static TheoryData<string> Commits => new(
-        Directory.GetDirectories(Root).Select(folder => Path.GetFileName(folder)).Order(StringComparer.Ordinal));
+    public static TheoryData<string> CommitsWith(string fixture) => new(Directory.GetDirectories(Root)
+        .Where(folder => Directory.Exists(Path.Combine(folder, fixture)))
+        .Select(folder => Path.GetFileName(folder)).Order(StringComparer.Ordinal));
 
-    [Theory, MemberData(nameof(Commits))]
+    [Theory, MemberData(nameof(CommitsWith), "points")]
     public async Task An_encrypted_restore_point_of_several_layers_restores_with_its_revisions(string commit)
     {
         var fixture = Path.Combine(Root, commit, "points");
@@ -32,7 +33,7 @@ public sealed class StoredRecoveryTests : IDisposable
         Differences.AreNone(await new RecordedCluster(fixture).DifferentKeysAsync(_http, cluster.Addresses));
     }
 
-    [Theory, MemberData(nameof(Commits))]
+    [Theory, MemberData(nameof(CommitsWith), "recovered")]
     public async Task A_node_that_was_killed_after_a_recovery_has_its_keys_and_knows_the_lost_nodes(string commit)
     {
         var fixture = Path.Combine(Root, commit, "recovered");
