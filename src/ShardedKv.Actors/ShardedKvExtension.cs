@@ -52,6 +52,7 @@ public sealed class ShardedKvExtension : IExtension
     private readonly SharedPlacement _placement = new();
     private readonly NodeCondition _condition = new();
     private readonly Lazy<Task> _stopped;
+    private readonly Task _backups;
 
     internal ShardedKvExtension(ExtendedActorSystem system)
     {
@@ -114,7 +115,8 @@ public sealed class ShardedKvExtension : IExtension
             Store = new RegionStore(Partitions, system, settings.Region.Deadline, _readiness);
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
             _ = new StartRestore(this, condition, calls, Logging.GetLogger(system, typeof(StartRestore))).RunAsync();
-            ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
+            _backups = ScheduledBackups.Start(
+                this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
 
             LinkProbe? Probe() => opened is null ? null : new LinkProbe(opened.Links, settings, system, clock);
 
@@ -385,5 +387,8 @@ public sealed class ShardedKvExtension : IExtension
         await HandOverAsync().ConfigureAwait(false);
         _node.Tell(StopNode.Instance);
         await Ended.ConfigureAwait(false);
+
+        // An interrupted backup takes its files back, unless the target hangs.
+        await _backups.WaitAsync(AskSlack).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -61,8 +61,11 @@ public sealed class BackupPlanningTests
     [InlineData(new[] { 0, 1, 2, 3, -720 }, 1, 1)]
     [InlineData(new[] { 0, 1, 2, -720, 4 }, 1, 1)]
     [InlineData(new[] { 0, 720, 2, 3, 4 }, 3, 3)]
-    [InlineData(new[] { 0, 720, 2, 3, 4 }, 2, 0)]
-    [InlineData(new[] { 1, 2, -720, 4 }, 0, -1)]
+    [InlineData(new[] { 0, 720, 2, 3, 4 }, 2, 2)]
+    [InlineData(new[] { 0, 1, 2, -720, -719, -718, -717 }, 1, 1)]
+    [InlineData(new[] { 0, 1, -720, -719, -718, -717 }, 1, 1)]
+    [InlineData(new[] { 0, 1, 2, 1, 2 }, 1, 1)]
+    [InlineData(new[] { 1, 2, 3 }, 0, -1)]
     public void A_time_finds_no_point_with_later_writes_among_wrong_labels(int[] labels, int hour, int expected)
     {
         var points = Measured(labels);
@@ -102,6 +105,20 @@ public sealed class BackupPlanningTests
         schedule = schedule with { Failures = 8 };
         Assert.False((schedule with { Now = TimeSpan.FromMinutes(4) }).IsAttemptDue(policy, Midnight));
         Assert.True((schedule with { Now = TimeSpan.FromMinutes(5) }).IsAttemptDue(policy, Midnight));
+    }
+
+    [Fact]
+    public void Points_that_vanish_from_the_same_target_are_warned_of_until_they_return()
+    {
+        var policy = new BackupPolicy(Hour, 168 * Hour, 168 * Hour, null, 1 << 20);
+        var (old, young) = (PointId.At(Midnight, 1), PointId.At(Midnight, 2));
+        var known = new BackupSchedule().Found(old, "/mnt");
+
+        var begunAgain = (known.Found(null, "/mnt") with { Newest = $"{young}" }).Found(young, "/mnt");
+
+        Assert.StartsWith("all earlier restore points have vanished from /mnt", begunAgain.Warning(policy));
+        Assert.Null(begunAgain.Found(old, "/mnt").Warning(policy));
+        Assert.Null(known.Found(null, "/other").Warning(policy));
     }
 
     /// <summary>Points that were really taken an hour apart, with these hours in their labels.</summary>

@@ -93,6 +93,8 @@ public sealed class ScheduledBackupTests : IDisposable
             () => nodes[0].Output);
 
         Assert.StartsWith("1 keys", await SkvAsync(["backups", "take", "--full", .. address]), StringComparison.Ordinal);
+        Assert.Equal(2, (await RunAsync(["backups", "--from", directory, "take", .. address])).Code);
+        Assert.Contains("--from", (await RunAsync("backups")).Error, StringComparison.Ordinal);
         await nodes.StopAsync();
         await SkvAsync(["backups", "delete", "--from", directory, "--before", "9000-01-01T00:00", "--force"]);
         Assert.Single((await SkvAsync(["backups", "--json", "--from", directory])).Trim().Split('\n'));

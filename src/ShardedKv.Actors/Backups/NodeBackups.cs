@@ -67,17 +67,15 @@ internal sealed class NodeBackups
             {
                 warnings = warnings.Add(warning);
                 return Task.CompletedTask;
-            });
+            })
+            {
+                RecordOrigin = async (point, ancestors) =>
+                    (await _node.Origin.AdoptAsync(point, ancestors, cancellation).ConfigureAwait(false)
+                        as Unavailable)?.Reason,
+            };
             var backup = await job.VerifyAsync(loads || options.Shards is not null ? Cluster : null, cancellation)
                 .ConfigureAwait(false);
             var result = loads ? await LoadAsync(job, backup, Cluster, cancellation).ConfigureAwait(false) : null;
-            if (result is not null)
-            {
-                await job.RecordOriginAsync(backup, result, async (point, ancestors) =>
-                    (await _node.Origin.AdoptAsync(point, ancestors, cancellation).ConfigureAwait(false)
-                        as Unavailable)?.Reason).ConfigureAwait(false);
-            }
-
             return new RestoreReport
             {
                 Backup = backup.Stored.ShownId,

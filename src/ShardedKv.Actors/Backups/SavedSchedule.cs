@@ -9,13 +9,14 @@ namespace ShardedKv.Actors.Backups;
 /// ever. The file may be lost or out of date, which only keeps points longer.</remarks>
 internal sealed class SavedSchedule(string dataDirectory, BackupPolicy policy)
 {
-    public const string FileName = "backup-schedule.json";
+    private const string FileName = "backup-schedule.json";
 
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(30);
 
     private readonly string _path = Path.Combine(Path.GetFullPath(dataDirectory), FileName);
-    private Task _saving = Task.CompletedTask;
     private TimeSpan _unsaved;
+
+    public Task Saving { get; private set; } = Task.CompletedTask;
 
     /// <returns>Null if there is no such file, or if it is damaged.</returns>
     public BackupSchedule? Read()
@@ -37,11 +38,11 @@ internal sealed class SavedSchedule(string dataDirectory, BackupPolicy policy)
     public void Pass(TimeSpan elapsed, BackupSchedule schedule)
     {
         _unsaved += elapsed;
-        if (_saving.IsCompleted && schedule.Newest is not null
+        if (Saving.IsCompleted && schedule.Newest is not null
             && (_unsaved >= PauseMax || _unsaved >= policy.KeepFor / 8))
         {
             _unsaved = TimeSpan.Zero;
-            _saving = Blocking.RunAsync(() => Save(schedule));
+            Saving = Blocking.RunAsync(() => Save(schedule));
         }
     }
 

@@ -29,18 +29,19 @@ internal sealed class ScheduledBackups(
     private readonly PointRequests _requests = new();
     private string _address = "";
 
-    public static void Start(ShardedKvExtension node, NodeCondition condition, NodeCalls calls, ILoggingAdapter log)
+    /// <returns>It completes when the node has ended, and the work on the target with it.</returns>
+    public static Task Start(ShardedKvExtension node, NodeCondition condition, NodeCalls calls, ILoggingAdapter log)
     {
         if (node.Settings.Backup is { } settings)
         {
-            _ = new ScheduledBackups(node, condition, calls, settings, log).RunAsync();
-            return;
+            return new ScheduledBackups(node, condition, calls, settings, log).RunAsync();
         }
 
         calls.Handle(NodeCallKind.BackUpShard, _ => throw new BackupTargetException(NoTarget));
         calls.Handle(NodeCallKind.BackUpNow, _ => Task.FromResult(BackupJson.Encode(condition.LeadsMetaGroup
             ? new PointAnswer(Leads: true, Failure: $"node {node.Settings.Node}: {NoTarget}")
             : new PointAnswer(Leads: false))));
+        return Task.CompletedTask;
     }
 
     public void Succeeded(BackupInfo point, TimeSpan took)
@@ -92,7 +93,7 @@ internal sealed class ScheduledBackups(
         }
 
         await ended.CancelAsync().ConfigureAwait(false);
-        await leading.ConfigureAwait(false);
+        await Task.WhenAll(leading, saved.Saving).ConfigureAwait(false);
     }
 
     private bool IsInCharge() => condition.LeadsMetaGroup && !node.Ended.IsCompleted

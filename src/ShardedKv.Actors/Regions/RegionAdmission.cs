@@ -46,7 +46,7 @@ internal sealed class RegionAdmission(
 
         // Overload must not cost a holder its lock, or keep the keys of a transaction locked. Nor may requests that
         // wait for a restore keep it from ending.
-        var isUrgent = request.Type.Has(RequestTraits.Urgent) || request is Restore { IsOfStart: true };
+        var isUrgent = request.Type.Has(RequestTraits.Urgent) || request.FillsNewCluster;
         if ((!isUrgent && Waiting + _queue.Admitted + InOtherPartitions >= options.RequestsMax) || !TryCharge(charge, isUrgent))
         {
             refuse(request, client, (KvReply?)router.RefusalOf(request) ?? _busy);

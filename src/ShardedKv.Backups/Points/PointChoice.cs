@@ -28,7 +28,8 @@ internal sealed partial class PointChoice(
         var time = at is null ? DateTimeOffset.MaxValue : TimeOf(at);
         var own = named.Select(point => point.Cluster);
         var clusters = withDescendants ? WithDescendants(own) : own.Distinct();
-        var fitting = clusters.Select(one => PointHistory.Until(_clusters[one], time)).OfType<PointName>().ToList();
+        var fitting = clusters.Select(one => at is null ? NewestOf(one) : PointHistory.Until(_clusters[one], time))
+            .OfType<PointName>().ToList();
         var current = fitting.FindAll(one => !fitting.Any(other => other != one && HasReplaced(other.Cluster, one)));
         return (current.Count > 0 ? current : fitting) switch
         {
@@ -59,6 +60,11 @@ internal sealed partial class PointChoice(
         return clusters;
     }
 
+    /// <summary>Whether a cluster has taken a point since another was restored from it.</summary>
+    public static bool HasGoneOn(Ancestor ancestor, PointName newest) =>
+        PointName.Parse(ancestor.Newest) is not { } then
+        || !(newest.Id == then.Id || (newest.Clock is null && then.Clock is not null) || newest.Clock < then.Clock);
+
     public PointName NewestOf(Guid cluster) => _clusters[cluster].Last();
 
     /// <exception cref="BackupException">No point is of that cluster.</exception>
@@ -74,9 +80,7 @@ internal sealed partial class PointChoice(
 
     /// <summary>Whether a cluster was restored from that of a point, which has taken no point since.</summary>
     private bool HasReplaced(Guid cluster, PointName point) => AncestorsOf(cluster).Any(ancestor =>
-        ancestor.Cluster == point.Cluster && PointName.Parse(ancestor.Newest) is { } then
-        && NewestOf(point.Cluster) is var now
-        && (now.Id == then.Id || (now.Clock is null && then.Clock is not null) || now.Clock < then.Clock));
+        ancestor.Cluster == point.Cluster && !HasGoneOn(ancestor, NewestOf(point.Cluster)));
 
     private List<Ancestor> AncestorsOf(Guid cluster) => _ancestors.TryGetValue(cluster, out var known)
         ? known

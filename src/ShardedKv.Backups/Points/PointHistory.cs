@@ -3,6 +3,10 @@ namespace ShardedKv.Backups;
 /// <summary>Puts the restore points of one cluster in order, and decides which of them have expired.</summary>
 internal static class PointHistory
 {
+    /// <summary>Labels that are this much further apart than the cluster has measured may come from a wrong clock.
+    /// </summary>
+    private static readonly TimeSpan JumpMin = TimeSpan.FromMinutes(1);
+
     /// <returns>The oldest first.</returns>
     public static List<PointName> Order(IReadOnlyCollection<PointName> points) =>
     [
@@ -54,24 +58,15 @@ internal static class PointHistory
 
     /// <summary>Finds the last point until a time, although some points may have been labelled by a wrong clock.
     /// </summary>
-    /// <remarks>It divides the history where the fewest labels end up on the wrong side. If two places are equally
-    /// good, it takes the earlier one, which cannot have writes from after that time.</remarks>
+    /// <remarks>A clock that is far off leaves labels that are far from the time. One that was set back a little
+    /// passes the time twice, and then the first pass counts, because it cannot have later writes.</remarks>
     /// <param name="points">The oldest first.</param>
     /// <returns>Null if there is none.</returns>
-    public static PointName? Until(IEnumerable<PointName> points, DateTimeOffset time)
-    {
-        var (lead, bestLead, best) = (0, -1, default(PointName));
-        foreach (var point in points)
-        {
-            lead += point.Id.Time <= time ? 1 : -1;
-            if (lead > bestLead && point.Id.Time <= time)
-            {
-                (bestLead, best) = (lead, point);
-            }
-        }
-
-        return best;
-    }
+    public static PointName? Until(IEnumerable<PointName> points, DateTimeOffset time) =>
+        points.Zip(points.Skip(1))
+            .FirstOrDefault(pair => pair.First.Id.Time <= time && time < pair.Second.Id.Time
+                && pair.Second.Id.Time - pair.First.Id.Time <= pair.Second.Clock - pair.First.Clock + JumpMin).First
+        ?? points.Where(point => point.Id.Time <= time).MaxBy(point => point.Id.Time);
 
     /// <summary>The points of earlier versions follow their parents. Chains that are not connected go by the time of
     /// their last points.</summary>

@@ -10,6 +10,10 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
 
     private readonly HashSet<int>? _shards = options.Shards?.Select(shard => shard.Value).ToHashSet();
 
+    /// <summary>Is given a point and the <see cref="Ancestor.Newest"/> of each ancestor, and returns why it has failed,
+    /// or null. It is null if the caller records the origin itself.</summary>
+    public Func<string, string[], Task<string?>>? RecordOrigin { get; init; }
+
     /// <param name="cluster">The cluster that it will be restored into; null if it is only verified.</param>
     public async Task<VerifiedBackup> VerifyAsync(IBackupCluster? cluster, CancellationToken cancellation)
     {
@@ -89,14 +93,12 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
     }
 
     /// <summary>After a complete restore of a point into an empty cluster, has that cluster remember its origin.
-    /// Its own points then count as newer than those of the cluster that it replaces.</summary>
-    /// <param name="record">Is given the point and the <see cref="Ancestor.Newest"/> of each ancestor. It returns why
-    /// it has failed, or null.</param>
-    public async Task RecordOriginAsync(
-        VerifiedBackup backup, RestoreResult result, Func<string, string[], Task<string?>> record)
+    /// Its own points then count as newer than those of the cluster that it replaces. This comes before the users,
+    /// whose restore may end the caller's login.</summary>
+    private async Task RecordOriginAsync(VerifiedBackup backup, RestoreResult result)
     {
-        if (result is { WasEmpty: true, Different.IsEmpty: true } && options is { Prefix: null, Shards: null }
-            && backup is { Lost: null, Stored.Point: { } point }
+        if (RecordOrigin is { } record && result is { WasEmpty: true, Different.IsEmpty: true }
+            && options is { Prefix: null, Shards: null } && backup is { Lost: null, Stored.Point: { } point }
             && await record(point, [.. backup.Stored.Ancestors.Select(one => one.Newest)]).ConfigureAwait(false)
                 is { } failure)
         {
@@ -127,6 +129,7 @@ internal sealed class RestoreJob(BackupSource source, RestoreOptions options, Sh
         {
             var result = await new RestoreRun(cluster, show) { Shards = _shards }
                 .RunAsync(backup, options.Overwrite, cancellation).ConfigureAwait(false);
+            await RecordOriginAsync(backup, result).ConfigureAwait(false);
             return _shards is null || result.Rows > 0 ? result : throw new BackupException(
                 BackupFailure.Refused,
                 $"{backup.Stored.Name} has no key of these shards. Choose a backup from before the loss.");

@@ -63,6 +63,15 @@ internal sealed record BackupSchedule
     /// <summary>Why the last deletion of expired points has failed; null if it has not.</summary>
     public string? PruningFailure { get; init; }
 
+    /// <summary>The target in which <see cref="Newest"/> was found.</summary>
+    public string? Target { get; init; }
+
+    /// <summary>When all of the cluster's points were found gone from that target; null if they were not.</summary>
+    public TimeSpan? VanishedAt { get; init; }
+
+    /// <summary>The cluster that this one was restored from, if it still writes to the same target.</summary>
+    public Guid? Rival { get; init; }
+
     public TimeSpan SinceNewest() => Now - NewestAt;
 
     /// <summary>How old a point is at least. That is known only of the newest.</summary>
@@ -95,6 +104,17 @@ internal sealed record BackupSchedule
     public BackupSchedule Found(PointId? newest) =>
         newest?.ToString() == Newest ? this : this with { Newest = newest?.ToString(), NewestAt = Now };
 
+    /// <summary>The same, and notes if all points have gone, or if others have come back in place of the new ones.
+    /// </summary>
+    public BackupSchedule Found(PointId? newest, string target) => Found(newest) with
+    {
+        Target = target,
+        VanishedAt = target != Target ? null
+            : newest is null ? (Newest is null ? VanishedAt : Now)
+            : newest.ToString() == Newest ? VanishedAt
+            : null,
+    };
+
     /// <summary>A node that has known the newest point for longer has measured more of its age.</summary>
     public BackupSchedule Learn(BackupSchedule other) =>
         other.Newest == Newest && other.SinceNewest() > SinceNewest()
@@ -109,5 +129,11 @@ internal sealed record BackupSchedule
             ? $"no restore point has been taken for {SinceNewest().TotalMinutes:f0} minutes; see the log of the meta "
                 + "group's leader, and check that all nodes have the same sharded-kv.backup settings"
         : Failures == 0 && PruningFailure is not null ? $"expired restore points cannot be deleted: {PruningFailure}"
+        : Now - VanishedAt < new[] { TimeSpan.FromDays(1), policy.KeepFor }.Min()
+            ? $"all earlier restore points have vanished from {Target}, and a new history has begun there; unless you "
+                + "have deleted them, check that the target is still mounted"
+        : Rival is { } rival
+            ? $"this cluster was restored from cluster {rival}, which still backs up to the same target; give one of "
+                + "them a target of its own, or a restore may take one for the other"
         : null;
 }

@@ -25,6 +25,9 @@ internal sealed class BackupScheduler(
     private const int ReasonLengthMax = 1000;
     private const int HoldsMax = 256;
 
+    /// <summary>Stands in place of a shard's number if the manifest itself is damaged.</summary>
+    private const int ManifestsShard = -1;
+
     private readonly Lock _gate = new();
     private volatile BackupSchedule _schedule = new() { Rereads = random.Next(ushort.MaxValue) };
     private volatile Tuple<PointName, PointManifest>? _newest;
@@ -81,7 +84,7 @@ internal sealed class BackupScheduler(
             layout = await Blocking.RunAsync(() => Plan(facts, request, cancellation)).ConfigureAwait(false);
             var point = layout is null ? null : await WriteAsync(layout, began, cancellation).ConfigureAwait(false);
             var sweep = point is { NewBytes: > 0 } ? Sweep.Now : Sweep.IfOverdue;
-            await Blocking.RunAsync(() => Prune(facts.Cluster, sweep, cancellation)).ConfigureAwait(false);
+            await Blocking.RunAsync(() => Prune(facts, sweep, cancellation)).ConfigureAwait(false);
             return point;
         }
         catch (Exception failure) when (!cancellation.IsCancellationRequested)
@@ -97,7 +100,7 @@ internal sealed class BackupScheduler(
             if (facts is not null)
             {
                 var sweep = layout is { HasBegun: true } ? Sweep.ForRoom : Sweep.IfOverdue;
-                await Blocking.RunAsync(() => Prune(facts.Cluster, sweep, cancellation)).ConfigureAwait(false);
+                await Blocking.RunAsync(() => Prune(facts, sweep, cancellation)).ConfigureAwait(false);
             }
 
             throw new BackupException(BackupFailure.Unavailable, $"the backup has failed: {reason}", failure);
@@ -117,6 +120,12 @@ internal sealed class BackupScheduler(
         try
         {
             Reread(point, shard, cancellation);
+            if (shard == manifest.Shards[0] && repository.TryRead(point, cancellation).Fault is { } fault
+                && repository.Exists(point, cancellation))
+            {
+                Note(new DamagedLayer(ManifestsShard, $"{point.Id}"));
+                observer.Warn($"The manifest of restore point {point.Id} {fault}. The next point is a full copy");
+            }
         }
         catch (BackupException failure)
         {
@@ -141,7 +150,13 @@ internal sealed class BackupScheduler(
     private PointLayout? Plan(ClusterFacts facts, BackupOptions? request, CancellationToken cancellation)
     {
         var points = repository.Points(facts.Cluster, cancellation);
-        Change(schedule => schedule.Found(points.LastOrDefault()?.Id));
+        var vanishedAt = _schedule.VanishedAt;
+        Change(schedule => schedule.Found(points.LastOrDefault()?.Id, repository.Address));
+        if (points is [] && _schedule.VanishedAt is { } now && now != vanishedAt)
+        {
+            observer.Warn($"All restore points of this cluster have vanished from {repository.Address}");
+        }
+
         if (request is null && !_schedule.NeedsPoint(policy, time.GetUtcNow())
             && repository.TryRead(points[^1], cancellation).Manifest is { } manifest)
         {
@@ -208,7 +223,7 @@ internal sealed class BackupScheduler(
 
     /// <summary>The layers of expired points stay until the next pass, for readers that have no right to hold a point.
     /// </summary>
-    private void Prune(Guid id, Sweep sweep, CancellationToken cancellation)
+    private void Prune(ClusterFacts facts, Sweep sweep, CancellationToken cancellation)
     {
         var needsRoom = sweep == Sweep.ForRoom;
         if (!needsRoom && !_schedule.IsPruningDue(policy))
@@ -219,7 +234,7 @@ internal sealed class BackupScheduler(
         string? fault = null;
         try
         {
-            var pruning = new Pruning(repository, id, cancellation);
+            var pruning = new Pruning(repository, facts.Cluster, cancellation);
             if (sweep == Sweep.Now || (sweep == Sweep.IfOverdue && _schedule.IsSweepOverdue(policy)))
             {
                 pruning.Sweep();
@@ -227,7 +242,7 @@ internal sealed class BackupScheduler(
             }
 
             var held = ReleaseLeftovers(pruning).Select(hold => hold.Read).ToHashSet();
-            var points = repository.Points(id, cancellation);
+            var points = repository.Points(facts.Cluster, cancellation);
             var newest = points.LastOrDefault();
             var since = (newest?.Clock ?? TimeSpan.Zero) + _schedule.AgeOf(newest) - policy.KeepFor;
             pruning.Delete(PointHistory.Expired(points, since, policy.Interval).Where(one => !held.Contains(one.Id)));
@@ -235,6 +250,11 @@ internal sealed class BackupScheduler(
             {
                 pruning.Sweep();
             }
+
+            var rival = facts.Ancestors.Take(1).FirstOrDefault(ancestor =>
+                repository.Points(ancestor.Cluster, cancellation) is [.., var last]
+                && PointChoice.HasGoneOn(ancestor, last));
+            Change(schedule => schedule with { Rival = rival?.Cluster });
         }
         catch (BackupException failure)
         {
@@ -283,11 +303,13 @@ internal sealed class BackupScheduler(
         {
             var layer = shard.Layers.LastOrDefault(
                 one => fault.Message.Contains(one.Point, StringComparison.Ordinal), shard.Layers[^1]);
-            var found = new DamagedLayer(shard.Shard, layer.Point) { IsInDoubt = fault is BackupTargetException };
-            Change(schedule => schedule with { Damaged = schedule.Damaged.Remove(found).Add(found) });
+            Note(new DamagedLayer(shard.Shard, layer.Point) { IsInDoubt = fault is BackupTargetException });
             observer.Warn($"{fault.Message}. The next restore point copies shard {shard.Shard} in full again");
         }
     }
+
+    private void Note(DamagedLayer found) =>
+        Change(schedule => schedule with { Damaged = schedule.Damaged.Remove(found).Add(found) });
 
     private BackupException? FaultOf(PointName point, PointShard shard, CancellationToken cancellation)
     {

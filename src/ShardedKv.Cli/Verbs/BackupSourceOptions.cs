@@ -42,10 +42,11 @@ internal sealed class BackupSourceOptions
     };
 
     /// <exception cref="BackupException">The target's address or the key is not valid.</exception>
-    public BackupSource Open(ParseResult arguments)
+    public BackupSource Open(ParseResult arguments, OptionNames? names = null)
     {
         var location = Read(arguments);
-        var source = BackupSource.Open(location.Target!, location.EncryptionKeyFile, null, OptionNames.CommandLine);
+        var source = BackupSource.Open(
+            location.Target!, location.EncryptionKeyFile, null, names ?? OptionNames.CommandLine);
         return source.IsSingle && location.EncryptionKeyFile is not null
             ? throw new BackupException(
                 BackupFailure.Invalid,

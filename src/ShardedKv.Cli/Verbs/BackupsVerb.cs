@@ -1,4 +1,5 @@
 using System.CommandLine;
+using System.CommandLine.Parsing;
 using System.Globalization;
 using System.Text.Json.Nodes;
 using ShardedKv.Backups;
@@ -31,9 +32,24 @@ internal sealed class BackupsVerb
         command.Options.Add(verb._json);
         command.Subcommands.Add(TakeBackupVerb.Create());
         command.Subcommands.Add(DeleteBackupsVerb.Create());
+        foreach (var other in command.Subcommands)
+        {
+            other.Validators.Add(RefuseOptionsBeforeVerb);
+        }
+
         command.SetAction((arguments, cancellation) =>
             TransferVerb.RunAsync(() => verb.RunAsync(arguments, cancellation)));
         return command;
+    }
+
+    /// <summary>The parser takes such an option for one of the listing, so the verb would ignore it.</summary>
+    private static void RefuseOptionsBeforeVerb(CommandResult verb)
+    {
+        if ((verb.Parent as CommandResult)?.Children.OfType<OptionResult>().FirstOrDefault(given => !given.Implicit)
+            is { } misplaced)
+        {
+            verb.AddError($"{misplaced.Option.Name} cannot stand before '{verb.Command.Name}'.");
+        }
     }
 
     private async Task<ExitCode> RunAsync(ParseResult arguments, CancellationToken cancellation)

@@ -60,7 +60,7 @@ internal sealed class DeleteBackupsVerb
             throw new UsageException("Give either the ids of points, or --before, or --all.");
         }
 
-        using var source = _source.Open(arguments);
+        using var source = _source.Open(arguments, OptionNames.CommandLine with { At = _before.Name });
         var deletion = new PointDeletion(source, _source.Read(arguments).Cluster, cancellation);
         var points = all ? deletion.All() : before is null ? deletion.Named(ids) : deletion.Before(before);
         if (arguments.GetValue(_dryRun))

@@ -109,7 +109,10 @@ internal sealed class RestoreVerb
         };
         using var source = _source.Open(arguments);
         using var cluster = arguments.GetValue(_check) ? null : new ClusterClient(connection, patience);
-        var job = new RestoreJob(source, options, ProgressView.ForConsole().ShowAsync, ErrorOutput.WarnAsync);
+        var job = new RestoreJob(source, options, ProgressView.ForConsole().ShowAsync, ErrorOutput.WarnAsync)
+        {
+            RecordOrigin = (point, ancestors) => cluster!.RecordOriginAsync(point, ancestors, cancellation),
+        };
         var backup = await job.VerifyAsync(cluster, cancellation).ConfigureAwait(false);
         if (backup.Lost is { } lost)
         {
@@ -150,14 +153,12 @@ internal sealed class RestoreVerb
         var watch = Stopwatch.StartNew();
         var result = await job.LoadAsync(backup, cluster, cancellation).ConfigureAwait(false);
         var seconds = watch.Elapsed.TotalSeconds;
-        await job.RecordOriginAsync(
-            backup, result, (point, ancestors) => cluster.RecordOriginAsync(point, ancestors, cancellation))
-            .ConfigureAwait(false);
         await Output.LineAsync(string.Create(
             CultureInfo.InvariantCulture,
             $"{result.Keys} keys of {backup.Stored.Name} in {result.Shards} shards in {seconds:f1} s "
             + $"({result.Keys / Math.Max(0.001, seconds):f0} keys/s)")).ConfigureAwait(false);
-        await Output.LineAsync(Verdict(result)).ConfigureAwait(false);
+        await Output.LineAsync(Verdict(result) + (backup.Lost is null ? "" : ", without its damaged shards"))
+            .ConfigureAwait(false);
         if (job.UsersLeftOut(backup) is { } hint)
         {
             await ErrorOutput.LineAsync(hint).ConfigureAwait(false);

@@ -17,17 +17,21 @@ internal static class TakeBackupVerb
         {
             Description = "Copy every shard in full, so that the point needs no file of an earlier one.",
         };
-        var command = new Command("take", "Have a running cluster write a restore point to its target now.") { full };
+        var json = new Option<bool>("--json") { Description = "Print the point as a JSON object." };
+        var command = new Command("take", "Have a running cluster write a restore point to its target now.")
+        {
+            full, json,
+        };
         connection.AddTo(command);
         command.Options.Add(timeout);
         command.SetAction((arguments, cancellation) => TransferVerb.RunAsync(() => RunAsync(
-            arguments.GetValue(full), connection.Read(arguments),
+            arguments.GetValue(full), arguments.GetValue(json), connection.Read(arguments),
             DurationOption.Read("--timeout", arguments.GetValue(timeout)!), cancellation)));
         return command;
     }
 
     private static async Task<ExitCode> RunAsync(
-        bool isFull, KvClientOptions connection, TimeSpan patience, CancellationToken cancellation)
+        bool isFull, bool isJson, KvClientOptions connection, TimeSpan patience, CancellationToken cancellation)
     {
         using var cluster = new ClusterHttp(connection);
         var target = InspectionRoutes.RestorePoint.TargetWith((QueryNames.Full, isFull ? "true" : null));
@@ -46,14 +50,16 @@ internal static class TakeBackupVerb
                     ExitCode.Refused, "restore points can be requested once all nodes are upgraded."),
                 NodeAnswer.Answered { Status: < 500 and not 429 } => new(ExitCode.Refused, answer.Words),
                 NodeAnswer.Lost => new(
-                    ExitCode.OutcomeUnknown, $"{answer.Words} The point may still be taken; see `skv backups`."),
+                    ExitCode.OutcomeUnknown,
+                    $"{answer.Words.TrimEnd('.')}. The point may still be taken; see `skv backups`."),
                 _ => new TransferException(ExitCode.Unavailable, answer!.Words),
             };
         }
 
         var point = JsonSerializer.Deserialize(taken.Body.Span, ContractJson.Types.RestorePointDocument)!;
-        await Output.LineAsync($"{point.Keys} keys, {point.NewBytes} new bytes: restore point {point.Id}")
-            .ConfigureAwait(false);
+        await Output.LineAsync(isJson
+            ? JsonSerializer.Serialize(point, ContractJson.Types.RestorePointDocument)
+            : $"{point.Keys} keys, {point.NewBytes} new bytes: restore point {point.Id}").ConfigureAwait(false);
         return ExitCode.Ok;
     }
 }

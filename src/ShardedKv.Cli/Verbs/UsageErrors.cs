@@ -68,7 +68,8 @@ internal static class UsageErrors
             return [$"There is no verb '{word}'.{(meant is null ? "" : $" Did you mean {meant}?")}"];
         }
 
-        if (command is not RootCommand && command.Subcommands.Count > 0 && OptionRules.Unknown(parsed) is null)
+        if (command is not RootCommand && command is { Subcommands.Count: > 0, Action: null }
+            && OptionRules.Unknown(parsed) is null)
         {
             var verbs = string.Join(", ", command.Subcommands.Select(verb => verb.Name));
             return [$"'{VerbPath.Of(command)}' needs one of these verbs: {verbs}."];

@@ -63,6 +63,9 @@ public abstract record KvRequest
     /// <inheritdoc cref="ReleaseLock.RevokesWriter"/>
     internal virtual Guid? RevokedWriter => null;
 
+    /// <inheritdoc cref="Restore.IsOfStart"/>
+    internal virtual bool FillsNewCluster => false;
+
     /// <summary>A replica may keep it until there is something to tell.</summary>
     internal virtual bool MayBeHeld => false;
 

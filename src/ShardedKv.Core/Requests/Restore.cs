@@ -32,6 +32,8 @@ public sealed record Restore(
     /// encoded, so only the node that leads that restore can set it.</summary>
     internal bool IsOfStart { get; init; }
 
+    internal override bool FillsNewCluster => IsOfStart;
+
     public override bool IsWrite => true;
 
     internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)Range.First);

@@ -111,7 +111,7 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
     private AdmissionPlace PlaceOf(KvRequest request, long bytes)
     {
         // These wait by design, or end what others wait for.
-        if (request.Type.Has(RequestTraits.Waits | RequestTraits.Urgent) || request is Restore { IsOfStart: true })
+        if (request.Type.Has(RequestTraits.Waits | RequestTraits.Urgent) || request.FillsNewCluster)
         {
             return default;
         }

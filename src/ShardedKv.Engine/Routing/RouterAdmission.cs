@@ -23,7 +23,7 @@ internal sealed class RouterAdmission<TClient>(
     {
         var end = now.Milliseconds + (long)options.DeadlineOf(request, deadline).TotalMilliseconds;
         var pending = new PendingRequest<TClient>(table.NextNumber(), client, request, end) { Predecessor = after };
-        var isFull = table.Count >= options.RequestsMax && request is not Restore { IsOfStart: true };
+        var isFull = table.Count >= options.RequestsMax && !request.FillsNewCluster;
         if (isFull || !table.TryBegin(request))
         {
             outbox.Answer(pending, new Busy(options.RetryPauseMax));

@@ -26,7 +26,7 @@ internal sealed class RoutingView
     /// <summary>Whether a request may be sent now. A revocation may during a restore, because it writes no key, and
     /// because the restore's own requests would wait for it.</summary>
     public bool Admits(KvRequest request) =>
-        IsOpen || (IsKnown && request is Restore { IsOfStart: true } or { RevokedWriter: not null });
+        IsOpen || (IsKnown && (request.FillsNewCluster || request.RevokedWriter is not null));
 
     /// <returns>True if the state has a newer configuration, or ends the restore at the cluster's start.</returns>
     public bool Update(MetaState meta)

@@ -147,6 +147,20 @@ public sealed class EmbeddedBackupTests : IDisposable
         Assert.True(clocks[second.Id] - clocks[first.Id] > measured);
     }
 
+    [Fact]
+    public async Task A_copy_that_keeps_the_target_of_a_living_cluster_warns_of_it()
+    {
+        await using var production = await TestCluster.StartAsync(1, groups: 1, settings: Settings());
+        await PutAsync(production, "key", "value");
+        var point = await production[0].Operator.BackUpAsync();
+        await using var copy = await TestCluster.StartAsync(
+            1, groups: 1, settings: Settings("restore-on-start = on, interval = 1s, keep-for = 1s"));
+
+        await production[0].Operator.BackUpAsync();
+
+        await AllWarnAsync(copy, warning => warning.Contains($"{point.Cluster}, which still", StringComparison.Ordinal));
+    }
+
     private static Task AllWarnAsync(TestCluster cluster, Predicate<string> fits) =>
         Task.WhenAll(Enumerable.Range(0, cluster.Nodes).Select(node => TestCluster.UntilAsync(async () =>
             await cluster[node].HealthAsync() is NodeHealth.Serving serving && fits(serving.Warning ?? ""))));

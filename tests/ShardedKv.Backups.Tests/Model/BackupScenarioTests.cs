@@ -74,6 +74,24 @@ public sealed class BackupScenarioTests
     }
 
     [Fact]
+    public async Task A_damaged_manifest_makes_a_point_due_at_once()
+    {
+        var point = Take();
+        var scheduler = _world.Leader.Scheduler;
+        _world.Storage.Damage(point.File, Harm.Changed);
+        Assert.False(scheduler.IsAttemptDue);
+
+        for (var shard = 0; shard < ModelCluster.ShardCount; shard++)
+        {
+            await scheduler.RereadAsync(default);
+        }
+
+        Assert.True(scheduler.IsAttemptDue);
+        Take();
+        Assert.False(scheduler.IsAttemptDue);
+    }
+
+    [Fact]
     public async Task A_clock_that_stands_still_does_not_repeat_the_id_of_layers_that_are_in_use()
     {
         var first = await TakeWithSameLuckAsync();
