@@ -158,6 +158,33 @@ public sealed class RestorePointTests : IDisposable
     }
 
     [Fact]
+    public void A_wrong_key_is_named_before_a_choice_among_clusters()
+    {
+        using var other = new BackedUpShard();
+        other.EncryptionKey = _shard.EncryptionKey = new BackupKey(Bytes(32));
+        _shard.TakePoint();
+        other.TakePoint();
+        var folder = PointName.ManifestsOf(other.Cluster);
+        Directory.Move(Path.Combine(other.Root, folder), Path.Combine(_shard.Root, folder));
+        using var right = BackupSource.Open(_shard.Root, null, _shard.EncryptionKey, OptionNames.Code);
+        using var wrong = BackupSource.Open(_shard.Root, null, new BackupKey(Bytes(32)), OptionNames.Code);
+
+        Assert.Throws<BackupKeyException>(() => wrong.Read(null, null, false, default));
+        Assert.Contains("2 clusters", Assert.Throws<BackupException>(() => right.Read(null, null, false, default)).Message);
+    }
+
+    [Fact]
+    public void A_target_that_is_one_level_off_gives_no_empty_cluster()
+    {
+        _shard.TakePoint();
+        using var source = BackupSource.Open(Path.Combine(_shard.Root, "points"), null, null, OptionNames.Code);
+
+        var failure = Assert.Throws<BackupException>(() => StartChoice.Newest.Read(source, "", default));
+
+        Assert.Contains("there are backups in it", failure.Message);
+    }
+
+    [Fact]
     public void A_key_file_is_read_however_it_was_saved()
     {
         var (secret, path) = (Bytes(32), Path.Combine(_shard.Root, "key"));

@@ -31,6 +31,12 @@ internal sealed class NodeBackups
                     "sharded-kv.backup.target is not set. Set it, or make a single backup in a directory.");
         }
 
+        if (string.IsNullOrWhiteSpace(path) || path.StartsWith('~'))
+        {
+            throw new BackupException(
+                BackupFailure.Invalid, "BackupOptions.Directory is empty, or begins with ~, which only shells expand.");
+        }
+
         var directory = await Blocking.RunAsync(() => BackupDirectory.Create(path)).ConfigureAwait(false);
         var layout = new SingleLayout(Cluster, directory)
         {

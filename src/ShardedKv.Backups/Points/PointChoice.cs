@@ -12,6 +12,9 @@ internal sealed partial class PointChoice(
     private readonly Dictionary<Guid, List<Ancestor>> _ancestors = [];
     private readonly ILookup<Guid, PointName> _clusters = points.ToLookup(point => point.Cluster);
 
+    /// <summary>Says if a point needs another key, which also hides where its cluster was restored from.</summary>
+    public Func<PointName, BackupKeyException?> KeyFaultOf { get; init; } = _ => null;
+
     /// <param name="at">An id or a time; null for the newest point.</param>
     /// <param name="cluster">The beginning of a cluster's id; null for any.</param>
     /// <param name="withDescendants">Also allows the clusters that were restored from that one.</param>
@@ -39,11 +42,7 @@ internal sealed partial class PointChoice(
                 $"there is no restore point as old as {Text(time)}. The oldest is of {Text(named[0].Id.Time)}."),
 
             // The newest point may be of the empty cluster that was started for this very restore.
-            var several => throw new BackupException(
-                BackupFailure.Invalid,
-                $"the target has restore points of {several.Count} clusters: "
-                + string.Join(", ", several.Select(one => $"{one.Cluster} (until {Text(one.Id.Time)})"))
-                + $". Choose one with {names.Cluster}, or give a point's id with {names.At}."),
+            var several => throw Ambiguous(several),
         };
     }
 
@@ -77,6 +76,17 @@ internal sealed partial class PointChoice(
 
     public static string Text(DateTimeOffset time) =>
         time.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss 'UTC'", CultureInfo.InvariantCulture);
+
+    private BackupException Ambiguous(List<PointName> several)
+    {
+        var faults = several.ConvertAll(point => KeyFaultOf(point));
+        var clusters = several.Zip(faults, (point, key) =>
+            $"{point.Cluster} (until {Text(point.Id.Time)}{(key is null ? "" : $"; its point {key.Fault}")})");
+        return !faults.Contains(null) ? faults[^1]! : new BackupException(
+            BackupFailure.Invalid,
+            $"the target has restore points of {several.Count} clusters: {string.Join(", ", clusters)}. "
+            + $"Choose one with {names.Cluster}, or give a point's id with {names.At}.");
+    }
 
     /// <summary>Whether a cluster was restored from that of a point, which has taken no point since.</summary>
     private bool HasReplaced(Guid cluster, PointName point) => AncestorsOf(cluster).Any(ancestor =>

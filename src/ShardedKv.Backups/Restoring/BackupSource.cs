@@ -99,7 +99,23 @@ internal sealed class BackupSource(BackupRepository repository, OptionNames name
         newest => points.Where(point => point.Cluster == newest.Cluster).Reverse().Take(ManifestsAskedMax)
             .Select(point => repository.TryRead(point, cancellation).Manifest)
             .FirstOrDefault(manifest => manifest is not null)?.Ancestors ?? [],
-        names);
+        names)
+    {
+        KeyFaultOf = point => KeyFaultOf(point, cancellation),
+    };
+
+    /// <summary>Looks below an empty target, whose path may be one level off.</summary>
+    /// <returns>A file of a backup; null if there is none among the first files.</returns>
+    public string? FindStray(CancellationToken cancellation)
+    {
+        const int filesMax = 10_000;
+        var below = new EnumerationOptions { RecurseSubdirectories = true, MaxRecursionDepth = 4 };
+        var files = IsDirectory
+            ? Directory.EnumerateFiles(repository.Address, "*", below)
+            : repository.Target.List("", cancellation).Select(file => $"{repository.Address}/{file.Name}");
+        return files.Take(filesMax).FirstOrDefault(file => Path.GetExtension(file) is ".rows" or ".skvb"
+            || Path.GetFileName(file).Contains(".after.", StringComparison.Ordinal));
+    }
 
     /// <summary>Lets the cluster delete the point that was read.</summary>
     public void Release()
@@ -112,6 +128,19 @@ internal sealed class BackupSource(BackupRepository repository, OptionNames name
     {
         Release();
         repository.Dispose();
+    }
+
+    private BackupKeyException? KeyFaultOf(PointName point, CancellationToken cancellation)
+    {
+        try
+        {
+            repository.ManifestOf(point, cancellation);
+            return null;
+        }
+        catch (BackupException failure) when (failure is BackupKeyException or BackupDamageException)
+        {
+            return failure as BackupKeyException;
+        }
     }
 
     private BackupDirectory Single(string? at, string? cluster)

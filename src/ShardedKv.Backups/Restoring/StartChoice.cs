@@ -45,7 +45,9 @@ internal sealed record StartChoice(string? Cluster, PointId? Point, string[] Dis
         var isEmpty = source.IsEmpty(cancellation);
         if (isEmpty && begun.Length == 0 && Cluster is null && Point is null)
         {
-            return null;
+            return source.FindStray(cancellation) is not { } stray ? null : throw Invalid(
+                $"{source.Repository.Address} has no restore points, but there are backups in it, such as {stray}. "
+                + "The target must be the folder that contains `points` and `data`, or an empty one.");
         }
 
         // The cluster would add its points to that directory, and the next disaster would not find them.

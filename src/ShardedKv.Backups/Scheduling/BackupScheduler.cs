@@ -196,29 +196,21 @@ internal sealed class BackupScheduler(
 
     private async Task<BackupInfo> WriteAsync(PointLayout layout, long began, CancellationToken cancellation)
     {
-        try
+        var (name, manifest) = await new BackupWriter(cluster, Progress.Unseen, _ => Task.CompletedTask)
+            .RunAsync(layout, cancellation).ConfigureAwait(false);
+        _newest = new(name, manifest);
+        Change(schedule => schedule with
         {
-            var (name, manifest) = await new BackupWriter(cluster, Progress.Unseen, _ => Task.CompletedTask)
-                .RunAsync(layout, cancellation).ConfigureAwait(false);
-            _newest = new(name, manifest);
-            Change(schedule => schedule with
-            {
-                Newest = name.Id.ToString(),
-                NewestAt = schedule.Now - _sinceCut,
-                Damaged = schedule.Damaged.RemoveAll(found => manifest.Damaged?.Any(
-                    noted => (noted.Shard, noted.Point) == (found.Shard, found.Point)) == true),
-                Failures = 0,
-                Failure = null,
-            });
-            var point = RestorePoint.Describe(name, manifest);
-            observer.Succeeded(point, time.GetElapsedTime(began));
-            return point;
-        }
-        catch
-        {
-            await Blocking.RunAsync(layout.Dispose).ConfigureAwait(false);
-            throw;
-        }
+            Newest = name.Id.ToString(),
+            NewestAt = schedule.Now - _sinceCut,
+            Damaged = schedule.Damaged.RemoveAll(found => manifest.Damaged?.Any(
+                noted => (noted.Shard, noted.Point) == (found.Shard, found.Point)) == true),
+            Failures = 0,
+            Failure = null,
+        });
+        var point = RestorePoint.Describe(name, manifest);
+        observer.Succeeded(point, time.GetElapsedTime(began));
+        return point;
     }
 
     /// <summary>The layers of expired points stay until the next pass, for readers that have no right to hold a point.

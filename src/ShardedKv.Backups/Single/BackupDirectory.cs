@@ -18,7 +18,9 @@ internal sealed class BackupDirectory(string path)
     /// <exception cref="BackupException">There is something already, or the directory cannot be made.</exception>
     public static BackupDirectory Create(string path)
     {
-        var full = FullPathOf(path);
+        var full = !BackupTargets.IsUrl(path) ? FullPathOf(path) : throw new BackupException(
+            BackupFailure.Invalid,
+            "a single backup is written to a directory, not to a URL. For S3, set sharded-kv.backup.target.");
         try
         {
             var fault = File.Exists(full) ? "is a file"
@@ -45,6 +47,43 @@ internal sealed class BackupDirectory(string path)
                 BackupFailure.Damaged,
                 $"{directory.Path} has no {BackupManifest.FileName} and no restore points: "
                 + "it is not a backup, or the backup was interrupted.");
+    }
+
+    /// <summary>Makes sure that no other backup writes here, by creating the file that will become the manifest.
+    /// </summary>
+    /// <exception cref="BackupException">Another one has come first, or the disk has refused.</exception>
+    public void Claim()
+    {
+        var claim = ManifestFile + Durably.UnfinishedSuffix;
+        try
+        {
+            PrivateFiles.CreateHandle(claim, FileMode.CreateNew, FileShare.None).Dispose();
+            if (File.Exists(ManifestFile))
+            {
+                File.Delete(claim);
+                throw new IOException("It has another backup.");
+            }
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            var reason = File.Exists(claim) ? "Another backup is being written there." : failure.Message;
+            throw new BackupException(BackupFailure.Disk, $"the backup cannot be written: {path}: {reason}");
+        }
+    }
+
+    /// <summary>Deletes the files of a backup that has claimed the directory and failed, so that it can be repeated.
+    /// </summary>
+    public void Discard()
+    {
+        try
+        {
+            Array.ForEach(Directory.GetFiles(path, BackupFile.AnyName), File.Delete);
+            File.Delete(ManifestFile + Durably.UnfinishedSuffix);
+        }
+        catch (Exception failure) when (failure is IOException or UnauthorizedAccessException)
+        {
+            // The failure of the backup itself is the one to report.
+        }
     }
 
     /// <summary>Calls <paramref name="fill"/> with an empty file, which is durable when this returns.</summary>

@@ -17,6 +17,9 @@ internal interface IBackupLayout<TShard, TBackup>
 
     /// <summary>Writes the manifest, with which the backup exists.</summary>
     Task<TBackup> FinishAsync(Dictionary<int, TShard> shards, CancellationToken cancellation);
+
+    /// <summary>Deletes what it can of a backup that has failed. It blocks.</summary>
+    void Discard();
 }
 
 /// <summary>Makes a backup in either layout: takes a cut, and keeps it alive until every shard is copied.</summary>
@@ -32,6 +35,20 @@ internal sealed class BackupWriter(ITakesCuts cluster, ShowProgress show, Func<s
 
     /// <exception cref="BackupException">It cannot be made; what was written of it is no backup.</exception>
     public async Task<TBackup> RunAsync<TShard, TBackup>(
+        IBackupLayout<TShard, TBackup> layout, CancellationToken cancellation)
+    {
+        try
+        {
+            return await WriteAsync(layout, cancellation).ConfigureAwait(false);
+        }
+        catch
+        {
+            await Blocking.RunAsync(layout.Discard).ConfigureAwait(false);
+            throw;
+        }
+    }
+
+    private async Task<TBackup> WriteAsync<TShard, TBackup>(
         IBackupLayout<TShard, TBackup> layout, CancellationToken cancellation)
     {
         for (var cuts = 1; ; cuts++)

@@ -155,6 +155,8 @@ internal sealed class PointLayout(
         }
     }
 
+    public void Discard() => Dispose();
+
     private static BackupException Failed(string reason) => new(BackupFailure.Unavailable, reason);
 
     private PointManifest? ReadParent(CancellationToken cancellation)

@@ -13,6 +13,7 @@ internal sealed class SingleLayout(IBackupCluster cluster, BackupDirectory direc
     private readonly MissingParts _parts = new(cluster, directory);
     private readonly DateTimeOffset _began = TimeProvider.System.GetUtcNow();
     private BackupManifest _manifest = null!;
+    private bool _hasClaimed;
 
     /// <summary>A node gives so many exports at once, and its disk has other work.</summary>
     public int ShardsAtOnce => 4;
@@ -25,6 +26,12 @@ internal sealed class SingleLayout(IBackupCluster cluster, BackupDirectory direc
 
     public Task BeginAsync(ConfigurationDocument configuration, bool isConsistent, CancellationToken cancellation)
     {
+        if (!_hasClaimed)
+        {
+            directory.Claim();
+            _hasClaimed = true;
+        }
+
         _manifest = new(BackupManifest.FormatNow, Guid.NewGuid(), _began, configuration, [])
         {
             Consistent = isConsistent,
@@ -66,6 +73,14 @@ internal sealed class SingleLayout(IBackupCluster cluster, BackupDirectory direc
             return Task.CompletedTask;
         }).ConfigureAwait(false);
         return manifest;
+    }
+
+    public void Discard()
+    {
+        if (_hasClaimed)
+        {
+            directory.Discard();
+        }
     }
 
     private async Task<Copied> WriteAsync(int shard, ExportReader reader, CancellationToken cancellation)

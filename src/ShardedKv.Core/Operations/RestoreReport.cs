@@ -20,4 +20,7 @@ public sealed record RestoreReport
 
     /// <summary>What else the operator should know, in words.</summary>
     public ImmutableArray<string> Warnings { get; init; } = [];
+
+    public override string ToString() =>
+        $"{Keys} keys of the backup {Backup}.{(Lost is null ? "" : $" {Lost}.")} {string.Join(' ', Warnings)}".Trim();
 }

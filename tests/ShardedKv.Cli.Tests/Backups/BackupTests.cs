@@ -166,7 +166,26 @@ public sealed class BackupTests : IDisposable
         Assert.Equal(BackupFailure.Unavailable, failure.Failure);
         Assert.Contains("no leader", failure.Message, StringComparison.Ordinal);
         Assert.Equal(BackupFailure.Damaged, Assert.Throws<BackupException>(() => BackupDirectory.Open(Sub("b"))).Failure);
+        Assert.Empty(Directory.GetFiles(Sub("b")));
     }
+
+    [Fact]
+    public async Task Of_two_backups_that_found_a_directory_empty_only_the_first_writes_there()
+    {
+        await using var source = await StoreInProcess.StartAsync(1);
+        using var cluster = new ClusterClient(new([source.Address]), Patience);
+        var second = new SingleLayout(cluster, BackupDirectory.Create(Sub("b")));
+        var first = await BackUpAsync(source, "b");
+
+        var failure = await Assert.ThrowsAsync<BackupException>(
+            () => new BackupWriter(cluster, BackupFolder.Unseen, cluster.Warn).RunAsync(second, default));
+
+        Assert.Equal((BackupFailure.Disk, first.Backup), (failure.Failure, (await _folder.VerifyAsync("b")).Stored.Id));
+    }
+
+    [Fact]
+    public void A_URL_is_not_taken_for_a_directory() => Assert.Equal(
+        BackupFailure.Invalid, Assert.Throws<BackupException>(() => BackupDirectory.Create("s3://bucket/x")).Failure);
 
     [Fact]
     public async Task A_directory_that_is_not_empty_is_refused_and_left_alone()
