@@ -1,3 +1,4 @@
+using System.Diagnostics;
 using System.Globalization;
 using System.Net;
 using System.Net.Http.Json;
@@ -15,6 +16,10 @@ public sealed class ConsistentBackupTests(ITestOutputHelper output) : IDisposabl
 {
     private const int Shards = 8;
     private const int Groups = 3;
+
+    /// <summary>It only ends a hang. Each kill can cost a backup its cut, and an abandoned cut keeps one of four places
+    /// for 25 s.</summary>
+    private static readonly TimeSpan CommandTimeMax = TimeSpan.FromMinutes(5);
 
     private static readonly Key[] Accounts =
         [.. Enumerable.Range(0, 24).Select(number => Key.FromText($"account-{number}"))];
@@ -66,7 +71,9 @@ public sealed class ConsistentBackupTests(ITestOutputHelper output) : IDisposabl
             for (var number = 0; number < backups || Volatile.Read(ref _kills) == 0; number++)
             {
                 var (backup, before) = (_folder.Sub($"backup-{number}"), Interlocked.Read(ref _acknowledged));
+                var began = Stopwatch.StartNew();
                 var log = await SkvAsync("backup", "--out", backup, "--address", string.Join(',', nodes.Addresses));
+                output.WriteLine($"backup {number} took {began.Elapsed}: {log}");
                 restarts += log.Split("starts again").Length - 1;
                 await SkvAsync("restore", "--from", backup, "--overwrite", "--address", $"{target.Addresses[0]}");
 
@@ -124,7 +131,7 @@ public sealed class ConsistentBackupTests(ITestOutputHelper output) : IDisposabl
 
     private static async Task<string> SkvAsync(params string[] arguments)
     {
-        var (code, printed, errors) = await SkvProcess.RunAsync(arguments);
+        var (code, printed, errors) = await SkvProcess.RunAsync(CommandTimeMax, arguments);
         Assert.True(code == 0, printed + errors);
         return errors;
     }
@@ -177,8 +184,8 @@ public sealed class ConsistentBackupTests(ITestOutputHelper output) : IDisposabl
     {
         await Task.Delay(Random.Shared.Next(1_500));
         var (code, _, _) = await SkvProcess.RunAsync(
-            "move", $"s{Random.Shared.Next(Shards)}", $"g{1 + Random.Shared.Next(Groups)}", "--wait", "--address",
-                string.Join(',', nodes.Addresses));
+            CommandTimeMax, "move", $"s{Random.Shared.Next(Shards)}", $"g{1 + Random.Shared.Next(Groups)}", "--wait",
+            "--address", string.Join(',', nodes.Addresses));
         _moves += code == 0 ? 1 : 0;
     }
 

@@ -19,8 +19,16 @@ public static class SkvProcess
         RunAsync(new Dictionary<string, string>(), arguments);
 
     /// <summary>Runs to the end, with further environment variables.</summary>
-    public static async Task<(int Code, string Output, string Error)> RunAsync(
-        IReadOnlyDictionary<string, string> environment, params string[] arguments)
+    public static Task<(int Code, string Output, string Error)> RunAsync(
+        IReadOnlyDictionary<string, string> environment, params string[] arguments) =>
+        RunAsync(environment, EndMax, arguments);
+
+    /// <summary>Runs to the end, for a command that may rightly take longer than most.</summary>
+    public static Task<(int Code, string Output, string Error)> RunAsync(TimeSpan limit, params string[] arguments) =>
+        RunAsync(new Dictionary<string, string>(), limit, arguments);
+
+    private static async Task<(int Code, string Output, string Error)> RunAsync(
+        IReadOnlyDictionary<string, string> environment, TimeSpan limit, string[] arguments)
     {
         using var process = Create(arguments);
         foreach (var (name, value) in environment)
@@ -29,11 +37,17 @@ public static class SkvProcess
         }
 
         process.Start();
+        var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
         try
         {
-            var (output, error) = (process.StandardOutput.ReadToEndAsync(), process.StandardError.ReadToEndAsync());
-            await process.WaitForExitAsync().WaitAsync(EndMax);
+            await process.WaitForExitAsync().WaitAsync(limit);
             return (process.ExitCode, await output, await error);
+        }
+        catch (TimeoutException)
+        {
+            process.Kill(entireProcessTree: true);
+            throw new TimeoutException(
+                $"skv {string.Join(' ', arguments)} did not end within {limit}: {await error.WaitAsync(EndMax)}");
         }
         finally
         {

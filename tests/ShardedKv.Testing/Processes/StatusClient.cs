@@ -41,9 +41,9 @@ public sealed class StatusClient(Func<string> output) : IDisposable
                     return last;
                 }
             }
-            catch (HttpRequestException)
+            catch (Exception failure) when (failure is HttpRequestException or TaskCanceledException)
             {
-                // The node is not there yet.
+                // The node is not there yet, or is still starting. One that hangs fails the wait with its output.
             }
 
             await timer.WaitForNextTickAsync();
