@@ -85,7 +85,8 @@ public sealed record KvClientOptions(IReadOnlyList<Uri> Nodes)
     internal bool IdentifiesUser => Credentials is not null || ClientCertificate is not null || HasAuthorizationHeader;
 
     /// <summary>
-    /// False: a single address that has never answered and cannot be connected to is reported at once.
+    /// False: a single address that has never answered is reported at once if it refuses the connection, and
+    /// after a few attempts if connecting takes too long.
     /// </summary>
     internal bool WaitsForFirstConnection { get; init; } = true;
 }

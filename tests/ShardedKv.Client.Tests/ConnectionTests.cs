@@ -1,8 +1,10 @@
 using System.Net;
+using System.Net.Http.Json;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Http;
 using ShardedKv.Actors.Status;
 using ShardedKv.Client.Http;
+using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Servers;
@@ -23,6 +25,20 @@ public class ConnectionTests
 
         Assert.IsType<Found>((await client.AskAsync(Read)).Reply);
         Assert.Equal([("/store/v1/kv", "secret")], server.Requests);
+    }
+
+    [Theory, InlineData(2, true), InlineData(3, false)]
+    public async Task A_client_that_does_not_wait_for_its_first_connection_still_tries_a_slow_one_three_times(
+        int timeouts, bool isAnswered)
+    {
+        using var handler = new SlowToConnectHandler(timeouts);
+        using var cluster = new ClusterHttp(
+            new KvClientOptions([new Uri("https://127.0.0.1:1")]) { Handler = handler, WaitsForFirstConnection = false });
+
+        var answer = await cluster.SendAsync(NodeRequest.To(AuthRoutes.Show), TimeSpan.FromMinutes(1), default);
+
+        Assert.Equal(isAnswered, answer is NodeAnswer.Answered);
+        Assert.Equal(3, handler.Attempts);
     }
 
     [Fact]
@@ -165,6 +181,23 @@ public class ConnectionTests
         {
             request.Headers.Add("X-Key", "renewed");
             return base.SendAsync(request, cancellationToken);
+        }
+    }
+
+    /// <summary>Fails its first attempts as .NET's handler does when a connection takes too long.</summary>
+    private sealed class SlowToConnectHandler(int timeouts) : HttpMessageHandler
+    {
+        public int Attempts { get; private set; }
+
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            if (request.RequestUri!.AbsolutePath == AuthRoutes.Show.Path && ++Attempts <= timeouts)
+            {
+                throw new TaskCanceledException("No connection was made in time.", new TimeoutException());
+            }
+
+            return Task.FromResult(new HttpResponseMessage(HttpStatusCode.OK) { Content = JsonContent.Create(new { }) });
         }
     }
 

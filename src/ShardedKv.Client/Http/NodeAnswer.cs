@@ -75,7 +75,11 @@ internal abstract record NodeAnswer
     }
 
     /// <summary>The request did not reach the store.</summary>
-    internal sealed record Unreachable(string Reason) : NodeAnswer;
+    internal sealed record Unreachable(string Reason) : NodeAnswer
+    {
+        /// <summary>The connection was not refused, but it or its TLS handshake took too long.</summary>
+        public bool IsSlow { get; init; }
+    }
 
     /// <summary>The request was sent, and its answer did not come: a write may have been done.</summary>
     internal sealed record Lost(string Reason) : NodeAnswer;

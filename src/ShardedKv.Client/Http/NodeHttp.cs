@@ -151,7 +151,9 @@ internal sealed class NodeHttp : IDisposable
                 reason += " A node also closes the connection if a client certificate is missing or not trusted.";
             }
 
-            return (request.IsRead ? isConnecting : !content.WasSent) ? new NodeAnswer.Unreachable(reason) : new NodeAnswer.Lost(reason);
+            return (request.IsRead ? isConnecting : !content.WasSent)
+                ? new NodeAnswer.Unreachable(reason) { IsSlow = failure is OperationCanceledException }
+                : new NodeAnswer.Lost(reason);
         }
     }
 

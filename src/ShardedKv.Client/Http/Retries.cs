@@ -20,11 +20,16 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
     /// <summary>The pause after a rate limit, if the node names no longer one.</summary>
     private static readonly TimeSpan RateLimitPauseMin = TimeSpan.FromMilliseconds(100);
 
+    /// <summary>A first TLS handshake can be slow on a busy machine, so one timeout does not prove that the address
+    /// is wrong. A client that does not wait for its first connection gives up after this many.</summary>
+    private const int SlowConnectionsMax = 3;
+
     private readonly OrderedDictionary<Uri, string> _reasons = [];
     private NodeAnswer? _last;
     private NodeAnswer? _refusal;
     private NodeAnswer? _partial;
     private bool _isRetrying;
+    private int _slowConnections;
 
     /// <summary>The write may have been done.</summary>
     private bool _isOpen;
@@ -57,6 +62,7 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
     public NodeAnswer? After(Attempt attempt, NodeAnswer answer)
     {
         (_last, _isRetrying) = (answer, attempt.IsLast);
+        _slowConnections += answer is NodeAnswer.Unreachable { IsSlow: true } ? 1 : 0;
         switch (answer)
         {
             case NodeAnswer.Lost when !request.IsRead:
@@ -119,6 +125,7 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
             NodeAnswer.Answered { IsSuccess: true } some => !HasStatus(some.Body, "503"u8),
             NodeAnswer.Answered { RetryAfter: { } wait } busy when busy.Is(ProblemTypes.Busy) => wait > attempt.Left,
             { IsLasting: true } => attempt.Node == only,
+            NodeAnswer.Unreachable { IsSlow: true } when _slowConnections < SlowConnectionsMax => false,
             NodeAnswer.Unreachable => !waitsForConnection && _refusal is null && _partial is null,
             _ => false,
         };
