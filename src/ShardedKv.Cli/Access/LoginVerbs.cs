@@ -28,7 +28,9 @@ internal static class LoginVerbs
         var command = new Command(
             "login",
             "Log in to a cluster. Later commands for its addresses use the login and the same certificates. "
-            + $"The token is saved in your configuration directory, or in the file that {LoginFile.Variable} names.")
+            + $"The token is saved in your configuration directory, or in the file that {LoginFile.Variable} names. "
+            + "Only you can read that file, skv/credentials.json by default, and it has no password. A command uses "
+            + "the login if each of its addresses was given here, or was announced by the cluster at that time.")
         {
             user, password, token,
         };

@@ -14,14 +14,19 @@ internal sealed class ExportVerb
 {
     private readonly Option<string?> _out = new("--out", "-o")
     {
-        Description = "Write to this file instead of standard output. It is replaced once the export is complete.",
+        Description = "Write to this file instead of standard output. It is replaced once the export is complete. "
+            + "Until then the export grows in FILE.unfinished, and FILE.skv-export records its progress for "
+            + "--resume.",
         HelpName = "path",
     };
 
     private readonly Option<string?> _format = new("--format")
     {
         Description = "jsonl (an object on each line), json (one list) or csv. "
-            + "The default is jsonl, unless the file's name ends in .json or .csv.",
+            + "The default is jsonl, unless the file's name ends in .json or .csv. "
+            + "CSV is UTF-8 with a byte order mark. Text that a spreadsheet could run as a formula, or that has "
+            + "control characters, goes in the base64 column. A spreadsheet that saves the file may change cells, "
+            + "such as 007 to 7, unless it reads all columns as text.",
         HelpName = "format",
     };
 
@@ -56,7 +61,8 @@ internal sealed class ExportVerb
             "export",
             "Write keys and values as JSON Lines, JSON or CSV. 'skv import' reads the result, with binary data, TTLs "
             + "and large values. CSV is safe to open in a spreadsheet. An export is not a snapshot of one instant; "
-            + "'skv backup' makes one.")
+            + "'skv backup' makes one. "
+            + "An export to standard output cannot be resumed. Exit code 11 if its reader closes the pipe early.")
         {
             verb._out, verb._format, verb._prefix, verb._from, verb._to, verb._key64, verb._resume, verb._json,
         };

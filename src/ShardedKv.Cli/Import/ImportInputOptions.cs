@@ -22,7 +22,11 @@ internal sealed class ImportInputOptions
 
     private readonly Option<string?> _format = new("--format")
     {
-        Description = "The format of the file: csv, json, jsonl, etcd or consul. By default its content decides.",
+        Description = "The format of the file: csv, json, jsonl, etcd or consul. By default its content decides. "
+            + "CSV can be separated by commas, semicolons, tabs or |, or as a first line such as sep=: says. Spaces "
+            + "around a cell are data, unless the header has them too. etcd's leases, and Consul's flags, sessions, "
+            + "namespaces and partitions, are left out. An etcd dump without any value is refused unless you give "
+            + "--format etcd.",
         HelpName = "format",
     };
 

@@ -21,12 +21,15 @@ internal sealed class ImportVerb
 
     private readonly Option<bool> _resume = new("--resume")
     {
-        Description = "Continue an interrupted import of this file. If there is none, import all of it.",
+        Description = "Continue an interrupted import of this file. If there is none, import all of it. "
+            + "The progress is in FILE.skv-import. You may correct later rows first, but not those that were "
+            + "imported. A few thousand rows can be set a second time.",
     };
 
     private readonly Option<string?> _resumeFrom = new("--resume-from")
     {
-        Description = "Continue at the position that an interrupted import has printed.",
+        Description = "Continue at the position that an interrupted import has printed. "
+            + "Use this for a pipe, or for a file in a directory that skv cannot write to.",
         HelpName = "position",
     };
 
@@ -44,7 +47,10 @@ internal sealed class ImportVerb
             + "'etcdctl get -w json' and 'consul kv export' write. A CSV file needs the columns key and value, and a "
             + "JSON row those fields; key64 and value64 are for base64, and expiresAfterMs or ttl for a TTL. Existing "
             + "keys are overwritten, and the last row of a key wins. A file is checked before anything is written. "
-            + "Exit code 2 if a row is wrong.");
+            + "Exit code 2 if a row is wrong. "
+            + "A row can have up to 32 MiB. Names of fields and columns can have any letter case and order. JSON "
+            + "numbers, true and false are stored as written; an unknown field, or an object or list as a value, is "
+            + "an error. Unknown CSV columns are skipped with a warning.");
         verb._input.AddTo(command);
         Array.ForEach<Option>([verb._check, verb._resume, verb._resumeFrom, verb._json], command.Options.Add);
         verb._connection.AddTo(command);

@@ -13,7 +13,9 @@ internal static class LocksVerb
         var command = new Command(
             "locks",
             "List the locks that are held, with their holders and waiters. "
-            + "Pass a lock's token to 'skv break-lock' to take it away from its holder.")
+            + "Pass a lock's token to 'skv break-lock' to take it away from its holder. "
+            + "A holder is shown by its label of up to 128 bytes: the machine and process for 'skv lock' and "
+            + "LockAsync, and the field 'holder' for an HTTP client.")
         {
             prefix.Argument,
         };

@@ -14,7 +14,9 @@ internal sealed class TopVerb
     private readonly Option<string> _by = new("--by")
     {
         Description = "requests: the rates of the last 5 s, estimated from a sample. size: the lengths of the values. "
-            + "That reads all keys, with long pauses while the cluster is in use.",
+            + "That reads all keys, with long pauses while the cluster is in use. "
+            + "Above 100 requests per second, it pauses sixty times as long as it reads. Each node samples about "
+            + "1,000 requests per second, so the rates of keys with less than 1 % of the requests are rough.",
         DefaultValueFactory = _ => "requests",
     };
 

@@ -25,7 +25,10 @@ internal static class BackupVerb
         var shardByShard = new Option<bool>("--shard-by-shard")
         {
             Description = "Hold no writes back, and copy each shard at a different instant. "
-                + "The backup can then have a part of a transaction.",
+                + "The backup can then have a part of a transaction. "
+                + "skv also works this way, with a warning, if a node is too old to fix one instant or a proxy "
+                + "forbids POST /v1/cuts. If a large value is then incomplete, skv names its key and exits with "
+                + "code 1.",
         };
         var asIs = new Option<bool>("--as-is")
         {
@@ -40,7 +43,10 @@ internal static class BackupVerb
         var command = new Command(
             "backup",
             "Back up a running cluster to a new directory. The backup has every key with its revision, "
-            + "as of one instant, and includes every write that was acknowledged before the command started.")
+            + "as of one instant, and includes every write that was acknowledged before the command started. "
+            + "The node at --address relays the shards of the other nodes. Four backups can run at once, and "
+            + "another waits until --timeout. If a node restarts, the backup starts again, up to nine times. A "
+            + "backup that fails empties its directory.")
         {
             output,
             shardByShard,

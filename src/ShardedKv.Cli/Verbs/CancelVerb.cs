@@ -20,6 +20,7 @@ internal static class CancelVerb
             "cancel",
             "Cancel a pending drain, move, join or leave. No shard moves for it, and a node that was being drained "
             + "stays in the cluster. Replicas that have moved already do not move back. Prints the operation's ID. "
+            + "The cluster's own replacement of a node cannot be cancelled, but ends if the node comes back. "
             + "Exit codes: 0 cancelled; 3 refused, or no such operation is pending; 4 nothing was done; "
             + "5 the outcome is unknown.")
         {

@@ -18,7 +18,10 @@ internal sealed class ConnectionOptions(bool withProxy = true)
     {
         Description = "Addresses of the nodes to contact, as 'skv nodes' lists them. "
             + "Each is host:port, or an http or https URL with the store's path prefix. Separate several with commas "
-            + $"or repeat the option; if one fails, skv tries the next. Can also be set in {Variable}.",
+            + $"or repeat the option; if one fails, skv tries the next. Can also be set in {Variable}. "
+            + "A single address could be a load balancer, so skv keeps trying it until --timeout, but fails at once "
+            + "if it cannot connect and you have not set --timeout. With several, it fails once it has tried every "
+            + "node.",
         DefaultValueFactory = _ => [FromEnvironment() ?? AddressDefault],
         HelpName = "host:port",
     };

@@ -38,7 +38,9 @@ internal sealed class CredentialOptions
     private readonly Option<string[]> _header = new("--header")
     {
         Description = "Add a header to every request, such as 'Authorization: Bearer ...'. May be repeated. Can also "
-            + $"be set in {HeadersVariable}, one header per line, which keeps secrets out of the process list.",
+            + $"be set in {HeadersVariable}, one header per line, which keeps secrets out of the process list. "
+            + "Headers go only to your addresses and to those that the cluster announces. If all of yours use "
+            + "https, skv ignores announced http addresses.",
         HelpName = "name: value",
     };
 

@@ -27,7 +27,8 @@ internal sealed class DeleteBackupsVerb
 
     private readonly Option<bool> _force = new("--force")
     {
-        Description = "Also delete points that a backup or a restore had marked as in use when it crashed.",
+        Description = "Also delete points that a backup or a restore had marked as in use when it crashed. "
+            + "The cluster removes such a mark by itself after ten minutes or more.",
     };
 
     private readonly Option<bool> _dryRun = new("--dry-run")

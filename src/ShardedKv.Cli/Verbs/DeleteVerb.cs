@@ -28,7 +28,8 @@ internal sealed class DeleteVerb
             "delete",
             "Delete a key, or all keys in a range. For one key it prints the revision of the deletion, and the exit "
             + "code is 1 if the key is absent. With --prefix, --from, --to or --all it prints the number of deleted "
-            + "keys, which can be 0. A range is deleted in steps, not atomically.")
+            + "keys, which can be 0. A range is deleted in steps, not atomically. "
+            + "For millions of keys, give a longer --timeout.")
         {
             verb._key, verb._prefix, verb._from, verb._to, verb._all, verb._key64,
         };

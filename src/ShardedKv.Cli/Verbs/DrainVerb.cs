@@ -19,6 +19,7 @@ internal static class DrainVerb
             "drain",
             "Move all data off nodes and remove them from the cluster, so that they can be stopped. "
             + "The cluster keeps serving requests. Prints the number of the latest shard map. "
+            + "If fewer nodes remain than the meta group has replicas, that group shrinks and does not grow again. "
             + "Returns at once for nodes that are already drained." + ChangeVerb.Codes)
         {
             nodes,

@@ -16,7 +16,8 @@ internal static class IncrementVerb
             CustomParser = result => WholeNumber.Read(result, "increment", long.MinValue, long.MaxValue),
         };
         var command = new Command(
-            "increment", "Add to a key's integer value and print the sum. An absent key counts as 0.");
+            "increment", "Add to a key's integer value and print the sum. An absent key counts as 0. "
+            + "The value must be an integer and nothing else, not even a final line break.");
         verb.AddTo(command);
         command.Arguments.Add(by);
         command.SetAction((arguments, cancellation) => verb.RunAsync(

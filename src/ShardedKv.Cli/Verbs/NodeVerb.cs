@@ -37,7 +37,10 @@ internal static class NodeVerb
         var command = new Command(
             "node",
             "Run one node from a HOCON file until Ctrl-C or SIGTERM. Unless the node runs in a terminal, SIGHUP "
-            + "reloads its certificates and reopens its audit file.")
+            + "reloads its certificates and reopens its audit file. "
+            + "A node is in a terminal if that is its standard input, output or error, as in a container with "
+            + "--tty, and it was not started with nohup or setsid. A node that is told to stop kills itself 15 s "
+            + "after sharded-kv.node.hand-over-max.")
         {
             config, set, check, socket, supervised,
         };

@@ -33,7 +33,10 @@ internal sealed class PutManyVerb
             + "or one row per line as 'skv scan --json' prints them, such as {\"key\":\"owner\",\"value\":\"dave\"}. "
             + "Use key64 and value64 for base64url, and expiresAfterMs for a TTL. Rows are sent in chunks, "
             + "and the last row of a key wins. "
-            + "If a row fails, skv exits with that row's code and does not send the remaining chunks.")
+            + "If a row fails, skv exits with that row's code and does not send the remaining chunks. "
+            + "It then prints an --idempotency-key with which the same command continues. Do not give a key of your "
+            + "own for many rows, because the nodes then keep about 25 MiB for each million rows for an hour. For "
+            + "large values, use 'skv export' and 'skv import'.")
         {
             verb._file,
         };

@@ -12,7 +12,7 @@ internal static class RepairVerb
     {
         var directory = new Argument<string>("data-directory")
         {
-            Description = "The node's data directory, or the directory of its log. The node must be stopped.",
+            Description = "The node's data directory, or the directory of its Raft log. The node must be stopped.",
         };
         var check = new Option<bool>("--check", "--dry-run")
         {
@@ -21,10 +21,10 @@ internal static class RepairVerb
         };
         var command = new Command(
             "repair",
-            "Check and repair a stopped node's journal and stores. This lets the node start again after a failed disk "
-            + "sync; check the disk first. A damaged store is marked as unusable, and the replica fetches a new copy "
-            + "from its group at the next start. The mark is removed if the store's files are intact again. "
-            + "Damage to the log is reported with exit code 7, but not repaired.")
+            "Check and repair a stopped node's Raft log and stores. This lets the node start again after a failed "
+            + "disk sync; check the disk first. A damaged store is marked as unusable, and the replica fetches a new "
+            + "copy from its group at the next start. The mark is removed if the store's files are intact again. "
+            + "Damage to the Raft log is reported with exit code 7, but not repaired.")
         {
             directory, check,
         };

@@ -22,13 +22,16 @@ internal sealed class RestoreVerb
     private readonly Option<string?> _at = new("--at")
     {
         Description = "Which restore point to use: its id, or a time like 2027-01-31T14:05 (UTC unless it has an "
-            + "offset) for the last point until then. The default is the newest.",
+            + "offset) for the last point until then. The default is the newest. "
+            + "Times are those of the node that took the point. If its clock was wrong, give the id; 'skv backups' "
+            + "lists the points in their true order.",
         HelpName = "point",
     };
 
     private readonly Option<string?> _prefix = new("--prefix")
     {
-        Description = "Restore only the keys with this prefix.",
+        Description = "Restore only the keys with this prefix. "
+            + "A damaged shard of a restore point then matters only if it has such a key.",
         HelpName = "key",
     };
 
@@ -39,7 +42,8 @@ internal sealed class RestoreVerb
 
     private readonly Option<string?> _shards = new("--shards")
     {
-        Description = "Restore only these shards of the running cluster, such as s3,s7.",
+        Description = "Restore only these shards of the running cluster, such as s3,s7. "
+            + "For restore points, this needs --at. Damage in other shards does not matter.",
         HelpName = "list",
     };
 
@@ -73,7 +77,9 @@ internal sealed class RestoreVerb
             "Restore a backup into a running cluster. "
             + "skv verifies the backup, loads it, and compares the cluster with it. "
             + "The cluster can have any number of shards. Run the same command again to resume an interrupted restore. "
-            + "Exit code 10 means that the backup is damaged and nothing was written.");
+            + "Exit code 10 means that the backup is damaged and nothing was written. "
+            + "Requests have up to 512 KiB, or 64 KiB if the cluster is in use, and get smaller if a proxy refuses "
+            + "them. A larger value is sent whole, so a proxy must allow bodies of 1,029 KiB.");
         verb._source.AddTo(command);
         Option[] options =
         [

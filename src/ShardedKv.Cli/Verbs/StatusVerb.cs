@@ -33,13 +33,16 @@ internal static class StatusVerb
     public static Command Groups() => Part(
         "groups",
         "Show the replica groups. "
-        + "For each group, lists its leader, configuration number and shards, and the progress of each replica.",
+        + "For each group, lists its leader, configuration number and shards, and the progress of each replica. "
+        + "While a node's replica is rebuilt, the node is listed twice: as leaving, and as a learner.",
         (status, _) => StatusTable.Groups(status));
 
     public static Command Shards() => WithWide(
         "shards",
         "Show every shard with its group, state and size. Sizes can be half a minute old. "
-        + "A moving shard also shows the progress of its copy.",
+        + "A moving shard also shows the progress of its copy. "
+        + "Sizes are counted before compression, and include about 27 bytes for each key, the parts of large "
+        + "values, and expired keys that have not been removed yet.",
         "Also show each shard's requests per second.",
         StatusTable.Shards);
 

@@ -72,7 +72,8 @@ internal sealed class WatchVerb
             "watch",
             "Print changes as they happen, until Ctrl-C. Each line has tab-separated fields: "
             + "the kind (put, deleted or expired), the key, and for put the value. "
-            + "Exit code 13 if the store no longer has all changes after --since.")
+            + "Exit code 13 if the store no longer has all changes after --since. "
+            + "The watch continues through node restarts, and switches to the next address if its node is cut off.")
         {
             _key, _prefix, _from, _to, _key64, _since, _keys, _json, _show, _timeout,
         };

@@ -13,6 +13,8 @@ public sealed record BackupInfo
     public required Guid Cluster { get; init; }
 
     /// <summary>The number of its keys. Null if it has a <see cref="Fault"/>.</summary>
+    /// <remarks>A large value is one key, and so is each row of a journal. For a backup that an earlier version made,
+    /// the parts of large values are counted too.</remarks>
     public long? Keys { get; init; }
 
     /// <summary>The bytes that it has added to its target. Null if it has a <see cref="Fault"/>.</summary>

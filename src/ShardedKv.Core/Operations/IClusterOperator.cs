@@ -8,7 +8,10 @@ namespace ShardedKv.Core.Operations;
 /// Inspects and administers the cluster: adds and removes groups, moves shards, drains nodes, and makes and restores
 /// backups. Implementations are thread-safe.
 /// </summary>
-/// <remarks>Every <c>wait</c> argument must be from zero to one day. A call returns within about that time.</remarks>
+/// <remarks>Every <c>wait</c> argument must be from zero to one day. A call returns within about that time.
+/// The methods for backups have no such argument. They retry each step for about 30 s, for example during an election,
+/// and their cancellation token limits the whole call. A backup passes through the node that you call, except when a
+/// restore point is written.</remarks>
 /// <example>
 /// <code>
 /// var drain = new Drain([new NodeName("n3")]);
