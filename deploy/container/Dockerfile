@@ -18,7 +18,7 @@ USER $APP_UID
 VOLUME /var/lib/skv
 EXPOSE 8080 9080 10080
 # The node answers the check on this socket, whatever its port and TLS settings are. /dev/shm is writable even in a
-# read-only container. The long start period lets a node replay its journal.
+# read-only container. The long start period lets a node replay its Raft log.
 ENV SKV_PROBE_SOCKET=/dev/shm/skv-probe
 HEALTHCHECK --interval=10s --timeout=5s --start-period=5m CMD ["skv", "probe"]
 ENTRYPOINT ["skv"]

@@ -75,7 +75,7 @@ spec:
             allowPrivilegeEscalation: false
             readOnlyRootFilesystem: true
             capabilities: { drop: [ALL] }
-          # Allows up to 5 minutes for a starting node to replay its journal.
+          # Allows up to 5 minutes for a starting node to replay its Raft log.
           startupProbe:
             httpGet: { path: /healthz/live, port: http }
             periodSeconds: 2

@@ -59,7 +59,7 @@ groups:
         annotations:
           summary: "The 99th percentile of request latency is {{ $value | humanizeDuration }}."
           description: >-
-            Check the journal's sync time and the nodes' CPU usage. If the disk is slow, use a faster or dedicated one.
+            Check the Raft log's sync time and the nodes' CPU usage. If the disk is slow, use a faster or dedicated one.
             If the CPUs are busy, add nodes.
 
   - name: shardedkv-nodes
@@ -119,8 +119,8 @@ groups:
         annotations:
           summary: "The replica of {{ $labels.group }} on {{ $labels.node }} keeps restarting."
           description: >-
-            Writes to its disk or to its journal's database are failing; the node's log says which and why. Free up disk
-            space, or fix the problem that the log names.
+            Writes to its disk or to its Raft log's database are failing; the node's log says which and why. Free up
+            disk space, or fix the problem that the log names.
 
       - alert: SkvLeadersChange
         expr: max by (group) (increase(shardedkv_group_leader_changes_total[15m])) > 5
@@ -131,7 +131,7 @@ groups:
           summary: "{{ $labels.group }} changed its leader {{ $value | humanize }} times in the last 15 minutes."
           description: >-
             Nodes are losing contact with each other for half a second or more. Check the network between them, CPU
-            contention from other processes, and the journal's sync time.
+            contention from other processes, and the Raft log's sync time.
 
       - alert: SkvSnapshotsRepeat
         expr: sum by (group) (increase(shardedkv_snapshots_made_total[1h])) > 10
@@ -175,7 +175,7 @@ groups:
         labels:
           severity: critical
         annotations:
-          summary: "The journal of {{ $labels.node }} has stopped after a disk error."
+          summary: "The Raft log of {{ $labels.node }} has stopped after a disk error."
           description: >-
             Stop the node, check its disk and run `skv repair`. If the disk is faulty, start the node with a new, empty
             one; it then copies its replicas from the other nodes.
@@ -186,7 +186,7 @@ groups:
         labels:
           severity: warning
         annotations:
-          summary: "Journal syncs on {{ $labels.node }} take {{ $value | humanizeDuration }} on average."
+          summary: "Raft log syncs on {{ $labels.node }} take {{ $value | humanizeDuration }} on average."
           description: >-
             Every write waits for a sync. Give the node a dedicated or faster disk.
 

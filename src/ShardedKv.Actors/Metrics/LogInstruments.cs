@@ -9,24 +9,24 @@ internal static class LogInstruments
     public static void Create(Meter meter, Func<LogStatus?> log)
     {
         meter.CreateObservableGauge(
-            "shardedkv.log.segments", () => Of(s => s.Segments), "{segment}", "Number of segment files in the journal");
+            "shardedkv.log.segments", () => Of(s => s.Segments), "{segment}", "Number of Raft log segment files");
         meter.CreateObservableGauge(
-            "shardedkv.log.size", () => Of(s => s.TotalBytes), "By", "Total size of the journal's segment files");
+            "shardedkv.log.size", () => Of(s => s.TotalBytes), "By", "Total size of the Raft log's segment files");
         meter.CreateObservableGauge(
             "shardedkv.log.live", () => Of(s => s.LiveBytes), "By",
-            "Size of the journal events that have not been deleted");
+            "Size of the Raft log's records that have not been deleted");
         meter.CreateObservableGauge(
             "shardedkv.log.queue", () => Of(s => s.QueuedCalls), "{call}",
-            "Number of calls waiting for the journal's next write batch");
+            "Number of calls waiting for the Raft log's next write batch");
         meter.CreateObservableGauge(
             "shardedkv.log.failed", () => Of(s => s.Failure is null ? 0 : 1), "{log}",
-            "1 if the journal has stopped after a failure, otherwise 0");
+            "1 if the Raft log has stopped after a failure, otherwise 0");
         meter.CreateObservableCounter(
             "shardedkv.log.batches", () => Of(s => s.Batches), "{batch}",
-            "Number of batches appended to the journal, each with one sync");
+            "Number of batches appended to the Raft log, each with one sync");
         meter.CreateObservableCounter(
             "shardedkv.log.sync.time", () => Of(s => s.SyncTime.TotalSeconds), "s",
-            "Total time spent syncing journal appends to disk");
+            "Total time spent syncing the Raft log to disk");
 
         IEnumerable<Measurement<T>> Of<T>(Func<LogStatus, T> value)
             where T : struct => log() is { } status ? [new Measurement<T>(value(status), NodeMeter.TagOf(meter))] : [];
