@@ -1,7 +1,7 @@
 using System.Globalization;
 using ShardedKv.Storage.Benchmarks;
 
-// Figures of the storage engine. src/docs/benchmarks.md has those of engines, copies, groups, beside, journal and large; the others time single parts.
+// Figures of the storage engine.
 // dotnet run -c Release --project tests/ShardedKv.Storage.Benchmarks -- memtable | store | machine | beside | journal | snapshot | copies [directory]
 // dotnet run -c Release --project tests/ShardedKv.Storage.Benchmarks -- large GIB | engines KEYS | groups COUNT [directory]
 var what = args.Length > 0 ? args[0] : "beside";

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Runs the store beside etcd, Kahuna and PostgreSQL, and prints the table in src/docs/benchmarks.md.
+# Runs the store beside etcd, Kahuna and PostgreSQL, and prints the figures for src/docs/benchmarks.md.
 #
 #   tests/benchmarks/peers.sh [http] [transactions] [client] [embedded] [cluster] [persist] [start] [idle]
 #                             [--rounds 3] [--seconds 3] [--warm-up 18] [--chart src/docs/peers.svg]
