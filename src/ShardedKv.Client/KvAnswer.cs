@@ -5,6 +5,22 @@ namespace ShardedKv.Client;
 /// <summary>
 /// The result of a request that a <see cref="KvClient"/> sent: the store's reply, and details from HTTP.
 /// </summary>
+/// <remarks>
+/// <para>
+/// The client reports an absent key or a failed condition only if the store itself said so. A 404 or a redirect from
+/// another server, such as a proxy, becomes <c>Unavailable</c>, and its 5xx leaves the outcome of a write unknown. A
+/// problem that only a later version knows becomes <c>Unavailable</c> for a read and <c>OutcomeUnknown</c> for a write.
+/// </para>
+/// <para>
+/// The statuses 401 and 403 become <c>Rejected</c>, with the reason <c>Unauthenticated</c> or <c>Forbidden</c>. Watches
+/// and waits for locks then end, and a held lock is lost at its next renewal. If an earlier attempt of a write may have
+/// been applied, the reply is <c>OutcomeUnknown</c> instead. Send that write again as the same user.
+/// </para>
+/// <para>
+/// After the status 429, the client waits for <c>Retry-After</c> and tries again. If that would pass the timeout, the
+/// reply is <c>Busy</c>.
+/// </para>
+/// </remarks>
 /// <param name="Reply">
 /// The reply, of the same types that an embedded store returns. Its <see cref="KvReply.Mark"/> is always null; use
 /// <see cref="SessionToken"/> instead.

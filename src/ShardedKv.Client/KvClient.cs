@@ -12,8 +12,16 @@ namespace ShardedKv.Client;
 /// embedded store. It is thread-safe, so create one and share it.
 /// </summary>
 /// <remarks>
+/// <para>
 /// The client fails over to other nodes, and retries a write until its outcome is known or
 /// <see cref="KvClientOptions.Timeout"/> has passed. Its retries never apply a write twice.
+/// </para>
+/// <para>
+/// The client has an <c>ActivitySource</c> and a <c>Meter</c>, both named <c>ShardedKv.Client</c>. Each
+/// <c>AskAsync</c>, with its retries, is one span and one value of <c>db.client.operation.duration</c>. Their
+/// attributes are <c>db.system.name</c>, <c>db.operation.name</c> and, after a failure, <c>error.type</c>. Keys are not
+/// recorded.
+/// </para>
 /// </remarks>
 /// <example><code>
 /// using var client = new KvClient(new KvClientOptions([new Uri("http://127.0.0.1:8080")]));

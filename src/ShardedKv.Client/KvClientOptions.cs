@@ -4,6 +4,16 @@ using System.Security.Cryptography.X509Certificates;
 namespace ShardedKv.Client;
 
 /// <summary>Options for a <see cref="KvClient"/>.</summary>
+/// <remarks>
+/// <para>
+/// A client that follows a rollout fetches the list of nodes in the background, at most every 5 s. Any address that the
+/// cluster does not announce counts as a load balancer, through which the client discovers nodes only after a failure.
+/// </para>
+/// <para>
+/// If a node has not answered after 2 s, the client checks whether it is alive, and goes on to the next node if that
+/// check takes more than 1 s. A node with no processor time left can therefore count as one that cannot serve.
+/// </para>
+/// </remarks>
 /// <param name="Nodes">
 /// The http or https address of at least one node, including the path prefix under which the store is served, if any.
 /// The client tries them in order, starting with the key's leader or else the one that answered last, and discovers
@@ -38,6 +48,10 @@ public sealed record KvClientOptions(IReadOnlyList<Uri> Nodes)
     /// It cannot be combined with <see cref="Proxy"/>, <see cref="ClientCertificate"/> or
     /// <see cref="TrustedAuthorities"/>.
     /// </summary>
+    /// <remarks>
+    /// The client's own handler renews its connections every minute, and so follows changes in DNS. Set
+    /// <c>PooledConnectionLifetime</c> on yours for the same effect.
+    /// </remarks>
     public HttpMessageHandler? Handler { get; init; }
 
     /// <summary>
@@ -59,6 +73,10 @@ public sealed record KvClientOptions(IReadOnlyList<Uri> Nodes)
     /// Whether a request for a key goes first to the one of <see cref="Nodes"/> that leads the key's shard, which saves
     /// a hop. The default is true. Turn it off to keep all requests at one node while that answers.
     /// </summary>
+    /// <remarks>
+    /// The client begins to do so after its first 64 calls. If the leader falls silent, the request goes to another
+    /// node after 1 s.
+    /// </remarks>
     public bool SendsToLeaders { get; init; } = true;
 
     /// <summary>
@@ -66,6 +84,12 @@ public sealed record KvClientOptions(IReadOnlyList<Uri> Nodes)
     /// timeout and retries. Null means true unless there is a <see cref="Handler"/>, which might add different headers
     /// for different callers.
     /// </summary>
+    /// <remarks>
+    /// After the client's first 64 calls, requests with up to 4 KiB are batched while eight or more calls are in
+    /// progress. A call waits at most 10 ms for others, and only while earlier calls are unanswered. Calls with a
+    /// condition, a session token or a recorded trace are sent alone, and so are those of a user with a rate limit. If
+    /// a proxy refuses <c>POST /v1/calls</c>, the client sends single requests instead.
+    /// </remarks>
     public bool? BatchesCalls { get; init; }
 
     /// <summary>The intermediate certificates to send with <see cref="ClientCertificate"/>, if any.</summary>

@@ -3,6 +3,9 @@ using ShardedKv.Client.Logins;
 namespace ShardedKv.Client;
 
 /// <summary>Identifies a user to a cluster. Set it as <see cref="KvClientOptions.Credentials"/>.</summary>
+/// <remarks>
+/// No request for keys is ever sent without the credentials, even if the login fails.
+/// </remarks>
 public sealed class KvCredentials
 {
     private readonly string _description;
@@ -15,6 +18,10 @@ public sealed class KvCredentials
     /// The client logs in before its first request, and shares the session among all calls. It logs in again before the
     /// session expires, and when a node no longer accepts it.
     /// </summary>
+    /// <remarks>
+    /// The session is renewed after half of its lifetime. Calls that start at several nodes at once log in at each. A
+    /// wrong password is tried at most every 2 s.
+    /// </remarks>
     /// <exception cref="ArgumentException">The name or the password is empty.</exception>
     public static KvCredentials FromPassword(string user, string password)
     {
@@ -33,6 +40,9 @@ public sealed class KvCredentials
     }
 
     /// <summary>For tokens that change, such as the JWTs of an OpenID Connect provider.</summary>
+    /// <remarks>
+    /// If the callback keeps throwing, the reply is <c>Unavailable</c>, and names only the type of the exception.
+    /// </remarks>
     /// <param name="getToken">
     /// Returns a valid token, always for the same user. It is called for each HTTP request, possibly from several
     /// threads at once, so it should cache its token. If it throws, the request is not sent, and the client tries again

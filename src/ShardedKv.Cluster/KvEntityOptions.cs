@@ -42,6 +42,10 @@ public sealed class KvEntityOptions
     /// Changes any other sharding setting, after the other options were applied. This is the only way to change the
     /// state store mode, which is otherwise <c>ddata</c> whatever the HOCON says.
     /// </summary>
+    /// <remarks>
+    /// To give remembered entities a journal of their own, set <c>remember-entities-store = eventsourced</c>, and call
+    /// <c>WithJournalPluginId</c> and <c>WithSnapshotPluginId</c> here.
+    /// </remarks>
     public Func<ClusterShardingSettings, ClusterShardingSettings>? Settings { get; set; }
 
     /// <exception cref="ArgumentOutOfRangeException">An option is out of its range.</exception>

@@ -15,9 +15,21 @@ public static class KvFailoverHosting
     /// Call it on every member, each of which also needs <c>WithShardedKv</c> or <c>WithShardedKvClient</c>.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// While the store's meta group has no majority, all members stop their entities and refuse requests. Nobody is
     /// downed for that, and they go on by themselves afterwards. The settings that this call adds override earlier
     /// HOCON. HOCON that is added later with <see cref="HoconAddMode.Prepend"/> overrides them.
+    /// </para>
+    /// <para>
+    /// The late writes of a member are also rejected if an operator has downed it, or if a new process has joined at
+    /// its address. A shard remembers that for as long as it remembers a request's id, and a member sends nothing new
+    /// once its lease has run out.
+    /// </para>
+    /// <para>
+    /// The health check <c>sharded-kv</c> is unhealthy on a member without a lease, and names the last verdict on the
+    /// others. <c>ClusterStatus.DeadMembers</c> has the last 20 verdicts. A second call of this method changes the
+    /// timeout if it has one.
+    /// </para>
     /// </remarks>
     /// <param name="timeout">
     /// How long a member may be silent before it is declared dead: 1 to 30 seconds. Null uses

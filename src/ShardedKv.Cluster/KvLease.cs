@@ -18,6 +18,17 @@ public sealed class KvLease : LeaseOptionBase
         (ConfigPath, Class, _resource) = (configPath, type, resource);
 
     /// <summary>A lock of the store, which has one holder at a time. <c>WithShardedKvLease</c> turns it on.</summary>
+    /// <remarks>
+    /// <para>
+    /// A lease is the lock <c>akka/lease/NAME</c>. <c>Acquire</c> returns false if another holder has it, and fails
+    /// with a <c>LeaseException</c> if the store cannot tell. <c>Release</c> returns true once the caller does not hold
+    /// the lease, and never frees another holder's. A restarted process is another holder, whatever its owner name.
+    /// </para>
+    /// <para>
+    /// A holder that cannot renew is told before the lease can pass on, and its callback must not block. All leases of
+    /// a process are renewed together, in a few entries of the Raft log.
+    /// </para>
+    /// </remarks>
     public static KvLease Lock { get; } = new("akka.coordination.lease.sharded-kv", typeof(LockLease), "lease.conf");
 
     /// <summary>

@@ -11,9 +11,20 @@ namespace ShardedKv.Cluster;
 /// <see cref="KvShardingHosting"/> instead.
 /// </summary>
 /// <remarks>
+/// <para>
 /// The entities use the store's shards. An entity starts on the node that leads its key's group, so that its requests
 /// are not forwarded to another node. If another node leads the group for a while, the leadership moves back if that
 /// keeps the leaders balanced, and otherwise the entities follow it.
+/// </para>
+/// <para>
+/// Entities do not follow a leader while members are joining, are unreachable or run different versions. While members
+/// are joining, an entity's first message waits up to 5 s for the node that leads its data. A new member gets entities
+/// once its node has joined the store, and client nodes get them only if no member holds data.
+/// </para>
+/// <para>
+/// A node that stops hands over its leaderships, and then hands its entities to the same nodes. They can still write to
+/// the store while they stop. The entities of a node that fails start elsewhere once Akka.Cluster has downed it.
+/// </para>
 /// </remarks>
 public static class KvSharding
 {

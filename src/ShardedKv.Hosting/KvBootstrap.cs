@@ -10,6 +10,17 @@ namespace ShardedKv.Hosting;
 /// Specifies how nodes find each other to form a cluster. Use the same value on all nodes, including those that join
 /// later.
 /// </summary>
+/// <remarks>
+/// <para>
+/// Nodes can come back at new addresses, even all at once. While a node is missing, the others keep asking Akka.Cluster
+/// or Akka.Discovery: twice a second at first, and at least every 5 s. Otherwise they ask every 5 s for five minutes
+/// and then once a minute, to notice a second cluster.
+/// </para>
+/// <para>
+/// With a fixed list, host names are resolved again for each connection. Running nodes and client nodes follow the
+/// replacement of the listed nodes, but a new one needs a list with at least one current member.
+/// </para>
+/// </remarks>
 public abstract class KvBootstrap
 {
     private const int NodesMax = 1_000;

@@ -64,8 +64,14 @@ public static class ShardedKvHosting
     /// <see cref="WithShardedKv(AkkaConfigurationBuilder,ShardedKvOptions)"/> or <see cref="WithShardedKvClient"/>.
     /// </summary>
     /// <remarks>
+    /// <para>
     /// A call that is made before the store has started waits for it. In an application that is only a client, the
     /// methods of <see cref="IClusterOperator"/> throw <see cref="InvalidOperationException"/>.
+    /// </para>
+    /// <para>
+    /// If the application also calls <c>AddShardedKvClient</c>, the first of the two calls provides <c>IKvStore</c> and
+    /// <c>KvStore</c>. The HTTP client can always be injected as <c>KvClient</c>.
+    /// </para>
     /// </remarks>
     public static IServiceCollection AddShardedKvStore(this IServiceCollection services)
     {
@@ -122,6 +128,11 @@ public static class ShardedKvHosting
     /// <para>
     /// The options override HOCON that was added earlier or as a fallback. HOCON that is added later with
     /// <see cref="HoconAddMode.Prepend"/> overrides the options.
+    /// </para>
+    /// <para>
+    /// An actor system runs one node or one client node, so a second call throws. The call turns
+    /// <c>akka.coordinated-shutdown.run-by-clr-shutdown-hook</c> off by default, so that on SIGTERM the host can stop
+    /// its web server and other services before the store.
     /// </para>
     /// </remarks>
     /// <exception cref="SettingsException">

@@ -20,6 +20,10 @@ public sealed class ShardedKvPersistenceOptions
     /// Without it that is refused, because it may hold the events that the first journal's actors need. The first
     /// journal opens any journal of its name.
     /// </summary>
+    /// <remarks>
+    /// A refusal makes the host fail to start. The start waits up to 5 s for the store to make this check. If the store
+    /// answers later, all recoveries, writes and queries of that journal fail instead.
+    /// </remarks>
     public bool OpensExistingJournal { get; set; }
 
     /// <summary>The number of partitions, from 1 to 256. It cannot be changed once the journal has been used.</summary>

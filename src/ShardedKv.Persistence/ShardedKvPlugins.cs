@@ -8,6 +8,11 @@ namespace ShardedKv.Persistence;
 /// <see cref="ShardedKvPersistenceHosting.WithShardedKvPersistence"/> has added. Get it from
 /// <see cref="ShardedKvPersistenceHosting.GetShardedKvPlugins"/>.
 /// </summary>
+/// <remarks>
+/// The plugin IDs of a separate journal end in <c>sharded-kv-NAME</c>, and its settings are in
+/// <c>akka.persistence.sharded-kv-NAME</c>. It inherits the first journal's settings and store, but not its event
+/// adapters.
+/// </remarks>
 public sealed class ShardedKvPlugins
 {
     private const string FirstIdentifier = "sharded-kv";

@@ -13,7 +13,16 @@ namespace ShardedKv.Actors.Links;
 /// Secures Akka.Remote's port with the certificates that <c>sharded-kv.links.tls</c> names for the store's own
 /// connections. The files are reloaded when they change.
 /// </summary>
-/// <remarks>A failed handshake closes only its own connection, and never shuts down the actor system.</remarks>
+/// <remarks>
+/// <para>
+/// A failed handshake closes only its own connection, and never shuts down the actor system.
+/// </para>
+/// <para>
+/// Akka.Remote normally shuts down the actor system when an outgoing TLS handshake fails. In any actor system that runs
+/// a node or client node, it logs the failure and retries later instead. This also applies to the application's own
+/// connections.
+/// </para>
+/// </remarks>
 public static class RemotingTls
 {
     private const string Remoting = "akka.remote.dot-netty.tcp";

@@ -37,6 +37,10 @@ public static class KvClientServices
     /// Adds the health check <c>sharded-kv-client</c>, with the tags <c>sharded-kv</c> and <c>ready</c>. It passes if
     /// every shard answers a linearizable read from the registered <see cref="KvClient"/> within 3 seconds.
     /// </summary>
+    /// <remarks>
+    /// With credentials, the check reads below a prefix that the user may read. If there is none, it only checks that a
+    /// node accepts the user.
+    /// </remarks>
     /// <param name="failureStatus">What to report otherwise.</param>
     public static IHealthChecksBuilder AddShardedKvClientCheck(
         this IHealthChecksBuilder checks, HealthStatus failureStatus = HealthStatus.Unhealthy)

@@ -28,6 +28,9 @@ public sealed record ObjectPut
     /// A condition on the key, which is evaluated after all the content is stored. Null replaces the key
     /// unconditionally.
     /// </summary>
+    /// <remarks>
+    /// For a large value, <c>IfValue</c> matches either the content or its head.
+    /// </remarks>
     public Condition? Condition { get; init; }
 
     /// <summary>

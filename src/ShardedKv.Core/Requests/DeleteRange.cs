@@ -20,6 +20,11 @@ namespace ShardedKv.Core.Requests;
 /// Each step checks the fencing token in <see cref="KvRequest.Holding"/>. If a step is rejected after keys have been
 /// deleted, the reply is <see cref="RangePartlyDeleted"/>. The request cannot be part of a batch or a transaction.
 /// </para>
+/// <para>
+/// A step also ends at 128 KiB of key bytes or about 4 MiB of values. A retry first repeats the earlier steps without
+/// effect, so give it a longer deadline than the attempt before it. If you do not need the total, use a new id, which
+/// starts at the remaining keys. If a shard has no room to remember another id, the reply is <c>OutcomeUnknown</c>.
+/// </para>
 /// </remarks>
 /// <param name="Range">
 /// The keys to delete. It needs at least one bound, and no empty one, so that an empty prefix or an unset variable

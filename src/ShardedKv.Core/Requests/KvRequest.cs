@@ -18,6 +18,10 @@ namespace ShardedKv.Core.Requests;
 /// <para>
 /// A request shares the memory of its keys and values with the caller. Do not modify those bytes after sending it.
 /// </para>
+/// <para>
+/// Requests and replies compare by their content. Their <c>ToString</c> shows the first 32 bytes of a value, so do not
+/// log them if your values are secret.
+/// </para>
 /// </remarks>
 public abstract record KvRequest
 {

@@ -19,6 +19,10 @@ namespace ShardedKv.Core.Requests;
 /// A token belongs to one cluster. Any other cluster, even one that was restored from a backup of it, rejects the token
 /// with <see cref="RejectReason.OtherCluster"/>.
 /// </para>
+/// <para>
+/// A token that is ahead of its shard, as after older copies of the disks were put back, is rejected in the same way.
+/// If it is only one revision ahead, a session read gets <c>TooStale</c>. A replica that merely lags never rejects it.
+/// </para>
 /// </remarks>
 public sealed class SessionToken : IEquatable<SessionToken>
 {

@@ -5,6 +5,9 @@ using System.Text.Json.Serialization.Metadata;
 namespace ShardedKv;
 
 /// <summary>Stores values as JSON, with System.Text.Json.</summary>
+/// <remarks>
+/// The declared type decides what is written, and a property that the stored value lacks reads as its default.
+/// </remarks>
 public sealed class KvJsonSerializer : IKvSerializer
 {
     /// <summary>Without fields, a tuple would be stored as an empty object.</summary>

@@ -4,6 +4,10 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv;
 
 /// <summary>Waits for a store that is starting.</summary>
+/// <remarks>
+/// Until a node is ready, its health check says what it waits for, and so do the replies of failed requests. After 5 s
+/// it also logs the reason as a warning.
+/// </remarks>
 public static class KvReadiness
 {
     private static readonly Key ProbeKey = Key.FromText("ready");

@@ -6,6 +6,9 @@ namespace ShardedKv;
 /// <summary>
 /// Typed, linearizable reads. They retry until the store's deadline, and then throw a <see cref="KvException"/>.
 /// </summary>
+/// <remarks>
+/// In listings and watches, bytes of a key that are not UTF-8 appear as U+FFFD.
+/// </remarks>
 public static class KvReads
 {
     /// <summary>Reads the value of a key.</summary>

@@ -9,8 +9,15 @@ namespace ShardedKv;
 /// callback has returned. It is thread-safe, so reads can run in parallel.
 /// </summary>
 /// <remarks>
+/// <para>
 /// The keys that it reads and the keys that it writes count together, up to <see cref="Transaction.OperationsMax"/>.
 /// It can write values of up to 1 MiB, and <see cref="Transaction.BytesMax"/> in all.
+/// </para>
+/// <para>
+/// An attempt that is going to be repeated can see its keys at different instants. So the callback's exception is
+/// thrown only if no key that it read has changed. A transaction that only reads gets its keys at one instant when it
+/// is repeated, so writers cannot starve it, unless it runs on a fenced view or reads more than 8 MiB.
+/// </para>
 /// </remarks>
 public sealed class KvTransaction
 {

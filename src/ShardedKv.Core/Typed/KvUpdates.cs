@@ -15,6 +15,9 @@ public static class KvUpdates
 {
     /// <summary>Replaces the value of a key with a function of it, atomically. The key keeps its time to
     /// live.</summary>
+    /// <remarks>
+    /// If the new value is stored in parts, the key's time to live does not run during the upload.
+    /// </remarks>
     /// <param name="update">
     /// Gets the current value, or the type's default if the key is absent. If it throws, nothing is changed.
     /// </param>

@@ -44,6 +44,23 @@ public static class ShardedKvEndpoints
     /// They use the node in the <see cref="ActorSystem"/> that Akka.Hosting registers as a service. An application that
     /// is only a client of the store serves keys, health and metrics, and refuses requests about the cluster.
     /// </para>
+    /// <para>
+    /// A prefix can have route parameters, such as <c>/t/{tenant}</c>, but all prefixes lead to the same keys. Give
+    /// <c>sharded-kv.node.http-address</c> as <c>host:port</c> if all nodes have the same scheme and prefix, and as a
+    /// full URL otherwise. ASP.NET Core refuses paths that contain <c>%00</c>, and does not route keys whose dot
+    /// segments lead out of <c>/v1/</c>. Send these keys as <c>key64</c>.
+    /// </para>
+    /// <para>
+    /// Browsers must use an IP address, <c>localhost</c>, the machine's name, or a name that matches
+    /// <c>AllowedHosts</c>. The value <c>*</c> allows every name, which turns off the protection against DNS rebinding.
+    /// To allow pages from other origins, call <c>RequireCors</c> on these endpoints or their group. An
+    /// application-wide policy is not enough.
+    /// </para>
+    /// <para>
+    /// A request for a key of the key ring, or for a range within it, gets 403. Wider listings, counts, watches and
+    /// range deletes skip the ring, so <c>skv export</c> leaves it out. <c>RequireAuthorization</c> applies one policy
+    /// to all endpoints, and treats all its users as one.
+    /// </para>
     /// </remarks>
     /// <returns>A builder for all the endpoints, for conventions such as <c>RequireAuthorization()</c>.</returns>
     public static IEndpointConventionBuilder MapShardedKv(this IEndpointRouteBuilder endpoints)

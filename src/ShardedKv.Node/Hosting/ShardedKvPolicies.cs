@@ -8,6 +8,18 @@ namespace ShardedKv.Node;
 /// The names of the application's authorization policies that protect the store's endpoints. A request must meet the
 /// policy for everything that it does, so a transaction that reads and writes needs both.
 /// </summary>
+/// <remarks>
+/// <para>
+/// Policies are checked when a request begins. A watch or an export ends when its login expires, but the store does not
+/// learn of a login that the application revokes. The console needs <c>Read</c>, <c>Write</c> or <c>Operate</c>, and
+/// sends a visitor who is not signed in to the application's sign-in page. Other requests get 401 or 403.
+/// </para>
+/// <para>
+/// A user is known by the name identifier or <c>sub</c> claim, or else by name. Only the user who acquired a lock can
+/// send its fencing token, which needs all nodes to be upgraded. To give other users other prefixes, map the endpoints
+/// again under another path.
+/// </para>
+/// </remarks>
 public sealed class ShardedKvPolicies
 {
     /// <summary>The policy for reading, listing and watching keys.</summary>
