@@ -9,5 +9,12 @@ public static class Failover
 
     public static ActorSystem system => null!;
 
+    public interface ICartMessage
+    {
+        string CartId { get; }
+    }
+
+    public sealed class CartEntity : ReceiveActor;
+
     public sealed class Till : ReceiveActor;
 }

@@ -1,7 +1,6 @@
 global using static Given;
 
 using Akka.Actor;
-using ShardedKv;
 using ShardedKv.Actors;
 using ShardedKv.Core.Requests;
 
@@ -18,14 +17,4 @@ public static class Given
     public static IKvStore store => ShardedKvExtension.Get(system).Store;
 
     public static IActorRef region => ShardedKvExtension.Get(system).Region;
-
-    /// <summary>Changes a key until the process is killed, and keeps the process alive.</summary>
-    public static void KeepWriting(string key) => new Thread(() =>
-    {
-        while (true)
-        {
-            store.IncrementAsync(key).Wait();
-            Thread.Sleep(100);
-        }
-    }).Start();
 }

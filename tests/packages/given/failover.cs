@@ -23,6 +23,14 @@ public static class Given
         Console.WriteLine("the till answers");
     }
 
+    public static async Task AskCartAsync()
+    {
+        var host = builder.Build();
+        await host.StartAsync();
+        var carts = await host.Services.GetRequiredService<IRequiredActor<CartEntity>>().GetAsync();
+        Console.WriteLine(await carts.Ask(new Ping("17")));
+    }
+
     public static async Task StartWithLeasesAsync()
     {
         builder.Services.AddAkka("shop", akka => akka.WithShardedKv().WithShardedKvLease());
@@ -35,4 +43,16 @@ public static class Given
 public sealed class Till : UntypedActor
 {
     protected override void OnReceive(object message) => Sender.Tell(message);
+}
+
+public interface ICartMessage
+{
+    string CartId { get; }
+}
+
+public sealed record Ping(string CartId) : ICartMessage;
+
+public sealed class CartEntity(string id) : UntypedActor
+{
+    protected override void OnReceive(object message) => Sender.Tell($"cart {id} answers");
 }
