@@ -12,9 +12,6 @@ namespace ShardedKv.Actors.Links;
 internal sealed class Authorities(
     X509Certificate2Collection trusted, X509Certificate2Collection intermediates, CertificatePurpose purpose)
 {
-    public const string ServerUse = "1.3.6.1.5.5.7.3.1";
-    public const string ClientUse = "1.3.6.1.5.5.7.3.2";
-
     private const X509ChainStatusFlags NoRoot = X509ChainStatusFlags.PartialChain | X509ChainStatusFlags.UntrustedRoot;
 
     /// <summary>The same authorities, for certificates with another purpose.</summary>

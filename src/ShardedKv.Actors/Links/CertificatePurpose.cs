@@ -9,23 +9,26 @@ namespace ShardedKv.Actors.Links;
 internal sealed record CertificatePurpose(
     string Section, IReadOnlyList<string> Uses, string UsesInWords, string Certificate, string Connections)
 {
+    public const string ServerUse = "1.3.6.1.5.5.7.3.1";
+    public const string ClientUse = "1.3.6.1.5.5.7.3.2";
+
     /// <summary>Demanding both usages keeps out the holders of client certificates from the same authority.</summary>
     public static CertificatePurpose Node { get; } = new(
         TlsSettings.Section,
-        [Authorities.ServerUse, Authorities.ClientUse],
+        [ServerUse, ClientUse],
         "both server and client authentication",
         "the node's certificate",
         "connections between nodes");
 
     public static CertificatePurpose HttpsServer { get; } = new(
         "sharded-kv.http.tls",
-        [Authorities.ServerUse],
+        [ServerUse],
         "server authentication",
         "the HTTPS certificate",
         "HTTPS connections");
 
     public static CertificatePurpose HttpsClient { get; } =
-        HttpsServer with { Uses = [Authorities.ClientUse], UsesInWords = "client authentication" };
+        HttpsServer with { Uses = [ClientUse], UsesInWords = "client authentication" };
 
     public bool IsBetweenNodes => ReferenceEquals(this, Node);
 }

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Memory;
-using ShardedKv.Actors.Regions;
 using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Peers;
@@ -25,7 +24,7 @@ internal sealed record PeerLinkOptions(
     public RepliesInTransit Replies { get; init; } = NodeMemory.Default().Replies;
 
     /// <summary>Null on a client node.</summary>
-    public SharedReads? Reads { get; init; }
+    public ISharedReads? Reads { get; init; }
 
     /// <summary>Gets the messages about membership leases.</summary>
     public IActorRef? Failover { get; init; }

@@ -23,8 +23,6 @@ namespace ShardedKv.Actors.Regions;
 /// </remarks>
 internal sealed class RegionPartitions
 {
-    public const int CountMax = 64;
-
     /// <summary>A request's number has its partition above these bits.</summary>
     private const int NumberBits = 49;
 

@@ -13,15 +13,11 @@ namespace ShardedKv.Actors.Regions;
 
 /// <summary>Serves the linearizable gets of all groups that this node leads from memory, and has them confirmed in
 /// <see cref="SharedRounds{TRead}"/>. It also answers other nodes' rounds. Thread-safe.</summary>
-internal sealed class SharedReads(DirectReads direct, NodeClock clock)
+internal sealed class SharedReads(DirectReads direct, NodeClock clock) : ISharedReads
 {
     private readonly Lock _gate = new();
     private readonly SharedRounds<WaitingRead> _rounds = new(Random.Shared.NextInt64(long.MaxValue / 2));
 
-    /// <summary>Call <see cref="Flush"/> after the last request of a batch.</summary>
-    /// <param name="origin">Gets the reply.</param>
-    /// <param name="replica">Gets the request if it is not confirmed in time.</param>
-    /// <returns>False if the request has to go to the replica.</returns>
     public bool TryTake(GroupId group, in ReplicaRequest request, IActorRef origin, IActorRef replica)
     {
         if (!request.IsRead || direct.Routes is not { Meta.FeatureLevel: >= FeatureLevels.SharedRounds }
@@ -39,7 +35,6 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock)
         }
     }
 
-    /// <summary>Sends a round for the reads that wait, if it is time for one.</summary>
     public void Flush()
     {
         (long Round, List<TermCheck> Questions)? begun;
@@ -65,7 +60,6 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock)
         links.ForEach(round, static (round, link, checks) => link.Tell(new TermChecks(round, IsAnswer: false, checks)));
     }
 
-    /// <param name="link">The link that has brought them.</param>
     public void Receive(TermChecks received, IActorRef link)
     {
         if (!received.IsAnswer)

@@ -10,10 +10,6 @@ namespace ShardedKv.Actors.Replicas;
 /// (<see cref="TickStretch"/>), and seldom while its group sleeps.</summary>
 internal sealed class ReplicaTicks
 {
-    /// <summary>A sleeping follower asks its leader whether it is alive after this many slow ticks. That finds a leader
-    /// which has stopped on a node that still runs, if no request has found it before.</summary>
-    public const int SleepingTicksMax = 12;
-
     private static readonly TimeSpan SleepingInterval = TimeSpan.FromSeconds(10);
 
     /// <summary>Slow ticks fall on multiples of this time. Waking a thread for each of them would cost more than the

@@ -1,5 +1,4 @@
 using ShardedKv.Actors.Memory;
-using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
@@ -12,6 +11,10 @@ namespace ShardedKv.Actors.Settings;
 /// <summary>The options of a replica's parts, which know of no settings.</summary>
 internal static class PartOptions
 {
+    /// <summary>A sleeping follower asks its leader whether it is alive after this many slow ticks. That finds a leader
+    /// which has stopped on a node that still runs, if no request has found it before.</summary>
+    private const int SleepingTicksMax = 12;
+
     /// <summary>More than these gains no speed, whatever the budget.</summary>
     private const long AutoMemtableBytesMax = 256L << 20;
     private const long AutoCacheBytesMax = 128L << 20;
@@ -45,7 +48,7 @@ internal static class PartOptions
         ElectionTicksMax = read.Int("raft.election-ticks-max", 2, 100_000),
         Lease = Lease(read),
         QuiesceAfterTicks = SleepTicks(read),
-        QuiescentTicksMax = ReplicaTicks.SleepingTicksMax,
+        QuiescentTicksMax = SleepingTicksMax,
     };
 
     public static HandOffOptions HandOff(SettingsReader read) => new()

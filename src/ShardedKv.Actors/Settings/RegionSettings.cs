@@ -11,6 +11,8 @@ internal sealed record RegionSettings(RouterOptions Router, TimeSpan Deadline, T
     /// <summary>The region does up to a quarter of a node's work.</summary>
     private const int ProcessorsPerPartition = 4;
 
+    private const int PartitionsMax = 64;
+
     /// <summary>Null: where Akka.Cluster runs.</summary>
     public bool? RefuseWhenQuarantined { get; init; }
 
@@ -33,9 +35,9 @@ internal sealed record RegionSettings(RouterOptions Router, TimeSpan Deadline, T
         read.Duration("request.deadline"),
         read.Duration("region.tick"))
     {
-        Partitions = read.OneOf("region.partitions", $"auto or 1 to {RegionPartitions.CountMax}", text => text == "auto"
-            ? Math.Clamp(Environment.ProcessorCount / ProcessorsPerPartition, 1, RegionPartitions.CountMax)
-            : read.Int("region.partitions", 1, RegionPartitions.CountMax)),
+        Partitions = read.OneOf("region.partitions", $"auto or 1 to {PartitionsMax}", text => text == "auto"
+            ? Math.Clamp(Environment.ProcessorCount / ProcessorsPerPartition, 1, PartitionsMax)
+            : read.Int("region.partitions", 1, PartitionsMax)),
         RefuseWhenQuarantined = read.Text("region.refuse-when-quarantined") == "auto" ? null : read.Switch("region.refuse-when-quarantined"),
     };
 }

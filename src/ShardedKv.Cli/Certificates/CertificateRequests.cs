@@ -33,13 +33,14 @@ internal static class CertificateRequests
             AddHost(names, host);
         }
 
-        var request = Leaf($"skv node {name}", key, [new Oid(Authorities.ServerUse), new Oid(Authorities.ClientUse)]);
+        var request = Leaf(
+            $"skv node {name}", key, [new Oid(CertificatePurpose.ServerUse), new Oid(CertificatePurpose.ClientUse)]);
         request.CertificateExtensions.Add(names.Build());
         return request;
     }
 
     public static CertificateRequest Client(string user, PublicKey key) =>
-        Leaf(user, key, [new Oid(Authorities.ClientUse)]);
+        Leaf(user, key, [new Oid(CertificatePurpose.ClientUse)]);
 
     public static IReadOnlyList<string> HostsOf(X509Certificate2 certificate) =>
     [
