@@ -314,12 +314,12 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
     }
 
     /// <summary>A file of the console. Browsers run nothing in it but its own scripts, which speak with this node alone.</summary>
-    public ValueTask<FlushResult> PageAsync(Endpoints.ConsoleFile file)
+    public ValueTask<FlushResult> PageAsync(ReadOnlyMemory<byte> content, string mediaType, string tag)
     {
         var headers = _response.Headers;
         headers.ContentSecurityPolicy = "default-src 'self'; img-src 'self' data:; base-uri 'none'; form-action 'self'; frame-ancestors 'none'";
-        headers.ETag = file.Tag;
-        if (IfNoneMatch == file.Tag)
+        headers.ETag = tag;
+        if (IfNoneMatch == tag)
         {
             _response.StatusCode = StatusCodes.Status304NotModified;
             headers.CacheControl = AskEachTime;
@@ -327,7 +327,7 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
         }
 
         _response.StatusCode = StatusCodes.Status200OK;
-        return BodyAsync(file.Content, file.MediaType, AskEachTime);
+        return BodyAsync(content, mediaType, AskEachTime);
     }
 
     /// <summary>The client has no reason to ask again.</summary>

@@ -10,7 +10,6 @@ using ShardedKv.Node.Door;
 using ShardedKv.Node.Http.Endpoints;
 using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
-using ShardedKv.Node.Security;
 
 namespace ShardedKv.Node.Http;
 
@@ -20,19 +19,7 @@ namespace ShardedKv.Node.Http;
 internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, bool ownsConnections = false)
     : IHttpApplication<Exchange>, IDisposable
 {
-    private readonly KvEndpoint _kv = new(settings);
-    private readonly CallsEndpoint _calls = new(settings);
-    private readonly ScanEndpoint _scan = new(settings);
-    private readonly InspectionEndpoint _inspection = new(door, settings);
-    private readonly JournalEndpoint _journal = new(settings);
-    private readonly WatchEndpoint _watch = new(settings);
-    private readonly StatusEndpoint _status = new(door);
-    private readonly ConfigurationEndpoint _configuration = new(door);
-    private readonly ShardEndpoint _shards = new(door, settings);
-    private readonly ChangeEndpoint _changes = new(door);
-    private readonly OperationsEndpoint _operations = new(new RecordReader(door, settings), door);
-    private readonly QueryEndpoint _query = new(door, new RecordReader(door, settings));
-    private readonly AuthEndpoint _auth = new(settings.Access as ClusterAccessControl);
+    private readonly RouteHandlers _handlers = new(door, settings);
     private readonly BrowserGuard _guard = new(settings.BrowserHosts, settings.OwnNames);
     private Func<Exchange, RequestTarget, Task>? _handle;
 
@@ -123,7 +110,8 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
             return context.ProblemAsync(content).AsTask();
         }
 
-        if (context.LockToken.Count > 0 && target.Resource != Resource.Kv && JsonForms.Of(target.Resource) is null)
+        if (context.LockToken.Count > 0 && target.Resource != Resource.Kv
+            && !JsonForms.All.ContainsKey(target.Route))
         {
             return context.ProblemAsync(RequestProblems.MisplacedLockToken).AsTask();
         }
@@ -136,40 +124,11 @@ internal sealed class StoreApplication(IStoreDoor door, HttpSettings settings, b
         context.Reset();
         if (settings.Access is { } access)
         {
-            return access.ServeAsync(context, target, _handle ??= HandleAsync);
+            return access.ServeAsync(context, target, _handle ??= _handlers.HandleAsync);
         }
 
         context.Store = (IKvStore?)settings.KeyRing ?? door;
-        return HandleAsync(context, target);
-    }
-
-    private Task HandleAsync(Exchange context, RequestTarget target)
-    {
-        return target.Resource switch
-        {
-            Resource.Kv => _kv.HandleAsync(context, target),
-            Resource.Calls => _calls.HandleAsync(context),
-            Resource.Scan => _scan.HandleAsync(context, target.Query!),
-            Resource.Inspection => _inspection.HandleAsync(context, target),
-            Resource.Journal => _journal.HandleAsync(context, target),
-            Resource.Watch => _watch.HandleAsync(context, target.Query!),
-            Resource.Configuration => _configuration.HandleAsync(context),
-            Resource.Cut => new CutEndpoint(door, settings).HandleAsync(context),
-            Resource.RestorePoint => RestorePointEndpoint.HandleAsync(context, door, target.IsFull),
-            Resource.Export or Resource.Restore => _shards.HandleAsync(context, target),
-            Resource.Origin => new OriginEndpoint(door).HandleAsync(context),
-            Resource.Change => _changes.HandleAsync(context, target.Controller!),
-            Resource.Recovery => new RecoveryEndpoint(door).HandleAsync(context, target),
-            Resource.Operations => _operations.HandleAsync(context, target.Controller!),
-            Resource.Query => _query.HandleAsync(context, target.Controller!),
-            Resource.Auth => _auth.HandleAsync(context, target.Route),
-            Resource.Addresses => _status.AddressesAsync(context),
-            Resource.Console => ConsoleEndpoint.HandleAsync(context, target.File),
-            Resource.Status or Resource.Live or Resource.Ready or Resource.Metrics or Resource.OpenApi =>
-                _status.HandleAsync(context, target),
-            var other => JsonForms.Of(other)?.HandleAsync(context, target, _kv)
-                ?? throw new InvalidOperationException($"No endpoint handles the resource {other}."),
-        };
+        return _handlers.HandleAsync(context, target);
     }
 
     /// <inheritdoc />

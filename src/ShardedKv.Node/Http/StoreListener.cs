@@ -21,8 +21,7 @@ public sealed class StoreListener : IAsyncDisposable
     /// <summary>A key of 4096 bytes, each percent-encoded, fits with room for the query.</summary>
     private const int RequestLineBytesMax = 16 * 1024;
 
-    /// <summary>A session's token with a mark of every shard that a cluster can have takes 60,000 characters.</summary>
-    internal const int RequestHeadersBytesMax = 72 * 1024;
+    internal const int RequestHeadersBytesMax = Http2Framing.HeadersBytesMax;
 
     /// <summary>What a connection buffers in each direction while its request, or its client, is not reading.</summary>
     private const int BufferBytesMax = 16 * 1024;

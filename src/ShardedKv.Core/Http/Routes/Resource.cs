@@ -1,6 +1,6 @@
 namespace ShardedKv.Core.Http;
 
-/// <summary>The handler to which a node dispatches a route.</summary>
+/// <summary>What a route serves. Admission, the audit log and clients treat the routes of one resource alike.</summary>
 internal enum Resource
 {
     Kv,

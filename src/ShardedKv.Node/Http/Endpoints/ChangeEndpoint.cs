@@ -16,7 +16,8 @@ internal sealed class ChangeEndpoint(IClusterOperator cluster)
     private static readonly TimeSpan WaitDefault = TimeSpan.FromSeconds(30);
     private static readonly Problem TooLong = ControllerProblems.BodyTooLong(BodyBytesMax);
 
-    public async Task HandleAsync(Exchange exchange, ControllerTarget target)
+    /// <param name="kind">The last segment of the path.</param>
+    public async Task HandleAsync(Exchange exchange, string kind, RequestQuery query)
     {
         if (IdempotencyKey.Read(exchange.IdempotencyKey, out var id) is { } fault)
         {
@@ -39,7 +40,7 @@ internal sealed class ChangeEndpoint(IClusterOperator cluster)
         OperationBody body;
         try
         {
-            body = OperationBodyJson.Read(target.Name, text);
+            body = OperationBodyJson.Read(kind, text);
         }
         catch (FormatException failure)
         {
@@ -49,7 +50,8 @@ internal sealed class ChangeEndpoint(IClusterOperator cluster)
 
         exchange.AuditedChange = OperationBodyJson.Write(body);
         id = id is { } named ? exchange.Caller.Scope?.Apply(named) ?? named : null;
-        await AnswerAsync(exchange, id ?? new RequestId(Guid.NewGuid()), body, target.Timeout ?? WaitDefault).ConfigureAwait(false);
+        await AnswerAsync(exchange, id ?? new RequestId(Guid.NewGuid()), body, query.Timeout ?? WaitDefault)
+            .ConfigureAwait(false);
     }
 
     private async Task AnswerAsync(Exchange exchange, RequestId id, OperationBody body, TimeSpan wait)

@@ -1,4 +1,6 @@
+using System.IO.Pipelines;
 using System.Text.Json.Serialization.Metadata;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -14,139 +16,120 @@ internal sealed class InspectionEndpoint(IStoreDoor door, HttpSettings settings)
 {
     private static ContractJsonContext Types => ContractJson.Types;
 
-    public async Task HandleAsync(Exchange exchange, RequestTarget target)
-    {
-        var (route, store) = (target.Route, new MeteredStore(exchange.Store, exchange.Memory, settings.Deadline));
-        var problem = InspectionQuery.Parse(target, out var query) ?? await (
-            ReferenceEquals(route, InspectionRoutes.Locks) ? LocksAsync(exchange, store, query)
-            : ReferenceEquals(route, InspectionRoutes.KeySizes) ? SizesAsync(exchange, store, query)
-            : ReferenceEquals(route, InspectionRoutes.LargestKeys) ? LargestAsync(exchange, store, query)
-            : ReferenceEquals(route, InspectionRoutes.KeyInfo) ? KeyInfoAsync(exchange, store, query)
-            : ReferenceEquals(route, InspectionRoutes.HotKeys) ? HotKeysAsync(exchange, query)
-            : ReferenceEquals(route, InspectionRoutes.Backups) ? BackupsAsync(exchange)
-            : SettingsAsync(exchange, query)).ConfigureAwait(false);
-        if (problem is not null)
-        {
-            await exchange.ProblemAsync(problem).ConfigureAwait(false);
-        }
-    }
+    private static Problem NoConfiguration =>
+        ReplyProblems.NotServing("This node has not received the cluster's configuration yet.");
 
-    private static async Task<Problem?> LocksAsync(Exchange exchange, MeteredStore store, InspectionQuery query)
-    {
-        var reply = await store.AskAsync(ScanOf(query, ScanView.Locks), query.Timeout).ConfigureAwait(false);
-        return reply is Scanned page
-            ? await SendAsync(exchange, InspectionJson.LocksOf(page), Types.LocksDocument).ConfigureAwait(false)
-            : ReplyProblems.Of(reply);
-    }
+    public Task LocksAsync(Exchange exchange, RequestQuery query) =>
+        ListAsync(exchange, query, ScanView.Locks, InspectionJson.LocksOf, Types.LocksDocument);
 
-    private static async Task<Problem?> SizesAsync(Exchange exchange, MeteredStore store, InspectionQuery query)
-    {
-        var reply = await store.AskAsync(ScanOf(query, ScanView.Sizes), query.Timeout).ConfigureAwait(false);
-        if (reply is not Scanned page)
-        {
-            return ReplyProblems.Of(reply);
-        }
+    public Task SizesAsync(Exchange exchange, RequestQuery query) => ListAsync(
+        exchange, query, ScanView.Sizes, page => InspectionJson.SizesOf(page.Rows, page.Next), Types.KeySizesDocument);
 
-        var document = InspectionJson.SizesOf(page.Rows, page.Next);
-        return await SendAsync(exchange, document, Types.KeySizesDocument).ConfigureAwait(false);
-    }
-
-    private static Scan ScanOf(InspectionQuery query, ScanView view)
-    {
-        var scan = new Scan(query.Range) { View = view, After = query.After };
-        return scan with { Limit = query.Limit ?? scan.Limit };
-    }
-
-    private static async Task<Problem?> SendAsync<T>(Exchange exchange, T document, JsonTypeInfo<T> type)
-    {
-        await exchange.ContentAsync(ContractJson.Line(document, type), "application/json").ConfigureAwait(false);
-        return null;
-    }
-
-    private async Task<Problem?> LargestAsync(Exchange exchange, MeteredStore store, InspectionQuery query)
+    public async Task LargestAsync(Exchange exchange, RequestQuery query)
     {
         var search = new LargestKeys(
-            query.Range, query.After, query.Limit ?? InspectionRoutes.UsualRanks, query.BytesMin);
+            query.Range, query.KeyOf(QueryNames.After), RanksOf(query), query.NumberOf(QueryNames.MinBytes) ?? 0);
         var time = query.Timeout ?? settings.Deadline;
-        if (await search.RunAsync(store, door, time, exchange.Gone).ConfigureAwait(false) is { } failure)
+        if (await search.RunAsync(StoreOf(exchange), door, time, exchange.Gone).ConfigureAwait(false) is { } failure)
         {
-            return ReplyProblems.Of(failure);
+            await exchange.ProblemAsync(ReplyProblems.Of(failure)).ConfigureAwait(false);
+            return;
         }
 
         var document = InspectionJson.SizesOf(search.Found, search.Next);
         document.PauseMs = search.Next is null ? null : ContractJson.MillisecondsOf(search.Pause);
-        return await SendAsync(exchange, document, Types.KeySizesDocument).ConfigureAwait(false);
+        await SendAsync(exchange, document, Types.KeySizesDocument).ConfigureAwait(false);
     }
 
-    private async Task<Problem?> KeyInfoAsync(Exchange exchange, MeteredStore store, InspectionQuery query)
+    public async Task KeyInfoAsync(Exchange exchange, RequestQuery query)
     {
-        if (query.Key is not { } key)
+        if (query.KeyOf(QueryNames.Key) is not { } key)
         {
-            return new Problem(ProblemTypes.Malformed, "Name the key with the parameter key or key64.");
+            var noKey = new Problem(ProblemTypes.Malformed, "Name the key with the parameter key or key64.");
+            await exchange.ProblemAsync(noKey).ConfigureAwait(false);
+            return;
         }
 
-        var reply = await store.AskAsync(new Get(key), query.Timeout).ConfigureAwait(false);
+        var reply = await StoreOf(exchange).AskAsync(new Get(key), query.Timeout).ConfigureAwait(false);
         if (reply is not (Found or NotFound))
         {
-            return ReplyProblems.Of(reply);
+            await exchange.ProblemAsync(ReplyProblems.Of(reply)).ConfigureAwait(false);
+            return;
         }
 
-        if (await door.KnownRecordAsync().ConfigureAwait(false) is not { Configurations.IsEmpty: false } cluster)
-        {
-            return NoConfiguration;
-        }
-
-        var document = InspectionJson.InfoOf(key, reply as Found, cluster);
-        return await SendAsync(exchange, document, Types.KeyInfoDocument).ConfigureAwait(false);
+        var known = await door.KnownRecordAsync().ConfigureAwait(false);
+        await (known is { Configurations.IsEmpty: false }
+            ? SendAsync(exchange, InspectionJson.InfoOf(key, reply as Found, known), Types.KeyInfoDocument)
+            : exchange.ProblemAsync(NoConfiguration)).ConfigureAwait(false);
     }
 
-    private async Task<Problem?> HotKeysAsync(Exchange exchange, InspectionQuery query)
+    public async Task HotKeysAsync(Exchange exchange, RequestQuery query)
     {
         if (door is not IInspectsNodes nodes
             || await door.KnownRecordAsync().ConfigureAwait(false) is not { Configurations.IsEmpty: false } cluster)
         {
-            return NoConfiguration;
+            await exchange.ProblemAsync(NoConfiguration).ConfigureAwait(false);
+            return;
         }
 
         var (keys, missing) = await nodes.HotKeysAsync(query.Range, exchange.Gone).ConfigureAwait(false);
         var readable = keys
             .Where(hot => exchange.Caller.Rights.On(hot.Key).HasFlag(KeyRights.Read))
             .Where(hot => settings.KeyRing?.Hides(Key.Of(hot.Key)) != true)
-            .Take(query.Limit ?? InspectionRoutes.UsualRanks);
+            .Take(RanksOf(query));
         var document = new HotKeysDocument
         {
             Keys = [.. readable.Select(hot => InspectionJson.HotKeyOf(hot, cluster))],
             MissingNodes = [.. missing.Select(node => node.Value)],
         };
-        return await SendAsync(exchange, document, Types.HotKeysDocument).ConfigureAwait(false);
+        await SendAsync(exchange, document, Types.HotKeysDocument).ConfigureAwait(false);
     }
 
-    private async Task<Problem?> SettingsAsync(Exchange exchange, InspectionQuery query)
+    public async Task SettingsAsync(Exchange exchange, RequestQuery query)
     {
         if (door is not IInspectsNodes nodes)
         {
-            return NoConfiguration;
+            await exchange.ProblemAsync(NoConfiguration).ConfigureAwait(false);
+            return;
         }
 
+        var name = query.TextOf(QueryNames.Node);
         try
         {
-            return await nodes.SettingsAsync(query.Node, exchange.Gone).ConfigureAwait(false) is { } document
-                ? await SendAsync(exchange, document, Types.SettingsDocument).ConfigureAwait(false)
-                : new Problem(
-                    ProblemTypes.Malformed,
-                    $"The cluster has no node '{QuotedText.Excerpt(query.Node!.Value.Value)}'.");
+            var document = await nodes.SettingsAsync(name is null ? null : new NodeName(name), exchange.Gone)
+                .ConfigureAwait(false);
+            await (document is null
+                ? exchange.ProblemAsync(
+                    new Problem(ProblemTypes.Malformed, $"The cluster has no node '{QuotedText.Excerpt(name!)}'."))
+                : SendAsync(exchange, document, Types.SettingsDocument)).ConfigureAwait(false);
         }
         catch (TimeoutException failure)
         {
-            return ReplyProblems.NotServing($"The settings are unavailable: {failure.Message}.");
+            await exchange.ProblemAsync(ReplyProblems.NotServing($"The settings are unavailable: {failure.Message}."))
+                .ConfigureAwait(false);
         }
     }
 
-    private async Task<Problem?> BackupsAsync(Exchange exchange) =>
+    public async Task BackupsAsync(Exchange exchange) => await (
         door is IInspectsNodes nodes && await nodes.BackupsAsync(exchange.Gone).ConfigureAwait(false) is { } document
-            ? await SendAsync(exchange, document, Types.BackupsDocument).ConfigureAwait(false)
-            : NoConfiguration;
+            ? SendAsync(exchange, document, Types.BackupsDocument)
+            : exchange.ProblemAsync(NoConfiguration)).ConfigureAwait(false);
 
-    private static Problem NoConfiguration =>
-        ReplyProblems.NotServing("This node has not received the cluster's configuration yet.");
+    private static int RanksOf(RequestQuery query) =>
+        (int?)query.NumberOf(QueryNames.Limit) ?? InspectionRoutes.UsualRanks;
+
+    private static ValueTask<FlushResult> SendAsync<T>(Exchange exchange, T document, JsonTypeInfo<T> type) =>
+        exchange.ContentAsync(ContractJson.Line(document, type), "application/json");
+
+    private MeteredStore StoreOf(Exchange exchange) => new(exchange.Store, exchange.Memory, settings.Deadline);
+
+    private async Task ListAsync<T>(
+        Exchange exchange, RequestQuery query, ScanView view, Func<Scanned, T> describe, JsonTypeInfo<T> type)
+    {
+        var scan = ScanEndpoint.ScanOf(query) with { View = view };
+        var reply = await StoreOf(exchange).AskAsync(scan, query.Timeout).ConfigureAwait(false);
+        await (reply is Scanned page
+            ? SendAsync(exchange, describe(page), type)
+            : exchange.ProblemAsync(ReplyProblems.Of(reply))).ConfigureAwait(false);
+    }
 }

@@ -9,38 +9,44 @@ namespace ShardedKv.Node.Http.Endpoints;
 /// <summary>The endpoints of <see cref="JournalRoutes"/>.</summary>
 internal sealed class JournalEndpoint(HttpSettings settings)
 {
-    public async Task HandleAsync(Exchange exchange, RequestTarget target)
+    private static readonly Problem BadName =
+        new(ProblemTypes.Malformed, $"{QueryNames.Journal} must have {JournalPages.NameRule}.");
+
+    private static readonly Problem NoId =
+        new(ProblemTypes.Malformed, $"Name the persistence ID with the parameter {QueryNames.Id}.");
+
+    public Task IdsAsync(Exchange exchange, RequestQuery query)
     {
-        if (JournalQuery.Parse(target, out var query) is { } fault)
+        var after = query.TextOf(QueryNames.After) is { Length: > 0 } given ? given : null;
+        return SendAsync(
+            exchange, query, ContractJson.Types.PersistenceIdsDocument,
+            pages => pages.IdsAsync(query.TextOf(QueryNames.Prefix) ?? "", after, RowsOf(query)));
+    }
+
+    public Task EventsAsync(Exchange exchange, RequestQuery query) => SendAsync(
+        exchange, query, ContractJson.Types.EventsDocument,
+        pages => query.TextOf(QueryNames.Id) is { Length: > 0 } id
+            ? pages.EventsAsync(id, query.NumberOf(QueryNames.From) ?? 1, RowsOf(query))
+            : Task.FromResult<(EventsDocument?, Problem?)>((null, NoId)));
+
+    private static int RowsOf(RequestQuery query) => (int?)query.NumberOf(QueryNames.Limit) ?? JournalRoutes.UsualRows;
+
+    private async Task SendAsync<T>(
+        Exchange exchange, RequestQuery query, JsonTypeInfo<T> type, Func<JournalPages, Task<(T?, Problem?)>> read)
+        where T : class
+    {
+        var journal = query.TextOf(QueryNames.Journal) ?? JournalRoutes.UsualJournal;
+        if (!JournalPages.IsName(journal))
         {
-            await exchange.ProblemAsync(fault).ConfigureAwait(false);
+            await exchange.ProblemAsync(BadName).ConfigureAwait(false);
             return;
         }
 
         var store = new MeteredStore(exchange.Store, exchange.Memory, settings.Deadline);
-        var pages = new JournalPages(store, query.Journal, query.Timeout ?? settings.Deadline, exchange.Gone);
-        if (ReferenceEquals(target.Route, JournalRoutes.Ids))
-        {
-            var ids = await pages.IdsAsync(query.Prefix, query.After, query.Limit).ConfigureAwait(false);
-            await SendAsync(exchange, ids, ContractJson.Types.PersistenceIdsDocument).ConfigureAwait(false);
-        }
-        else
-        {
-            var events = await pages.EventsAsync(query.Id, query.From, query.Limit).ConfigureAwait(false);
-            await SendAsync(exchange, events, ContractJson.Types.EventsDocument).ConfigureAwait(false);
-        }
-    }
-
-    private static async Task SendAsync<T>(Exchange exchange, (T? Page, Problem? Problem) read, JsonTypeInfo<T> type)
-        where T : class
-    {
-        if (read.Page is { } page)
-        {
-            await exchange.ContentAsync(ContractJson.Line(page, type), "application/json").ConfigureAwait(false);
-        }
-        else
-        {
-            await exchange.ProblemAsync(read.Problem!).ConfigureAwait(false);
-        }
+        var pages = new JournalPages(store, journal, query.Timeout ?? settings.Deadline, exchange.Gone);
+        var (page, problem) = await read(pages).ConfigureAwait(false);
+        await (page is null
+            ? exchange.ProblemAsync(problem!)
+            : exchange.ContentAsync(ContractJson.Line(page, type), "application/json")).ConfigureAwait(false);
     }
 }

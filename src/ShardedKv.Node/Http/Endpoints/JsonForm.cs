@@ -30,7 +30,8 @@ internal sealed record JsonForm(
     {
         RequestId? id = null;
         WriteNumber? number = null;
-        if ((ReadChoice.Read(exchange, target, out var tier, out var seen) ?? IdempotencyKey.Read(exchange.IdempotencyKey, out id)
+        if ((ReadChoice.Read(exchange, target.Route, target.Query, out var tier, out var seen)
+            ?? IdempotencyKey.Read(exchange.IdempotencyKey, out id)
             ?? WriteNumberHeader.Read(exchange.WriteNumber, id is not null, out number)) is { } fault)
         {
             await exchange.ProblemAsync(fault).ConfigureAwait(false);

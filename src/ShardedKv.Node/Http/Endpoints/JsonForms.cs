@@ -1,4 +1,3 @@
-using System.Collections.Frozen;
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Targets;
@@ -8,51 +7,48 @@ namespace ShardedKv.Node.Http.Endpoints;
 /// <summary>The endpoints of <see cref="JsonRoutes"/>.</summary>
 internal static class JsonForms
 {
-    private static readonly FrozenDictionary<Resource, JsonForm> All = new Dictionary<Resource, JsonForm>
+    public static readonly Dictionary<HttpRoute, JsonForm> All = new(ReferenceEqualityComparer.Instance)
     {
-        [Resource.Batch] = new(
+        [JsonRoutes.Batch] = new(
             "batch", ProblemTypes.MalformedBatch, BatchJson.TextBytesMax,
             (text, _) => BatchJson.Read(text),
             (reply, _) => reply is BatchDone done ? RepliesJson.Write(done.Replies, isIdentified: false) : Failure),
-        [Resource.Transaction] = new(
+        [JsonRoutes.Transaction] = new(
             "transaction", ProblemTypes.MalformedTransaction, TransactionJson.TextBytesMax,
             (text, _) => TransactionJson.Read(text),
             (reply, _) => reply is TransactionDone done ? TransactionJson.Write(done) : Failure),
-        [Resource.GetMany] = new(
+        [JsonRoutes.GetMany] = new(
             "request", ProblemTypes.MalformedBatch, ManyJson.KeysTextBytesMax,
             (text, tier) => ManyJson.ReadKeys(text) with { Tier = tier },
             WriteMany),
-        [Resource.PutMany] = new(
+        [JsonRoutes.PutMany] = new(
             "request", ProblemTypes.MalformedBatch, ManyJson.PutsTextBytesMax,
             (text, _) => ManyJson.ReadPuts(text),
             WriteMany),
-        [Resource.DeleteRange] = new(
+        [JsonRoutes.DeleteRange] = new(
             "range", ProblemTypes.MalformedRange, DeleteRangeJson.TextBytesMax,
             (text, _) => DeleteRangeJson.Read(text),
             (reply, _) => reply is RangeDeleted deleted ? DeleteRangeJson.Write(deleted) : Failure)
         {
             RefusesConditions = true,
         },
-        [Resource.Lock] = new(
+        [JsonRoutes.Lock] = new(
             "lock request", ProblemTypes.MalformedLock, LockJson.TextBytesMax,
             (text, _) => LockJson.Read(text),
             (reply, _) => LockJson.Write(reply))
         {
             Complete = LockLabelHeader.Apply,
         },
-        [Resource.BreakLock] = new(
+        [JsonRoutes.BreakLock] = new(
             "lock request", ProblemTypes.MalformedLock, LockJson.TextBytesMax,
             (text, _) => LockJson.ReadBreak(text),
             (reply, _) => LockJson.WriteBreakReply(reply))
         {
             Complete = Audit,
         },
-    }.ToFrozenDictionary();
+    };
 
     private static ReadOnlyMemory<byte>? Failure => null;
-
-    /// <returns>Null if the resource has another kind of endpoint.</returns>
-    public static JsonForm? Of(Resource resource) => All.GetValueOrDefault(resource);
 
     private static KvRequest Audit(KvRequest request, Exchange exchange)
     {

@@ -23,7 +23,8 @@ internal sealed class KvEndpoint(HttpSettings settings)
     {
         var tier = ReadTier.Linearizable;
         var seen = SessionToken.Empty;
-        if ((Check(exchange.Method, target) ?? ReadChoice.Read(exchange, target, out tier, out seen)) is { } fault)
+        if ((Check(exchange.Method, target.Query)
+            ?? ReadChoice.Read(exchange, target.Route, target.Query, out tier, out seen)) is { } fault)
         {
             return exchange.ProblemAsync(fault).AsTask();
         }
@@ -38,19 +39,20 @@ internal sealed class KvEndpoint(HttpSettings settings)
             : WriteAsync(exchange, key, seen, target);
     }
 
-    private static Problem? Check(string method, in RequestTarget target) => CheckOp(method, target) ?? (method, target.Op, target.ExpiresAfter) switch
-    {
-        not ("PUT", _, _) when target.Offset is not null => RequestProblems.MisplacedOffset,
-        ("PUT", _, _) => null,
-        (_, var op, var expiry)
-            when (KvWrites.TypeOf(method, op)?.Has(OperandKinds.Expiry) ?? false) != (expiry is not null) =>
-            RequestProblems.MisplacedExpiry,
-        _ => null,
-    };
+    private static Problem? Check(string method, in RequestQuery query) =>
+        CheckOp(method, query) ?? (method, query.Op, query.ExpiresAfter) switch
+        {
+            not ("PUT", _, _) when query.Offset is not null => RequestProblems.MisplacedOffset,
+            ("PUT", _, _) => null,
+            (_, var op, var expiry)
+                when (KvWrites.TypeOf(method, op)?.Has(OperandKinds.Expiry) ?? false) != (expiry is not null) =>
+                RequestProblems.MisplacedExpiry,
+            _ => null,
+        };
 
-    private static Problem? CheckOp(string method, in RequestTarget target) => (method, target.Op) switch
+    private static Problem? CheckOp(string method, in RequestQuery query) => (method, query.Op) switch
     {
-        ("GET", null) => target.IfValue is null ? null : RequestProblems.ConditionNotTaken,
+        ("GET", null) => query.IfValue is null ? null : RequestProblems.ConditionNotTaken,
         ("PUT" or "DELETE", null) => null,
         ("POST", Parameters.OffsetOp) => null,
         ("POST", var op) when KvWrites.TypeOf(method, op) is not null => null,
@@ -100,37 +102,39 @@ internal sealed class KvEndpoint(HttpSettings settings)
         Condition? condition = null;
         RequestId? id = null;
         WriteNumber? number = null;
-        if ((Precondition.Read(exchange, target.IfValue, out condition) ?? IdempotencyKey.Read(exchange.IdempotencyKey, out id)
+        if ((Precondition.Read(exchange, target.Query.IfValue, out condition)
+            ?? IdempotencyKey.Read(exchange.IdempotencyKey, out id)
             ?? WriteNumberHeader.Read(exchange.WriteNumber, id is not null, out number)) is { } fault)
         {
             await exchange.ProblemAsync(fault).ConfigureAwait(false);
             return;
         }
 
-        if ((target.Offset is not null || target.Op == Parameters.OffsetOp) && id is null)
+        if ((target.Query.Offset is not null || target.Query.Op == Parameters.OffsetOp) && id is null)
         {
             await exchange.ProblemAsync(RequestProblems.MisplacedOffset).ConfigureAwait(false);
             return;
         }
 
         var upload = id is { } named ? (exchange.Caller.Scope?.Apply(named) ?? named).ToString() : null;
-        if (target.Op == Parameters.OffsetOp)
+        if (target.Query.Op == Parameters.OffsetOp)
         {
             await ObjectTransfer.TellOffsetAsync(exchange, key, upload!, target.Timeout).ConfigureAwait(false);
             return;
         }
 
-        var (value, isWhole) = !KvWrites.HasBody(exchange.Method, target.Op) ? ([], true)
-            : target.Offset is null ? await RequestBody.BeginAsync(exchange, settings.ValueBytesMax).ConfigureAwait(false)
+        var (value, isWhole) = !KvWrites.HasBody(exchange.Method, target.Query.Op) ? ([], true)
+            : target.Query.Offset is null
+                ? await RequestBody.BeginAsync(exchange, settings.ValueBytesMax).ConfigureAwait(false)
             : ([], false);
-        if (!isWhole && target.Op is null)
+        if (!isWhole && target.Query.Op is null)
         {
             var with = new ObjectPut
             {
                 Upload = upload,
-                Offset = target.Offset ?? 0,
+                Offset = target.Query.Offset ?? 0,
                 Condition = condition,
-                ExpiresAfter = target.ExpiresAfter?.After,
+                ExpiresAfter = target.Query.ExpiresAfter?.After,
                 Timeout = target.Timeout,
                 SendWrite = last => AskAsync(exchange, last with { Id = id, Number = number }, seen, target),
             };
@@ -138,13 +142,14 @@ internal sealed class KvEndpoint(HttpSettings settings)
             return;
         }
 
-        if (isWhole && KvWrites.HasBody(exchange.Method, target.Op) && DigestHeader.Check(exchange, value) is { } wrong)
+        if (isWhole && KvWrites.HasBody(exchange.Method, target.Query.Op)
+            && DigestHeader.Check(exchange, value) is { } wrong)
         {
             await exchange.ProblemAsync(wrong).ConfigureAwait(false);
             return;
         }
 
-        if (!isWhole || KvWrites.Of(exchange.Method, target, key, condition, value) is not { } write)
+        if (!isWhole || KvWrites.Of(exchange.Method, target.Query, key, condition, value) is not { } write)
         {
             await exchange.ProblemAsync(isWhole ? RequestProblems.MalformedNumber : _valueTooLong).ConfigureAwait(false);
             return;

@@ -20,12 +20,13 @@ internal static class KvWrites
     public static bool HasBody(string method, string? op) =>
         TypeOf(method, op)?.Has(OperandKinds.Value | OperandKinds.Number) ?? false;
 
-    /// <param name="method">With the target's op, it names a write.</param>
+    /// <param name="method">With the query's op, it names a write.</param>
     /// <param name="value">The body.</param>
     /// <returns>Null: the body is no number to add.</returns>
-    public static KvWrite? Of(string method, in RequestTarget target, Key key, Condition? condition, ReadOnlyMemory<byte> value)
+    public static KvWrite? Of(
+        string method, in RequestQuery query, Key key, Condition? condition, ReadOnlyMemory<byte> value)
     {
-        var type = TypeOf(method, target.Op)!;
+        var type = TypeOf(method, query.Op)!;
         var number = 1L;
         if (type.Has(OperandKinds.Number) && !value.IsEmpty
             && !long.TryParse(value.Span, NumberStyles.Integer, CultureInfo.InvariantCulture, out number))
@@ -33,7 +34,7 @@ internal static class KvWrites
             return null;
         }
 
-        var operands = new Operands(value, condition, target.ExpiresAfter?.After, number);
+        var operands = new Operands(value, condition, query.ExpiresAfter?.After, number);
         return (KvWrite)KeyOperations.CreateSimplest(type, key, operands);
     }
 }

@@ -8,9 +8,9 @@ namespace ShardedKv.Node.Http.Endpoints;
 /// <summary><c>GET /v1/controller/operations</c> and <c>/v1/controller/operations/{id}</c>: what was asked for, and what became of it.</summary>
 internal sealed class OperationsEndpoint(RecordReader reader, IClusterOperator cluster)
 {
-    public async Task HandleAsync(Exchange exchange, ControllerTarget target)
+    public async Task HandleAsync(Exchange exchange, RequestTarget target)
     {
-        if (await reader.ReadAsync(exchange, target).ConfigureAwait(false) is not { } record)
+        if (await reader.ReadAsync(exchange, target.Query).ConfigureAwait(false) is not { } record)
         {
             return;
         }
@@ -18,14 +18,14 @@ internal sealed class OperationsEndpoint(RecordReader reader, IClusterOperator c
         var waits = record.Operations.Any(one => one.IsPending)
             ? await PendingOperations.WaitsAsync(cluster).ConfigureAwait(false)
             : [];
-        if (target.Operation is not { } id)
+        if (target.Argument is not { } id)
         {
             // A cancellation shows in the operation that it has ended, and older clients do not know its kind.
             var listed = record.Operations.Where(one => one.Body is not Cancel);
             var all = new OperationsDocument([.. listed.Select(one => DocumentOf(one, waits))]);
             await exchange.ContentAsync(OperationJson.Write(all), "application/json").ConfigureAwait(false);
         }
-        else if (record.OperationOf(id) is { } operation)
+        else if (record.OperationOf(new RequestId(Guid.ParseExact(id, "n"))) is { } operation)
         {
             await exchange.ContentAsync(OperationJson.Write(DocumentOf(operation, waits)), "application/json")
                 .ConfigureAwait(false);

@@ -1,4 +1,6 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Http;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Operations;
 using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
@@ -8,19 +10,21 @@ namespace ShardedKv.Node.Http.Endpoints;
 /// <summary><c>GET /v1/controller/query</c>: the shard map of one configuration, or of the latest.</summary>
 internal sealed class QueryEndpoint(IClusterOperator cluster, RecordReader reader)
 {
-    public async Task HandleAsync(Exchange exchange, ControllerTarget target)
+    public async Task HandleAsync(Exchange exchange, RequestQuery query)
     {
+        ConfigNumber? wanted = query.NumberOf(QueryNames.Number) is { } given ? new ConfigNumber(given) : null;
+
         // One that was published never changes, so whoever has it may tell it; that it is the latest, or is not there, an old copy cannot know.
-        if (target.Number is { } named
+        if (wanted is { } named
             && await cluster.KnownRecordAsync().ConfigureAwait(false) is { } known
             && known.ConfigurationOf(named) is { } published)
         {
             await ShowAsync(exchange, known, published).ConfigureAwait(false);
         }
-        else if (await reader.ReadAsync(exchange, target).ConfigureAwait(false) is { } record)
+        else if (await reader.ReadAsync(exchange, query).ConfigureAwait(false) is { } record)
         {
             var last = record.LastConfiguration();
-            var number = target.Number ?? last.Number;
+            var number = wanted ?? last.Number;
             if (record.ConfigurationOf(number) is { } configuration)
             {
                 await ShowAsync(exchange, record, configuration).ConfigureAwait(false);

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Operations;
-using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http.Problems;
 using ShardedKv.Node.Http.Targets;
 
@@ -10,9 +9,9 @@ namespace ShardedKv.Node.Http.Endpoints;
 internal sealed class RecordReader(IClusterOperator cluster, HttpSettings settings)
 {
     /// <summary>Null when the exchange has its answer: the problem.</summary>
-    public async Task<ClusterRecord?> ReadAsync(Exchange exchange, ControllerTarget target)
+    public async Task<ClusterRecord?> ReadAsync(Exchange exchange, RequestQuery query)
     {
-        if (target.Tier == ReadTier.Eventual)
+        if (query.TextOf(QueryNames.Read) == "eventual")
         {
             var known = await cluster.KnownRecordAsync().ConfigureAwait(false);
             if (known is null)
@@ -24,7 +23,7 @@ internal sealed class RecordReader(IClusterOperator cluster, HttpSettings settin
             return known;
         }
 
-        switch (await cluster.RecordAsync(target.Timeout ?? settings.Deadline).ConfigureAwait(false))
+        switch (await cluster.RecordAsync(query.Timeout ?? settings.Deadline).ConfigureAwait(false))
         {
             case RecordAnswer.Confirmed confirmed:
                 return confirmed.Record;

@@ -14,16 +14,13 @@ internal sealed class RecoveryEndpoint(IClusterOperator cluster)
 
     private static readonly TimeSpan WaitDefault = TimeSpan.FromSeconds(30);
 
-    public async Task HandleAsync(Exchange exchange, RequestTarget target)
-    {
-        var wait = target.Timeout ?? WaitDefault;
-        if (ReferenceEquals(target.Route, ClusterRoutes.RecoveryPlan))
-        {
-            await AnswerAsync(exchange, await cluster.PlanRecoveryAsync(wait).ConfigureAwait(false))
-                .ConfigureAwait(false);
-            return;
-        }
+    public async Task PlanAsync(Exchange exchange, RequestQuery query) =>
+        await AnswerAsync(exchange, await cluster.PlanRecoveryAsync(query.Timeout ?? WaitDefault).ConfigureAwait(false))
+            .ConfigureAwait(false);
 
+    public async Task RecoverAsync(Exchange exchange, RequestQuery query)
+    {
+        var wait = query.Timeout ?? WaitDefault;
         RecoveryPlan? plan = null;
         var fault = await RequestBody.ReadAsync(exchange, BodyBytesMax).ConfigureAwait(false) is { } body
             ? DigestHeader.Check(exchange, body) ?? Read(body, out plan)

@@ -1,18 +1,19 @@
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Operations;
 using ShardedKv.Node.Door;
+using ShardedKv.Node.Http.Targets;
 
-namespace ShardedKv.Node.Http;
+namespace ShardedKv.Node.Http.Endpoints;
 
 /// <summary><c>POST /v1/restore-points</c>: takes a restore point outside the schedule.</summary>
-internal static class RestorePointEndpoint
+internal sealed class RestorePointEndpoint(IStoreDoor door)
 {
-    public static async Task HandleAsync(Exchange exchange, IStoreDoor door, bool isFull)
+    public async Task HandleAsync(Exchange exchange, RequestQuery query)
     {
         try
         {
             var point = door is IInspectsNodes nodes
-                ? await nodes.TakePointAsync(isFull, exchange.Gone).ConfigureAwait(false)
+                ? await nodes.TakePointAsync(query.IsTrue(QueryNames.Full), exchange.Gone).ConfigureAwait(false)
                 : throw new BackupException(BackupFailure.Refused, "this node stores no data; ask one that does");
             var json = ContractJson.Line(point, ContractJson.Types.RestorePointDocument);
             await exchange.ContentAsync(json, "application/json").ConfigureAwait(false);

@@ -16,7 +16,23 @@ internal sealed class ScanEndpoint(HttpSettings settings)
     /// <summary>An answer's memory for the next one: arrays of megabytes are dear to the collector. Null while it is used.</summary>
     private ArrayBufferWriter<byte>? _spare;
 
-    public async Task HandleAsync(Exchange exchange, string text)
+    public static Scan ScanOf(in RequestQuery query)
+    {
+        var scan = new Scan(query.Range)
+        {
+            After = query.KeyOf(QueryNames.After),
+            Descending = query.TextOf(QueryNames.Order) == "descending",
+            Content = query.TextOf(QueryNames.Content) switch
+            {
+                "keys" => ScanContent.Keys,
+                "count" => ScanContent.Count,
+                _ => ScanContent.Values,
+            },
+        };
+        return query.NumberOf(QueryNames.Limit) is { } limit ? scan with { Limit = (int)limit } : scan;
+    }
+
+    public async Task HandleAsync(Exchange exchange, RequestTarget target)
     {
         if (exchange.Method != "GET")
         {
@@ -27,24 +43,22 @@ internal sealed class ScanEndpoint(HttpSettings settings)
 
         var tier = ReadTier.Linearizable;
         var seen = SessionToken.Empty;
-        if ((ScanQuery.Parse(text, out var query)
-            ?? ReadChoice.Read(
-                exchange,
-                new RequestTarget(KeyRoutes.List, [], Read: query.Read, StalenessMax: query.StalenessMax),
-                out tier,
-                out seen)) is { } fault)
+        if ((target.ReadQuery(out var query) ?? ReadChoice.Read(exchange, target.Route, query, out tier, out seen))
+            is { } fault)
         {
             await exchange.ProblemAsync(fault).ConfigureAwait(false);
             return;
         }
 
+        var scan = ScanOf(query) with { Tier = tier };
         var reply = await new MeteredStore(exchange.Store, exchange.Memory, settings.Deadline)
-            .AskAsync(query.Scan with { Tier = tier }, query.Timeout).ConfigureAwait(false);
+            .AskAsync(scan, query.Timeout).ConfigureAwait(false);
         exchange.SetSession(seen.After(reply), reply);
         if (reply is Scanned scanned)
         {
             var json = Interlocked.Exchange(ref _spare, null) ?? new ArrayBufferWriter<byte>();
-            await exchange.ContentAsync(ScanJson.Write(json, scanned, query.Scan.Content), "application/json").ConfigureAwait(false);
+            await exchange.ContentAsync(ScanJson.Write(json, scanned, scan.Content), "application/json")
+                .ConfigureAwait(false);
             json.ResetWrittenCount();
             _spare = json.Capacity <= SpareBytesMax ? json : null;
         }

@@ -52,10 +52,6 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
 
     private int _exports;
 
-    public Task HandleAsync(Exchange exchange, RequestTarget target) =>
-        target.Resource == Resource.Export ? ExportAsync(exchange, target.Shard, target.Cut, target.IsAsIs)
-            : RestoreAsync(exchange, target.Shard);
-
     private static Problem NoSuchShard(ShardId shard) => new(
         ProblemTypes.NoSuchShard, $"The newest configuration has no shard {shard.Value}; see /v1/configuration.");
 
@@ -68,8 +64,10 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
     private static string UrlOf(string address) =>
         address.Contains("://", StringComparison.Ordinal) ? address.TrimEnd('/') : $"http://{address}";
 
-    private async Task ExportAsync(Exchange exchange, ShardId shard, CutPlace? cut, bool isAsIs)
+    public async Task ExportAsync(Exchange exchange, RequestTarget target)
     {
+        var (shard, cut) = (target.Shard, (CutPlace?)target.Query[QueryNames.Cut]);
+
         // A backup keeps its cut alive by HEAD while all of its exports are running.
         var load = cut is not null && exchange.IsHead ? 0 : 1;
         try
@@ -82,7 +80,8 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
 
             var answer = await (door switch
             {
-                IExportsCuts own when isAsIs => own.ExportAsIsAsync(shard, settings.Deadline),
+                IExportsCuts own when target.Query.IsTrue(QueryNames.AsIs) =>
+                    own.ExportAsIsAsync(shard, settings.Deadline),
                 IExportsCuts cuts when cut is not null => cuts.ExportAsync(shard, cut, settings.Deadline),
                 _ when cut is not null => Task.FromResult<ExportAnswer>(new ExportAnswer.CutGone()),
                 _ => door.ExportAsync(shard, settings.Deadline),
@@ -180,7 +179,7 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         }
     }
 
-    private async Task RestoreAsync(Exchange exchange, ShardId shard)
+    public async Task RestoreAsync(Exchange exchange, ShardId shard)
     {
         if (await RequestBody.ReadAsync(exchange, RestoreCodec.BytesCeiling).ConfigureAwait(false) is not { } body)
         {

@@ -23,34 +23,16 @@ internal sealed class StatusEndpoint(IStoreDoor door)
     private static readonly byte[] LiveText = Encoding.UTF8.GetBytes("live\n");
     private static readonly byte[] ReadyText = Encoding.UTF8.GetBytes("ready\n");
 
-    public async Task HandleAsync(Exchange exchange, RequestTarget target)
-    {
-        switch (target.Resource)
-        {
-            case Resource.Status:
-                await StatusAsync(exchange, target.Timeout ?? StatusDeadline).ConfigureAwait(false);
-                break;
-            case Resource.Metrics:
-                await exchange.ContentAsync(await MetricsAsync(exchange.Gone).ConfigureAwait(false), PrometheusText.MediaType)
-                    .ConfigureAwait(false);
-                break;
-            case Resource.OpenApi:
-                await exchange.ContentAsync(OpenApiText.Utf8, "application/json").ConfigureAwait(false);
-                break;
-            case Resource.Live when door is IReportsLiveness { RestartReason: { } reason }:
-                await exchange.ProblemAsync(ReplyProblems.NotServing($"Restart the process: {reason}"))
-                    .ConfigureAwait(false);
-                break;
-            case Resource.Live:
-                await exchange.ContentAsync(LiveText, TextMediaType).ConfigureAwait(false);
-                break;
-            case Resource.Ready:
-                await ReadinessAsync(exchange).ConfigureAwait(false);
-                break;
-            default:
-                throw new ArgumentException($"{target.Resource} is not a status resource.", nameof(target));
-        }
-    }
+    public static Task OpenApiAsync(Exchange exchange) =>
+        exchange.ContentAsync(OpenApiText.Utf8, "application/json").AsTask();
+
+    public Task LivenessAsync(Exchange exchange) => door is IReportsLiveness { RestartReason: { } reason }
+        ? exchange.ProblemAsync(ReplyProblems.NotServing($"Restart the process: {reason}")).AsTask()
+        : exchange.ContentAsync(LiveText, TextMediaType).AsTask();
+
+    public async Task MetricsAsync(Exchange exchange) =>
+        await exchange.ContentAsync(await CollectAsync(exchange.Gone).ConfigureAwait(false), PrometheusText.MediaType)
+            .ConfigureAwait(false);
 
     public Task AddressesAsync(Exchange exchange)
     {
@@ -88,7 +70,7 @@ internal sealed class StatusEndpoint(IStoreDoor door)
         };
     }
 
-    private async Task<byte[]> MetricsAsync(CancellationToken gone)
+    private async Task<byte[]> CollectAsync(CancellationToken gone)
     {
         await Collecting.WaitAsync(gone).ConfigureAwait(false);
         try
@@ -103,12 +85,12 @@ internal sealed class StatusEndpoint(IStoreDoor door)
         }
     }
 
-    private async Task StatusAsync(Exchange exchange, TimeSpan wait)
+    public async Task StatusAsync(Exchange exchange, RequestQuery query)
     {
         ClusterStatus status;
         try
         {
-            status = await door.StatusAsync(wait).ConfigureAwait(false);
+            status = await door.StatusAsync(query.Timeout ?? StatusDeadline).ConfigureAwait(false);
         }
         catch (TimeoutException silence)
         {
@@ -129,7 +111,7 @@ internal sealed class StatusEndpoint(IStoreDoor door)
     private static NodeRow Under(Exchange exchange, NodeRow node) =>
         node.HttpAddress is { } address ? node with { HttpAddress = exchange.AddressOf(address) } : node;
 
-    private async Task ReadinessAsync(Exchange exchange)
+    public async Task ReadinessAsync(Exchange exchange)
     {
         switch (await door.HealthAsync().ConfigureAwait(false))
         {

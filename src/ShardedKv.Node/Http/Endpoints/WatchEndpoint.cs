@@ -17,7 +17,7 @@ internal sealed class WatchEndpoint(HttpSettings settings)
     private static readonly Problem Stopping = ReplyProblems.NotServing(
         "The node is stopping, and there were no changes to report. Retry, on another node if possible.");
 
-    public async Task HandleAsync(Exchange exchange, string text)
+    public async Task HandleAsync(Exchange exchange, RequestTarget target)
     {
         var lastEvent = exchange.LastEventId.ToString();
         if (lastEvent == EventStream.EndId)
@@ -26,8 +26,8 @@ internal sealed class WatchEndpoint(HttpSettings settings)
             return;
         }
 
-        var fault = WatchQuery.Parse(text, out var query);
-        var since = query.Since;
+        var fault = target.ReadQuery(out var query) ?? (query.Range.IsEmpty ? RequestProblems.NothingToWatch : null);
+        var since = (SessionToken?)query[QueryNames.Since];
         if (fault is null && lastEvent.Length > 0 && !SessionToken.TryParse(lastEvent, out since))
         {
             fault = RequestProblems.MalformedSince;
@@ -74,6 +74,8 @@ internal sealed class WatchEndpoint(HttpSettings settings)
 
     private MeteredStore Metered(Exchange exchange) => new(exchange.Store, exchange.Memory, settings.Deadline);
 
+    private static bool HasValues(in RequestQuery query) => query.TextOf(QueryNames.Content) != "keys";
+
     private static bool WantsJson(Exchange exchange)
     {
         return MediaTypeHeaderValue.TryParseList(exchange.Accept, out var accepted) && QualityOf("application/json") > QualityOf("text/event-stream");
@@ -81,9 +83,9 @@ internal sealed class WatchEndpoint(HttpSettings settings)
         double QualityOf(string type) => accepted.Where(range => range.MediaType.Equals(type, StringComparison.OrdinalIgnoreCase)).Select(range => range.Quality ?? 1).DefaultIfEmpty().Max();
     }
 
-    private async Task AnswerAsync(Exchange exchange, Watch watch, WatchQuery query)
+    private async Task AnswerAsync(Exchange exchange, Watch watch, RequestQuery query)
     {
-        if (ReadChoice.Read(exchange, new RequestTarget(KeyRoutes.Watch, []), out _, out var seen) is { } fault)
+        if (ReadChoice.Read(exchange, KeyRoutes.Watch, query, out _, out var seen) is { } fault)
         {
             await exchange.ProblemAsync(fault).ConfigureAwait(false);
             return;
@@ -116,11 +118,11 @@ internal sealed class WatchEndpoint(HttpSettings settings)
         // A session that has heard of a change reads nothing older.
         seen = news.Next.Marks.Aggregate(seen, (token, mark) => token.With(mark with { Cluster = news.Next.Cluster }));
         exchange.SetSession(seen, news);
-        await exchange.ContentAsync(WatchJson.Write(news, query.HasValues), "application/json").ConfigureAwait(false);
+        await exchange.ContentAsync(WatchJson.Write(news, HasValues(query)), "application/json").ConfigureAwait(false);
     }
 
     /// <param name="isBack">An EventSource that has lost its stream. It gives up for ever at any status but 200, and its page never sees which.</param>
-    private async Task StreamAsync(Exchange exchange, Watch watch, WatchQuery query, bool isBack)
+    private async Task StreamAsync(Exchange exchange, Watch watch, RequestQuery query, bool isBack)
     {
         var goesOn = watch.From is not null;
         if (!goesOn)
@@ -150,7 +152,7 @@ internal sealed class WatchEndpoint(HttpSettings settings)
                 return;
             }
 
-            using var stream = new EventStream(exchange.BeginEvents(), query.HasValues);
+            using var stream = new EventStream(exchange.BeginEvents(), HasValues(query));
             await SendAsync(stream).ConfigureAwait(false);
         }
         finally

@@ -5,6 +5,10 @@ namespace ShardedKv.Node.Http.Framing;
 /// <summary>Finds the size of the header blocks in an HTTP/2 connection's input (RFC 9113 §4.1).</summary>
 internal sealed class Http2Framing : IFraming
 {
+    /// <summary>The limit of a request's headers in any version of HTTP. A session's token with a mark of every shard
+    /// that a cluster can have takes 60,000 characters.</summary>
+    public const int HeadersBytesMax = 72 * 1024;
+
     private const int PrefaceBytes = 24;
     private const int FrameHeaderBytes = 9;
     private const byte Headers = 1;
@@ -36,7 +40,7 @@ internal sealed class Http2Framing : IFraming
             {
                 // Kestrel ends the connection over a longer block, so a client gains nothing by announcing one.
                 _blockBytes = (type == Headers ? 0 : _blockBytes) + length;
-                HeadBytes = Math.Clamp(_blockBytes, HeadBytes, 2 * StoreListener.RequestHeadersBytesMax);
+                HeadBytes = Math.Clamp(_blockBytes, HeadBytes, 2 * HeadersBytesMax);
             }
         }
     }

@@ -1,6 +1,5 @@
 using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http.Targets;
 using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Node.Http.Problems;
@@ -83,8 +82,8 @@ internal static class RequestProblems
 
     public static Problem MalformedIdempotencyKey { get; } = new(
         ProblemTypes.MalformedIdempotencyKey,
-        $"Idempotency-Key must appear once and have 1 to {IdempotencyKey.CharactersMax} visible ASCII characters. "
-        + "It may be quoted, and may then contain spaces.");
+        $"Idempotency-Key must appear once and have 1 to {Parameters.IdempotencyKey.Form.LengthMax} visible ASCII "
+        + "characters. It may be quoted, and may then contain spaces.");
 
     public static Problem MalformedWriteNumber { get; } = new(
         ProblemTypes.MalformedWriteNumber,

@@ -11,7 +11,7 @@ namespace ShardedKv.Node.Http.Targets;
 /// operation, and no error.</remarks>
 internal static class IdempotencyKey
 {
-    public const int CharactersMax = 255;
+    private static readonly int CharactersMax = Parameters.IdempotencyKey.Form.LengthMax!.Value;
 
     /// <returns>Null when the request is good.</returns>
     /// <param name="id">Made from the key; null when the request has none.</param>
@@ -24,7 +24,8 @@ internal static class IdempotencyKey
         }
 
         var text = header.ToString();
-        if (header.Count > 1 || (Unquoted(text) ?? Bare(text)) is not { Length: > 0 and <= CharactersMax } key)
+        if (header.Count > 1 || (Unquoted(text) ?? Bare(text)) is not { Length: > 0 } key
+            || key.Length > CharactersMax)
         {
             return RequestProblems.MalformedIdempotencyKey;
         }

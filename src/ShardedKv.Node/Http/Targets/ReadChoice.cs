@@ -10,7 +10,8 @@ internal static class ReadChoice
 {
     /// <returns>Null when the request is good.</returns>
     /// <param name="seen">What the client has seen; empty when it says nothing.</param>
-    public static Problem? Read(Exchange exchange, in RequestTarget target, out ReadTier tier, out SessionToken seen)
+    public static Problem? Read(
+        Exchange exchange, HttpRoute route, in RequestQuery query, out ReadTier tier, out SessionToken seen)
     {
         tier = ReadTier.Linearizable;
         seen = SessionToken.Empty;
@@ -20,17 +21,17 @@ internal static class ReadChoice
             return RequestProblems.MalformedToken;
         }
 
-        if (target is { Read: null, StalenessMax: null })
+        if (query is { Read: null, StalenessMax: null })
         {
             return null;
         }
 
-        if (exchange.Method != target.Route.Method || !target.Route.TakesInQuery(QueryNames.Read))
+        if (exchange.Method != route.Method || !route.TakesInQuery(QueryNames.Read))
         {
             return RequestProblems.ReadNotTaken;
         }
 
-        switch (target.Read, target.StalenessMax)
+        switch (query.Read, query.StalenessMax)
         {
             case ("bounded", { } max):
                 tier = ReadTier.Bounded(max);
