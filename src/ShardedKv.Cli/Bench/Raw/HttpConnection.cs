@@ -4,8 +4,11 @@ using System.Net.Sockets;
 namespace ShardedKv.Cli.Bench.Raw;
 
 /// <summary>One keep-alive TCP connection that sends whole requests and reads one response at a time.</summary>
-/// <remarks>Not HttpClient: a load generator shares the machine with what it measures. On two cores, with 64 clients, one node gives 26,000 gets a second to this and 19,000 to
-/// 22,000 to HttpClient.</remarks>
+/// <remarks>
+/// A load generator often shares the machine with the store, so its own cost lowers the figures that it reports.
+/// HttpClient needs about a third more processor time for each request. On two cores, with 64 clients and one node, it
+/// reports 10 to 15 % fewer requests per second.
+/// </remarks>
 internal sealed class HttpConnection : IDisposable
 {
     /// <summary>A value of 1 MiB in base64 within JSON fits; anything larger is refused.</summary>
@@ -115,7 +118,7 @@ internal sealed class HttpConnection : IDisposable
             : head.Chunked
                 ? await ReadChunkedAsync(head.HeadBytes, filled, cancellation).ConfigureAwait(false)
                 : await ReadAnnouncedAsync(head, filled, cancellation).ConfigureAwait(false);
-        return new HttpResponse(head.Status, head.ETag, head.Token, _buffer.AsMemory(head.HeadBytes, length));
+        return new HttpResponse(head.Status, _buffer.AsMemory(head.HeadBytes, length));
     }
 
     private async ValueTask<int> ReadAnnouncedAsync(ResponseHead head, int filled, CancellationToken cancellation)

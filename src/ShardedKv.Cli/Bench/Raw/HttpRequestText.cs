@@ -1,4 +1,3 @@
-using System.Buffers.Text;
 using System.Text;
 
 namespace ShardedKv.Cli.Bench.Raw;
@@ -33,7 +32,4 @@ internal static class HttpRequestText
 
     /// <summary>What stands before each target: the address's path without a slash at its end.</summary>
     public static string PrefixOf(Uri address) => address.AbsolutePath.TrimEnd('/');
-
-    /// <summary>The target of any key: base64url needs no escaping and passes every proxy unchanged.</summary>
-    public static string Target(ReadOnlySpan<byte> key) => "/v1/kv?key64=" + Base64Url.EncodeToString(key);
 }

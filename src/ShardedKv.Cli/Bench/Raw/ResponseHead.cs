@@ -6,8 +6,7 @@ namespace ShardedKv.Cli.Bench.Raw;
 /// <summary>The head of an HTTP/1.1 response, as far as a client of one store has to know it.</summary>
 /// <param name="HeadBytes">Up to and including the empty line.</param>
 /// <param name="ContentLength">-1 when the response names none.</param>
-internal readonly record struct ResponseHead(
-    int Status, int HeadBytes, long ContentLength, bool Chunked, bool Close, string? ETag, string? Token = null)
+internal readonly record struct ResponseHead(int Status, int HeadBytes, long ContentLength, bool Chunked, bool Close)
 {
     private bool HasNoBody => Status is 204 or 304 || Status < 200;
 
@@ -34,7 +33,7 @@ internal readonly record struct ResponseHead(
             throw new HttpFormatException("The answer does not begin with an HTTP/1 status line.");
         }
 
-        head = new ResponseHead(status, end + 4, -1, false, text[7] == (byte)'0', null);
+        head = new ResponseHead(status, end + 4, -1, false, text[7] == (byte)'0');
         var lines = text[..(end + 2)];
         lines = lines[(lines.IndexOf((byte)'\n') + 1)..];
         while (!lines.IsEmpty)
@@ -59,12 +58,8 @@ internal readonly record struct ResponseHead(
         var name = line[..colon];
         switch (name.Length)
         {
-            case 4 when Ascii.EqualsIgnoreCase(name, "etag"u8):
-                return this with { ETag = Encoding.ASCII.GetString(value) };
             case 10 when Ascii.EqualsIgnoreCase(name, "connection"u8):
                 return this with { Close = Ascii.EqualsIgnoreCase(value, "close"u8) };
-            case 13 when Ascii.EqualsIgnoreCase(name, "session-token"u8):
-                return this with { Token = Encoding.ASCII.GetString(value) };
             case 14 when Ascii.EqualsIgnoreCase(name, "content-length"u8):
                 return Utf8Parser.TryParse(value, out long bytes, out var used) && used == value.Length && bytes >= 0
                     ? this with { ContentLength = bytes }

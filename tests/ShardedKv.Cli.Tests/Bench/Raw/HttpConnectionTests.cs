@@ -21,14 +21,14 @@ public class HttpConnectionTests
         using var connection = await HttpConnection.ConnectAsync(server.Address, _time);
         var request = HttpRequestText.Of("GET", server.Address, "/", []);
 
-        var answers = new List<(int, string?, string)>();
+        var answers = new List<(int, string)>();
         for (var count = 0; count < 5; count++)
         {
             var answer = await connection.SendAsync(request, _time);
-            answers.Add((answer.Status, answer.ETag, Encoding.ASCII.GetString(answer.Body.Span)));
+            answers.Add((answer.Status, Encoding.ASCII.GetString(answer.Body.Span)));
         }
 
-        Assert.Equal([(200, "\"7\"", "hello"), (200, null, "abcde"), (204, "\"8\"", ""), (200, null, large), (503, null, "")], answers);
+        Assert.Equal([(200, "hello"), (200, "abcde"), (204, ""), (200, large), (503, "")], answers);
         Assert.False(connection.IsOpen);
     }
 

@@ -16,7 +16,7 @@ public class ResponseHeadTests
         }
 
         Assert.True(ResponseHead.TryParse(Encoding.ASCII.GetBytes(text), out var head));
-        Assert.Equal(new ResponseHead(200, text.Length - 5, 5, false, true, "\"12\"", "CAE"), head);
+        Assert.Equal(new ResponseHead(200, text.Length - 5, 5, false, true), head);
         Assert.Equal(5, head.AnnouncedBytes);
     }
 
