@@ -32,18 +32,7 @@ internal static class PersistenceKeys
     {
         const int partitionsField = 2;
         var reader = new WireReader(layout);
-        var partitions = 0;
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            if (field == partitionsField)
-            {
-                partitions = (int)reader.ReadNumber(type);
-                break;
-            }
-
-            reader.Skip(type);
-        }
-
+        var partitions = reader.TrySeek(partitionsField, out var type) ? (int)reader.ReadNumber(type) : 0;
         return Enumerable.Range(0, partitions).Select(one => StoredKey($"{journal}{{{TagOf(one, partitions)}}}t"));
     }
 

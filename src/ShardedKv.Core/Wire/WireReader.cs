@@ -34,6 +34,23 @@ internal ref struct WireReader(ReadOnlyMemory<byte> memory)
         return true;
     }
 
+    /// <summary>Skips to the next field with this number, whose value is read next.</summary>
+    /// <returns>False if no such field is left.</returns>
+    public bool TrySeek(int field, out WireType type)
+    {
+        while (TryReadTag(out var found, out type))
+        {
+            if (found == field)
+            {
+                return true;
+            }
+
+            Skip(type);
+        }
+
+        return false;
+    }
+
     public ulong ReadVarint()
     {
         if (at < span.Length && span[at] < 0x80)

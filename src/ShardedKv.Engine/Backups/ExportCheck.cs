@@ -62,20 +62,13 @@ public sealed class ExportCheck
     {
         var rows = ImmutableArray.CreateBuilder<BackupRow>();
         var reader = new WireReader(payload);
-        while (reader.TryReadTag(out var field, out var type))
+        while (reader.TrySeek(1, out var type))
         {
-            if (field == 1)
-            {
-                var row = BackupRow.Read(reader.ReadBytes(type));
-                Check(row);
-                rows.Add(row);
-                Sum = Sum.With(row);
-                Keys += ObjectKeys.KeyCountOf(row.Key);
-            }
-            else
-            {
-                reader.Skip(type);
-            }
+            var row = BackupRow.Read(reader.ReadBytes(type));
+            Check(row);
+            rows.Add(row);
+            Sum = Sum.With(row);
+            Keys += ObjectKeys.KeyCountOf(row.Key);
         }
 
         return rows.ToImmutable();

@@ -92,22 +92,12 @@ internal static class CommandLevel
         try
         {
             var reader = new WireReader(command);
-            while (reader.TryReadTag(out var field, out var type))
-            {
-                if (field == Field)
-                {
-                    var level = reader.ReadNumber(type);
-                    return level is >= FeatureLevels.First and <= FeatureLevels.Known ? (int)level : FeatureLevels.First;
-                }
-
-                reader.Skip(type);
-            }
+            var level = reader.TrySeek(Field, out var type) ? reader.ReadNumber(type) : FeatureLevels.First;
+            return level is >= FeatureLevels.First and <= FeatureLevels.Known ? (int)level : FeatureLevels.First;
         }
         catch (CoreFormatException)
         {
             return FeatureLevels.First;
         }
-
-        return FeatureLevels.First;
     }
 }

@@ -1,6 +1,9 @@
 namespace ShardedKv.Raft;
 
 /// <summary>Reads what <see cref="WireWriter"/> wrote; throws <see cref="MessageFormatException"/> on everything else.</summary>
+/// <remarks>
+/// This is not a protobuf reader. Raft's messages have no field tags, and each number has only one valid encoding.
+/// </remarks>
 internal struct WireReader(ReadOnlyMemory<byte> input)
 {
     private ReadOnlyMemory<byte> _rest = input;

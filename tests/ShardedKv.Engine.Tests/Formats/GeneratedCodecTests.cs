@@ -6,6 +6,8 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Formats;
@@ -72,6 +74,37 @@ public sealed class GeneratedCodecTests
         Assert.Equal(Bytes("0801 1002 2001 7007"), HandOffMessageCodec.Encode(pull));
         Assert.Equal(Bytes($"0801 2A0E {installHex} 7808"), HandOffCommandCodec.Encode(install));
         Assert.Equal(install, HandOffCommandCodec.Decode(Bytes(installHex)));
+    }
+
+    [Fact]
+    public void The_commands_for_change_histories_keep_their_bytes()
+    {
+        var lean = new KeepChanges(new RoutingRange(5, RoutingRange.EndMax)) { OmitsParts = true };
+        const string leanHex = "0805 108080808010 1801";
+
+        Assert.Equal(Bytes("0801 4A02 1001 7812"), new KeepChanges(Range).Encode());
+        Assert.Equal(Bytes($"0801 4A0A {leanHex} 781A"), lean.Encode());
+        Assert.Equal(lean, KeepChanges.Decode(Bytes(leanHex)));
+        Assert.Equal(Bytes("0801 5200 781F"), TrimChanges.Encode());
+    }
+
+    [Theory]
+    [InlineData("")]
+    [InlineData("0801 1001")]
+    [InlineData("10 8180808010")]
+    [InlineData("1001 0A00")]
+    [InlineData("1001 1A00")]
+    [InlineData("1001 2324")]
+    [InlineData("1001 18")]
+    public void A_malformed_command_to_keep_changes_is_rejected(string hex) =>
+        Assert.Throws<CoreFormatException>(() => KeepChanges.Decode(Bytes(hex)));
+
+    [Fact]
+    public void Fields_of_a_newer_version_are_skipped_before_between_and_after_repeated_fields()
+    {
+        var command = RemoveExpired.Decode(Bytes("1203 0A0178 0A0161 1807 25 0A020000 0A0162 29 0A06000000000000"));
+
+        Assert.Equal(Bytes("0801 4206 0A0161 0A0162 7810"), command.Encode());
     }
 
     [Fact]

@@ -78,16 +78,9 @@ internal static class BatchCodec
     {
         var items = new List<ReadOnlyMemory<byte>>();
         var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
+        while (reader.TrySeek(ItemsField, out var type))
         {
-            if (field == ItemsField)
-            {
-                items.Add(reader.ReadBytes(type));
-            }
-            else
-            {
-                reader.Skip(type);
-            }
+            items.Add(reader.ReadBytes(type));
         }
 
         return items;

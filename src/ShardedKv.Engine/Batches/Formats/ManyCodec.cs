@@ -71,16 +71,9 @@ internal static class ManyCodec
     {
         ReadOnlyMemory<byte> value = default;
         var reader = new WireReader(request);
-        while (reader.TryReadTag(out var field, out var type))
+        while (reader.TrySeek(ValueField, out var type))
         {
-            if (field == ValueField)
-            {
-                value = reader.ReadBytes(type);
-            }
-            else
-            {
-                reader.Skip(type);
-            }
+            value = reader.ReadBytes(type);
         }
 
         return value;

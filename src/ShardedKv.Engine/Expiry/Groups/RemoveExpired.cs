@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
+using Google.Protobuf;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Expiry;
@@ -17,24 +17,14 @@ internal sealed record RemoveExpired(ImmutableArray<Key> Keys)
     /// <summary>Of the keys in one command, when there is more than one.</summary>
     public const int KeyBytesMax = 64 * 1024;
 
-    /// <summary>In GroupCommandMessage.</summary>
-    public const int Field = 8;
+    public const int Field = GroupCommandMessage.RemoveExpiredFieldNumber;
 
-    public byte[] Encode()
+    public byte[] Encode() => new GroupCommandMessage
     {
-        var size = Keys.Sum(key => WireWriter.SizeOfMessage(key.Memory.Length));
-        var bytes = new byte[WireWriter.SizeOfNumber(CommandFormat) + WireWriter.SizeOfMessage(size) + CommandLevel.SizeOf(FeatureLevels.Expiry)];
-        var writer = new WireWriter(bytes);
-        writer.Number(1, CommandFormat);
-        writer.Message(Field, size);
-        foreach (var key in Keys)
-        {
-            writer.Bytes(1, key.Span);
-        }
-
-        CommandLevel.Write(ref writer, FeatureLevels.Expiry);
-        return bytes;
-    }
+        Format = 1,
+        FeatureLevel = Messages.WriteLevel(FeatureLevels.Expiry),
+        RemoveExpired = new() { Keys = { Keys.Select(key => UnsafeByteOperations.UnsafeWrap(key.Memory)) } },
+    }.ToByteArray();
 
     /// <summary>Keys are slices of <paramref name="bytes"/>.</summary>
     /// <param name="bytes">The nested message.</param>
@@ -43,23 +33,14 @@ internal sealed record RemoveExpired(ImmutableArray<Key> Keys)
     {
         var keys = ImmutableArray.CreateBuilder<Key>();
         var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
+        while (reader.TrySeek(RemoveExpiredMessage.KeysFieldNumber, out var type))
         {
-            if (field == 1)
-            {
-                keys.Add(Key.TryOf(reader.ReadBytes(type), out var key) ? key : throw new CoreFormatException(
-                    "an expired key is empty or too long"));
-            }
-            else
-            {
-                reader.Skip(type);
-            }
+            keys.Add(Key.TryOf(reader.ReadBytes(type), out var key) ? key : throw new CoreFormatException(
+                "an expired key is empty or too long"));
         }
 
         return new RemoveExpired(keys.ToImmutable());
     }
-
-    private const int CommandFormat = 1;
 }
 
 /// <summary>The answer to a <see cref="RemoveExpired"/>.</summary>

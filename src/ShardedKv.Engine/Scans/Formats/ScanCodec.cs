@@ -19,17 +19,9 @@ internal static class ScanCodec
     public static KvRequest Decode(ReadOnlyMemory<byte> request)
     {
         var reader = new WireReader(request);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            if (field == Field)
-            {
-                return Read(reader.ReadBytes(type), ReadTierView.Of(request).ToTier());
-            }
-
-            reader.Skip(type);
-        }
-
-        throw new CoreFormatException("a scan has no key range");
+        return reader.TrySeek(Field, out var type)
+            ? Read(reader.ReadBytes(type), ReadTierView.Of(request).ToTier())
+            : throw new CoreFormatException("a scan has no key range");
     }
 
     /// <param name="request">The encoded fields that all requests have.</param>
@@ -86,16 +78,9 @@ internal static class ScanCodec
     {
         var rows = ImmutableArray.CreateBuilder<ScannedRow>();
         var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
+        while (reader.TrySeek(RowField, out var type))
         {
-            if (field == RowField)
-            {
-                rows.Add(ReadRow(reader.ReadBytes(type)));
-            }
-            else
-            {
-                reader.Skip(type);
-            }
+            rows.Add(ReadRow(reader.ReadBytes(type)));
         }
 
         return rows.DrainToImmutable();

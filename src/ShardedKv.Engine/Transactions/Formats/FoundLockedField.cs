@@ -24,16 +24,6 @@ internal static class FoundLockedField
     public static LogTime? Of(ReadOnlyMemory<byte> read)
     {
         var reader = new WireReader(read);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            if (field == Number)
-            {
-                return new LogTime(reader.ReadNumber(type) - 1);
-            }
-
-            reader.Skip(type);
-        }
-
-        return null;
+        return reader.TrySeek(Number, out var type) ? new LogTime(reader.ReadNumber(type) - 1) : null;
     }
 }

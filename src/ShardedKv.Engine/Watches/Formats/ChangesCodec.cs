@@ -106,14 +106,8 @@ internal static class ChangesCodec
     {
         var changes = ImmutableArray.CreateBuilder<KeyChange>();
         var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
+        while (reader.TrySeek(1, out var type))
         {
-            if (field != 1)
-            {
-                reader.Skip(type);
-                continue;
-            }
-
             var change = Read(reader.ReadBytes(type), out var revision, out var shard);
             changes.Add(Key.TryOf(change.Key, out var key) && revision > 0 && shard is >= 0 and <= int.MaxValue
                 ? new KeyChange(change.Kind, key, change.Value, new ShardMark(new ShardId((int)shard), new Revision(revision)))

@@ -16,17 +16,9 @@ internal static class WatchCodec
     public static KvRequest Decode(ReadOnlyMemory<byte> request)
     {
         var reader = new WireReader(request);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            if (field == Field)
-            {
-                return Read(reader.ReadBytes(type));
-            }
-
-            reader.Skip(type);
-        }
-
-        throw new CoreFormatException("a watch has no key range");
+        return reader.TrySeek(Field, out var type)
+            ? Read(reader.ReadBytes(type))
+            : throw new CoreFormatException("a watch has no key range");
     }
 
     /// <param name="request">The encoded fields that all requests have.</param>

@@ -1,7 +1,7 @@
+using Google.Protobuf;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Watches;
@@ -10,21 +10,14 @@ namespace ShardedKv.Engine.Watches;
 /// keeps for watchers. They hold copies of values, and no delete of a client removes them.</summary>
 internal static class TrimChanges
 {
-    /// <summary>In GroupCommandMessage.</summary>
-    public const int Field = 10;
+    public const int Field = GroupCommandMessage.TrimChangesFieldNumber;
 
-    private const int CommandFormat = 1;
-
-    public static byte[] Encode()
+    public static byte[] Encode() => new GroupCommandMessage
     {
-        var bytes = new byte[WireWriter.SizeOfNumber(CommandFormat) + WireWriter.SizeOfMessage(0)
-            + CommandLevel.SizeOf(FeatureLevels.TrimmedChanges)];
-        var writer = new WireWriter(bytes);
-        writer.Number(1, CommandFormat);
-        writer.Message(Field, 0);
-        CommandLevel.Write(ref writer, FeatureLevels.TrimmedChanges);
-        return bytes;
-    }
+        Format = 1,
+        FeatureLevel = Messages.WriteLevel(FeatureLevels.TrimmedChanges),
+        TrimChanges = new(),
+    }.ToByteArray();
 
     public static ChangesTrimmed Apply(GroupState state)
     {

@@ -1,8 +1,9 @@
+using Google.Protobuf;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Watches;
@@ -11,10 +12,7 @@ namespace ShardedKv.Engine.Watches;
 /// <remarks>Answered with the shard's revision. Rejected: to keep them always. Puts a second would be 0.86 of those without.</remarks>
 internal sealed record KeepChanges(RoutingRange Shard) : KvRequest(default(Key))
 {
-    /// <summary>In GroupCommandMessage.</summary>
-    public const int Field = 9;
-
-    private const int CommandFormat = 1;
+    public const int Field = GroupCommandMessage.KeepChangesFieldNumber;
 
     /// <summary>In the shard's time.</summary>
     public static readonly TimeSpan For = TimeSpan.FromDays(1);
@@ -26,49 +24,21 @@ internal sealed record KeepChanges(RoutingRange Shard) : KvRequest(default(Key))
 
     internal override RoutingKey PlaceBy(KeyHashing hashing) => new((uint)Shard.First);
 
-    public byte[] Encode()
+    public byte[] Encode() => new GroupCommandMessage
     {
-        var size = WireWriter.SizeOfNumber(Shard.First) + WireWriter.SizeOfNumber(Shard.End)
-            + WireWriter.SizeOfNumber(OmitsParts ? 1 : 0);
-        var level = OmitsParts ? FeatureLevels.LeanChanges : FeatureLevels.Watches;
-        var bytes = new byte[WireWriter.SizeOfNumber(CommandFormat) + WireWriter.SizeOfMessage(size) + CommandLevel.SizeOf(level)];
-        var writer = new WireWriter(bytes);
-        writer.Number(1, CommandFormat);
-        writer.Message(Field, size);
-        writer.Number(1, Shard.First);
-        writer.Number(2, Shard.End);
-        writer.Number(3, OmitsParts ? 1 : 0);
-        CommandLevel.Write(ref writer, level);
-        return bytes;
-    }
+        Format = 1,
+        FeatureLevel = Messages.WriteLevel(OmitsParts ? FeatureLevels.LeanChanges : FeatureLevels.Watches),
+        KeepChanges = new() { First = Shard.First, End = Shard.End, OmitsParts = OmitsParts },
+    }.ToByteArray();
 
     /// <param name="bytes">The nested message.</param>
     /// <exception cref="CoreFormatException">No shard has such a range.</exception>
     public static KeepChanges Decode(ReadOnlyMemory<byte> bytes)
     {
-        long first = 0, end = 0, omitsParts = 0;
-        var reader = new WireReader(bytes);
-        while (reader.TryReadTag(out var field, out var type))
-        {
-            switch (field)
-            {
-                case 1:
-                    first = reader.ReadNumber(type);
-                    break;
-                case 2:
-                    end = reader.ReadNumber(type);
-                    break;
-                case 3:
-                    omitsParts = reader.ReadNumber(type);
-                    break;
-                default:
-                    reader.Skip(type);
-                    break;
-            }
-        }
-
+        var message = StrictParser.Parse(KeepChangesMessage.Parser, bytes);
+        var (first, end) = (message.First, message.End);
         return first >= 0 && first < end && end <= RoutingRange.EndMax
-            ? new KeepChanges(new RoutingRange(first, end)) { OmitsParts = omitsParts != 0 }
+            ? new KeepChanges(new RoutingRange(first, end)) { OmitsParts = message.OmitsParts }
             : throw new CoreFormatException($"a command to keep changes has the invalid shard range [{first}, {end})");
     }
 
