@@ -8,9 +8,10 @@ namespace ShardedKv.Node.Scheduling;
 
 /// <summary>A stand-alone node's scheduler, whose thread sleeps until the next job is due.</summary>
 /// <remarks>
-/// Akka.NET's own scheduler wakes the timer thread and the thread pool at every tick, whether or not a job is due,
-/// which is a third of what an idle node costs. This one keeps its rules: a job runs at the first tick after its
-/// time, and a repeated job does not catch up after a pause. Akka creates it by its name in stand-alone.conf.
+/// Akka.NET's own scheduler wakes the timer thread and the thread pool at every tick, whether or not a job is due.
+/// With it, the threads of an idle node wake more than twice as often, and use 2 to 5 % of a core more. This one keeps
+/// its rules: a job runs at the first tick after its time, and a repeated job does not catch up after a pause.
+/// Akka.NET creates it by the name in stand-alone.conf. Users may have copied that line, so the name must not change.
 /// </remarks>
 internal sealed class NodeScheduler : SchedulerBase, IDisposable
 {
