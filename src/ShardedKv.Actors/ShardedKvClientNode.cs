@@ -1,7 +1,7 @@
 using System.Diagnostics.Metrics;
 using Akka.Actor;
 using Akka.Event;
-using Akka.Remote;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Clients;
 using ShardedKv.Actors.Discovery;
 using ShardedKv.Actors.Gatherings;
@@ -50,7 +50,7 @@ public sealed class ShardedKvClientNode : IExtension
                 + "which can do everything that a client can.");
         }
 
-        if (system.Provider is not IRemoteActorRefProvider && !system.Settings.Setup.Get<LinkSetup>().HasValue)
+        if (!RemoteSystems.HasRemoting(system) && !system.Settings.Setup.Get<LinkSetup>().HasValue)
         {
             throw new SettingsException(
                 "akka.actor.provider",
@@ -129,6 +129,7 @@ public sealed class ShardedKvClientNode : IExtension
     /// <param name="options">The nodes to contact. Only the first call uses them.</param>
     /// <exception cref="SettingsException">A setting is missing or invalid.</exception>
     /// <exception cref="InvalidOperationException">The system is already a node of the store.</exception>
+    /// <exception cref="NotSupportedException">The store does not work with this version of Akka.NET.</exception>
     public static ShardedKvClientNode Get(ActorSystem system, ShardedKvClientOptions? options = null)
     {
         ArgumentNullException.ThrowIfNull(system);
@@ -165,6 +166,10 @@ public sealed class ShardedKvClientNode : IExtension
 
     private sealed class Provider(ShardedKvClientOptions options) : ExtensionIdProvider<ShardedKvClientNode>
     {
-        public override ShardedKvClientNode CreateExtension(ExtendedActorSystem system) => new(system, options);
+        public override ShardedKvClientNode CreateExtension(ExtendedActorSystem system)
+        {
+            AkkaVersions.Require();
+            return new(system, options);
+        }
     }
 }

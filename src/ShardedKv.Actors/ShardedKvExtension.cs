@@ -63,7 +63,7 @@ public sealed class ShardedKvExtension : IExtension
                 + "Start the node before any code requests a client, or start it in a separate actor system.");
         }
 
-        Settings = ShardedKvSettings.From(DecidedSettings.Of(system));
+        Settings = ShardedKvSettings.From(DecidedSettings.Of(system), system.Provider.DefaultAddress);
         OrderlyEnd.CheckTimeFor(system, Settings);
         var search = DecidedSettings.GatheringOf(system) ?? DnsContacts.ForNode(system, Settings.Dns);
         Preloading.Run(Settings.Journal);
@@ -241,6 +241,7 @@ public sealed class ShardedKvExtension : IExtension
     /// <exception cref="InvalidOperationException">
     /// The system already has a <see cref="ShardedKvClientNode"/>.
     /// </exception>
+    /// <exception cref="NotSupportedException">The store does not work with this version of Akka.NET.</exception>
     public static ShardedKvExtension Get(ActorSystem system) =>
         system.WithExtension<ShardedKvExtension, ShardedKvExtensionProvider>();
 

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ShardedKv.Actors.AkkaAdapter;
 
 namespace ShardedKv.Actors;
 
@@ -9,5 +10,9 @@ namespace ShardedKv.Actors;
 public sealed class ShardedKvExtensionProvider : ExtensionIdProvider<ShardedKvExtension>
 {
     /// <inheritdoc />
-    public override ShardedKvExtension CreateExtension(ExtendedActorSystem system) => new(system);
+    public override ShardedKvExtension CreateExtension(ExtendedActorSystem system)
+    {
+        AkkaVersions.Require();
+        return new(system);
+    }
 }

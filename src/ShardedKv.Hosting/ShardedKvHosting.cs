@@ -4,6 +4,7 @@ using Microsoft.Extensions.Configuration;
 using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using ShardedKv.Actors;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Operations;
@@ -139,10 +140,12 @@ public static class ShardedKvHosting
     /// An option is invalid. Other settings are checked when the host starts, and an invalid one makes the start fail.
     /// </exception>
     /// <exception cref="InvalidOperationException">The actor system has a node or a client already.</exception>
+    /// <exception cref="NotSupportedException">The store does not work with this version of Akka.NET.</exception>
     public static AkkaConfigurationBuilder WithShardedKv(this AkkaConfigurationBuilder builder, ShardedKvOptions options)
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentNullException.ThrowIfNull(options);
+        AkkaVersions.Require();
         RefuseSecondCall(builder, nameof(WithShardedKv));
         var decided = new DecidedSettings();
         return builder
@@ -170,6 +173,7 @@ public static class ShardedKvHosting
     /// </param>
     /// <exception cref="SettingsException"><paramref name="bootstrap"/> is <see cref="KvBootstrap.Alone"/>.</exception>
     /// <exception cref="InvalidOperationException">The actor system has a node or a client already.</exception>
+    /// <exception cref="NotSupportedException">The store does not work with this version of Akka.NET.</exception>
     public static AkkaConfigurationBuilder WithShardedKvClient(this AkkaConfigurationBuilder builder, KvBootstrap? bootstrap = null)
     {
         ArgumentNullException.ThrowIfNull(builder);
@@ -181,6 +185,7 @@ public static class ShardedKvHosting
                 + "or choose a way to discover them");
         }
 
+        AkkaVersions.Require();
         RefuseSecondCall(builder, nameof(WithShardedKvClient));
         return builder
             .AddHocon(HostStopsFirst, HoconAddMode.Append)

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Gatherings;
 using ShardedKv.Actors.Settings;
 
@@ -12,8 +13,6 @@ namespace ShardedKv.Actors.Discovery;
 /// IP addresses, so every node has to announce one.</remarks>
 internal sealed class DnsContacts
 {
-    private const string Remoting = "akka.remote.dot-netty.tcp";
-
     private readonly DnsBootstrap _dns;
     private readonly NameResolver _resolver;
     private readonly ILoggingAdapter _log;
@@ -49,7 +48,7 @@ internal sealed class DnsContacts
         if (!IPAddress.TryParse(host, out var address) || IsWildcard(address))
         {
             throw new SettingsException(
-                $"{Remoting}.public-hostname",
+                ClassicTransport.PublicHostPath,
                 $"this node announces '{host}', but the other nodes know it by the IP address that {dns.Name} "
                 + "resolves to; set this to that address");
         }
@@ -146,7 +145,7 @@ internal sealed class DnsContacts
         {
             throw new IOException(
                 $"{_dns.Name} resolves to addresses such as {found[0].Address}, which cannot reach this node at "
-                + $"{_self.Address}; set {Remoting}.hostname to this node's address in their network");
+                + $"{_self.Address}; set {ClassicTransport.HostPath} to this node's address in their network");
         }
 
         return usable.Take(DnsBootstrap.NodesMax);
@@ -173,7 +172,7 @@ internal sealed class DnsContacts
         {
             _log.Warning(
                 "{0} resolves to {1}, but not to this node's address, {2}. If that lasts, check DNS and {3}",
-                _dns.Name, text, _self, Remoting);
+                _dns.Name, text, _self, ClassicTransport.Section);
         }
     }
 }

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using Akka.Remote;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Engine.Failover;
@@ -9,7 +9,7 @@ namespace ShardedKv.Actors.Failover;
 
 /// <summary>Another member of Akka.Cluster.</summary>
 /// <param name="IsReachable">By this member's own failure detector.</param>
-internal readonly record struct ClusterPeer(Address Address, int Uid, bool IsReachable);
+internal readonly record struct ClusterPeer(Address Address, long Uid, bool IsReachable);
 
 /// <summary>This actor system's membership lease, as Akka.Cluster's side sees it. Thread-safe.</summary>
 /// <remarks>It is an extension of its own because Akka.Cluster and the store start in either order.</remarks>
@@ -29,7 +29,7 @@ internal sealed class SystemMember : IExtension
 
     private SystemMember(ExtendedActorSystem system)
     {
-        Id = IdOf(system.Provider.DefaultAddress, AddressUidExtension.Uid(system));
+        Id = IdOf(system.Provider.DefaultAddress, RemoteSystems.UidOf(system));
         _stores = StoreComparison.Get(system);
         _standing = new MemberLease(Id, 0, 0).Standing;
     }
@@ -80,11 +80,11 @@ internal sealed class SystemMember : IExtension
             peer => new FellowMember(IdOf(peer.Address, peer.Uid), $"{peer.Address}", peer.IsReachable))];
     }
 
-    public bool IsDead(Address address, int uid) => Volatile.Read(ref _dead).Contains(IdOf(address, uid));
+    public bool IsDead(Address address, long uid) => Volatile.Read(ref _dead).Contains(IdOf(address, uid));
 
     /// <summary>Akka.Cluster has downed a member, perhaps without a verdict: on an operator's order, or because another
     /// process has joined at its address. Its writes are revoked all the same.</summary>
-    public void Downed(Address address, int uid)
+    public void Downed(Address address, long uid)
     {
         if (!IsDead(address, uid))
         {
@@ -179,7 +179,7 @@ internal sealed class SystemMember : IExtension
         return await wish.Granted.Task.ConfigureAwait(false);
     }
 
-    private static MemberId IdOf(Address address, int uid) => MemberId.Of($"{address.Host}:{address.Port}", uid);
+    private static MemberId IdOf(Address address, long uid) => MemberId.Of($"{address.Host}:{address.Port}", uid);
 
     private sealed class Provider : ExtensionIdProvider<SystemMember>
     {

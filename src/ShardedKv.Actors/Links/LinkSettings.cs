@@ -1,5 +1,7 @@
 using System.Net;
+using Akka.Actor;
 using Akka.Configuration;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Links;
@@ -32,14 +34,18 @@ internal sealed record LinkSettings
     /// <summary>Whether the links admit only holders of a node's certificate.</summary>
     public bool IsMutualTlsRequired => Tls is { Mode: TlsMode.Require };
 
+    /// <param name="running">The actor system's address, if it is running.</param>
     /// <exception cref="SettingsException">A value is missing or out of range.</exception>
-    public static LinkSettings Read(Config config)
+    public static LinkSettings Read(Config config, Address? running = null)
     {
         var read = new SettingsReader(config, Section);
         var host = HostOf(read, "host");
         var publicHost = HostOf(read, "public-host");
         var port = PortOf(read, "port", min: 0);
-        var remoting = Remoting(config);
+
+        // If it is not known where Akka.Remote listens, only this machine is let in.
+        var remoting = ClassicTransport.AddressesOf(config, running)
+            ?? (Host: $"{IPAddress.Loopback}", Port: 0, PublicHost: "");
         return new LinkSettings
         {
             Host = host ?? remoting.Host,
@@ -68,20 +74,4 @@ internal sealed record LinkSettings
     /// <summary>Nobody connects to the address that stands for all of a machine's own.</summary>
     private static string? Reachable(string? host) =>
         string.IsNullOrEmpty(host) || (IPAddress.TryParse(host, out var address) && (address.Equals(IPAddress.Any) || address.Equals(IPAddress.IPv6Any))) ? null : host;
-
-    /// <summary>The addresses of the first transport that is enabled. Without remoting, or with a transport that has no such settings, only this machine is let in.</summary>
-    private static (string Host, string PublicHost, int Port) Remoting(Config config)
-    {
-        const string transports = "akka.remote.enabled-transports";
-        var section = config.HasPath(transports) ? config.GetStringList(transports).FirstOrDefault() : "akka.remote.dot-netty.tcp";
-        if (section is null || !config.HasPath($"{section}.hostname") || !config.HasPath($"{section}.port"))
-        {
-            return ($"{IPAddress.Loopback}", "", 0);
-        }
-
-        // Akka.Remote takes an empty one for all of the machine's addresses.
-        var host = config.GetString($"{section}.hostname", "").Trim();
-        return (host.Length == 0 ? $"{IPAddress.Any}" : host, config.GetString($"{section}.public-hostname", "").Trim(),
-            new SettingsReader(config, section).Int("port", 0, IPEndPoint.MaxPort));
-    }
 }

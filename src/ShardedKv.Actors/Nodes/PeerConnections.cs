@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Regions;
@@ -251,12 +252,10 @@ internal sealed class PeerConnections(
         region.Tell(new PeerLinks(peers.Links));
     }
 
-    // Without a number of the peer's actor system nothing is refused for good: the connection ends, and the next one
-    // may be made after a pause.
     private Action Reconnecting(Address remote)
     {
-        var provider = ((ExtendedActorSystem)context.System).Provider;
-        return () => (provider as IRemoteActorRefProvider)?.Quarantine(remote, null);
+        var system = (ExtendedActorSystem)context.System;
+        return () => RemoteSystems.Disconnect(system, remote);
     }
 
     private static string PathAt(Address node) => $"{node}/system/{NodeActor.ActorName}";
@@ -282,7 +281,7 @@ internal sealed class PeerConnections(
                 _unusable[node] = address;
                 log.Error(
                     "Node {0} cannot be reached at '{1}': {2}. "
-                    + "Correct akka.remote.dot-netty.tcp on that node and restart it",
+                    + $"Correct {ClassicTransport.Section} on that node and restart it",
                     node, address, refused.Message);
             }
 

@@ -38,7 +38,7 @@ internal static class HelloCodec
         YieldedTo = hello.Identity.YieldedTo is { } to ? ByteString.CopyFrom(to.Value.ToByteArray()) : ByteString.Empty,
         LedGroups = { hello.Leads.Select(led => (uint)led.Group.Value) },
         LedTerms = { hello.Leads.Select(led => (ulong)led.Term.Value) },
-        QuarantinedUid = { hello.QuarantinedUid is { } uid ? [uid] : Array.Empty<int>() },
+        QuarantinedUid = { IfItFits(hello.QuarantinedUid) },
     };
 
     /// <exception cref="PeerProtocolException">The peer speaks another protocol.</exception>
@@ -82,4 +82,8 @@ internal static class HelloCodec
             QuarantinedUid = hello.QuarantinedUid.Count > 0 ? hello.QuarantinedUid[0] : null,
         };
     }
+
+    /// <summary>The field has 32 bits, like every UID of Akka.NET 1.5. A longer UID is left out, because a part of it
+    /// could be that of another actor system. The peer then learns of its quarantine from Akka.Remote alone.</summary>
+    private static int[] IfItFits(long? uid) => uid is >= int.MinValue and <= int.MaxValue ? [(int)uid.Value] : [];
 }

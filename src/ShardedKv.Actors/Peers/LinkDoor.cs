@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
-using Akka.Remote;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 
@@ -10,8 +10,6 @@ namespace ShardedKv.Actors.Peers;
 /// <param name="clock">Monotonic milliseconds, from any thread.</param>
 internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func<long> clock)
 {
-    private const string TransportAdapters = "akka.remote.dot-netty.tcp.applied-adapters";
-
     private volatile IActorRef? _node;
     private volatile bool _hadCallers;
 
@@ -28,11 +26,10 @@ internal sealed class LinkDoor(ILinkTransport links, PeerSettings settings, Func
     public static LinkDoor? Open(ExtendedActorSystem system, ShardedKvSettings settings, Func<long> clock)
     {
         // By adapters of Akka.Remote's transport, tests cut actor systems off from each other, and mean the store in them, too: its traffic goes that way there.
-        var config = system.Settings.Config;
-        var isCutByTests = config.HasPath(TransportAdapters) && config.GetStringList(TransportAdapters).Count > 0;
-        if (!system.Settings.Setup.Get<LinkSetup>().HasValue && (isCutByTests || system.Provider is not IRemoteActorRefProvider))
+        var isCutByTests = ClassicTransport.HasAdapters(system.Settings.Config);
+        if (!system.Settings.Setup.Get<LinkSetup>().HasValue && (isCutByTests || !RemoteSystems.HasRemoting(system)))
         {
-            if (system.Provider is not IRemoteActorRefProvider && settings.BootstrapNodes.Length > 1)
+            if (!RemoteSystems.HasRemoting(system) && settings.BootstrapNodes.Length > 1)
             {
                 Logging.GetLogger(system, typeof(LinkDoor)).Error(
                     "This node cannot reach the other nodes, because akka.actor.provider is local. Set it to remote or cluster.");

@@ -28,7 +28,7 @@ internal abstract record PeerWire : IDeadLetterSuppression
         public ImmutableArray<GroupLeader> Leads { get; init; } = [];
 
         /// <summary>As in <see cref="RemotingQuarantine"/>.</summary>
-        public int? QuarantinedUid { get; init; }
+        public long? QuarantinedUid { get; init; }
 
         /// <summary>As in <see cref="ClusterCall"/>.</summary>
         public NodeName? Callee { get; init; }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Remote;
+using ShardedKv.Actors.AkkaAdapter;
 
 namespace ShardedKv.Actors.Peers;
 
@@ -12,7 +13,7 @@ internal sealed class RemotingQuarantine(ActorSystem system, string peerRoot, IA
     private readonly Address _peer = ActorPath.Parse(peerRoot).Address;
 
     /// <summary>The number of the peer's actor system that this one takes nothing from any more; a new process there has another. Null: it has quarantined none.</summary>
-    public int? Uid { get; private set; }
+    public long? Uid { get; private set; }
 
     /// <returns>False: it is about somebody else.</returns>
     public bool Take(QuarantinedEvent quarantined)
@@ -22,14 +23,14 @@ internal sealed class RemotingQuarantine(ActorSystem system, string peerRoot, IA
             return false;
         }
 
-        Uid = quarantined.Uid;
+        Uid = RemoteSystems.UidOf(quarantined);
         return true;
     }
 
     /// <param name="uid">That the peer has quarantined.</param>
-    public void Heard(int? uid)
+    public void Heard(long? uid)
     {
-        if (uid is not null && uid == AddressUidExtension.Uid(system))
+        if (uid is not null && uid == RemoteSystems.UidOf(system))
         {
             region.Tell(new ThisActorSystemQuarantinedEvent(((ExtendedActorSystem)system).Provider.DefaultAddress, _peer));
         }

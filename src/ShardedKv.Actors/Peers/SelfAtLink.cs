@@ -38,7 +38,8 @@ internal sealed class SelfAtLink(PeerIdentity identity, ulong link)
 
     /// <param name="peerLink">The start of the peer's end that was heard last; 0: none.</param>
     /// <param name="quarantinedUid">As in <see cref="RemotingQuarantine"/>.</param>
-    public PeerWire.Hello Hello(ulong peerLink, int? quarantinedUid) => new(Identity, link, peerLink) { Disk = _disk, Leads = _leads, QuarantinedUid = quarantinedUid };
+    public PeerWire.Hello Hello(ulong peerLink, long? quarantinedUid) =>
+        new(Identity, link, peerLink) { Disk = _disk, Leads = _leads, QuarantinedUid = quarantinedUid };
 
     /// <summary>To a second process under the peer's name: who the first is.</summary>
     public PeerWire.Hello HelloOfTheFirst(NameClaim? first) => new(Identity, link, 0) { First = first };

@@ -2,6 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
 using Akka.Remote;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Failover;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
@@ -199,7 +200,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         }
 
         CarryOut();
-        _outgoing.SendWhenDue(Self, hasMore: ((ActorCell)Context).HasMessages && message is not RegionInbox);
+        _outgoing.SendWhenDue(Self, hasMore: LocalActors.HasMessages(Context) && message is not RegionInbox);
     }
 
     private void AcceptAll(RegionInbox inbox)

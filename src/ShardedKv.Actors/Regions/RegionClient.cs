@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using Akka.Actor;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Routing;
 
@@ -30,8 +31,7 @@ internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, 
     public object? Tag { get; init; }
 
     /// <summary>A task, or the temporary sender of an Ask, has no other request to be kept in order with.</summary>
-    public bool SendsOnce => Ask is not null
-        || (Actor.GetType() is { IsGenericType: true } type && type.GetGenericTypeDefinition() == typeof(FutureActorRef<>));
+    public bool SendsOnce => Ask is not null || LocalActors.IsAsk(Actor);
 
     public void Answer(KvReply reply)
     {

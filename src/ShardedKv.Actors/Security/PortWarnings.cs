@@ -1,5 +1,6 @@
 using System.Net;
 using Akka.Actor;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Links;
 
 namespace ShardedKv.Actors.Security;
@@ -43,10 +44,10 @@ internal sealed class PortWarnings
             NotePortWithoutTls(links.Host);
         }
 
-        if (system.Provider.DefaultAddress is { Host: { } announced, Protocol: var protocol }
-            && (!protocol.Contains(".ssl.", StringComparison.Ordinal) || links.Tls?.Mode == TlsMode.Prefer))
+        if (system.Provider.DefaultAddress is { Host: { } announced } address
+            && (!ClassicTransport.UsesTls(address) || links.Tls?.Mode == TlsMode.Prefer))
         {
-            var bound = system.Settings.Config.GetString("akka.remote.dot-netty.tcp.hostname");
+            var bound = system.Settings.Config.GetString(ClassicTransport.HostPath);
             NotePortWithoutTls(string.IsNullOrEmpty(bound) ? announced : bound);
         }
     }

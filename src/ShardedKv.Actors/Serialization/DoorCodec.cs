@@ -1,4 +1,5 @@
 using Google.Protobuf;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
@@ -26,7 +27,7 @@ internal static class DoorCodec
 {
     public const string Remedy =
         "send the request to the region of this actor system's own node or client, "
-        + "whose links carry values of any size, or raise akka.remote.dot-netty.tcp.maximum-frame-size on both sides";
+        + $"whose links carry values of any size, or raise {ClassicTransport.FrameSizePath} on both sides";
 
     /// <param name="room">Bytes that the message may have.</param>
     /// <exception cref="ArgumentOutOfRangeException">A restore, which goes to a region of this actor system only.</exception>

@@ -2,6 +2,7 @@ using System.Buffers.Binary;
 using Akka.Actor;
 using Akka.Serialization;
 using Google.Protobuf;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Core.Formats;

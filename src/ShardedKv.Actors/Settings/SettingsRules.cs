@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using ShardedKv.Actors.AkkaAdapter;
 
 namespace ShardedKv.Actors.Settings;
 
@@ -49,7 +50,7 @@ internal static class SettingsRules
         }
 
         // Genuine Akka.Remote drops a payload over its frame size with a log line only.
-        const string frame = "akka.remote.dot-netty.tcp.maximum-frame-size";
+        const string frame = ClassicTransport.FrameSizePath;
         if ((settings.BootstrapNodes.Length > 1 || settings.Dns is not null)
             && config.HasPath(frame) && config.GetByteSize(frame) is { } size
             && size < settings.Peer.FragmentBytesMax + 4_096)

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json;
+using Akka.Actor;
 using Akka.Configuration;
 using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Links;
@@ -123,13 +124,15 @@ internal sealed record ShardedKvSettings
     /// <summary>reference.conf: the defaults of every key.</summary>
     public static Config Defaults { get; } = ReadDefaults();
 
+    /// <param name="running">The actor system's address, if it is running.</param>
     /// <exception cref="SettingsException">A value is missing or out of range; names the full path.</exception>
-    public static ShardedKvSettings From(Config system) => Read(system, mayNameNoNode: false) with
-    {
-        Backup = BackupSettings.Read(new SettingsReader(system.WithFallback(ReadDefaults()), Root)),
-    };
+    public static ShardedKvSettings From(Config system, Address? running = null) =>
+        Read(system, mayNameNoNode: false, running) with
+        {
+            Backup = BackupSettings.Read(new SettingsReader(system.WithFallback(ReadDefaults()), Root)),
+        };
 
-    private static ShardedKvSettings Read(Config system, bool mayNameNoNode)
+    private static ShardedKvSettings Read(Config system, bool mayNameNoNode, Address? running = null)
     {
         // A copy: settings that are checked without an actor system may end with the defaults, which Akka takes for a circle.
         var config = system.WithFallback(ReadDefaults());
@@ -160,7 +163,7 @@ internal sealed record ShardedKvSettings
             Region = RegionSettings.Read(read) with { Memory = memory },
             Failover = FailoverSettings.Read(read),
             Peer = PeerSettings.Read(read),
-            Links = LinkSettings.Read(config),
+            Links = LinkSettings.Read(config, running),
             Raft = PartOptions.Raft(read),
             TickInterval = read.Duration("raft.tick"),
             SleepsFromGroups = read.Text("raft.sleep-after") == "auto" ? SleepRules.AutoGroupsMin : 0,

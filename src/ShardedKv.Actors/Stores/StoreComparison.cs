@@ -3,6 +3,7 @@ using System.Diagnostics;
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Nodes;
 

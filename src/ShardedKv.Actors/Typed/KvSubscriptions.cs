@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Typed;
 using ShardedKv.Core.Requests;
 
@@ -31,8 +32,8 @@ public static class KvSubscriptions
 
         // A wrong prefix is reported here, and not in a message.
         _ = TextKeys.RangeOf(prefix);
-        return subscriber is ActorRefWithCell local
-            ? new Subscription(KvStore.Of(store), prefix, local)
+        return LocalActors.HasMailbox(subscriber)
+            ? new Subscription(KvStore.Of(store), prefix, subscriber)
             : throw new ArgumentException(
                 $"{subscriber} is not an actor of this process. Subscribe in the process where the actor runs.",
                 nameof(subscriber));

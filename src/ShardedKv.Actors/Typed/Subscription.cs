@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ShardedKv.Actors.AkkaAdapter;
 
 namespace ShardedKv.Actors.Typed;
 
@@ -14,14 +15,14 @@ internal sealed class Subscription : IDisposable
     private static readonly TimeSpan MailboxPause = TimeSpan.FromMilliseconds(10);
 
     private readonly CancellationTokenSource _ends = new();
-    private readonly ActorRefWithCell _subscriber;
+    private readonly IActorRef _subscriber;
 
     /// <summary>The sizes of the last changes that were sent, as far as they may still be in the mailbox.</summary>
     private readonly Queue<int> _sent = [];
 
     private long _sentBytes;
 
-    public Subscription(KvStore store, string prefix, ActorRefWithCell subscriber)
+    public Subscription(KvStore store, string prefix, IActorRef subscriber)
     {
         _subscriber = subscriber;
         _ = Task.Run(() => Task.WhenAll(EndWithSubscriberAsync(), RunAsync(store, prefix)));
@@ -72,7 +73,7 @@ internal sealed class Subscription : IDisposable
 
     private bool IsMailboxFull()
     {
-        var waiting = _subscriber.Underlying.NumberOfMessages;
+        var waiting = LocalActors.MessagesWaitingFor(_subscriber);
         while (_sent.Count > waiting)
         {
             _sentBytes -= _sent.Dequeue();

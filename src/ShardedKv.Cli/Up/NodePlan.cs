@@ -1,5 +1,6 @@
 using System.Net;
 using System.Text;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Cli.Certificates;
 using ShardedKv.Cli.Verbs;
 using ShardedKv.Node.Hosting;
@@ -101,7 +102,7 @@ internal sealed record NodePlan(string Name, string Directory, IPEndPoint Http, 
         .AppendLine($"  shards = {shape.Shards}")
         .AppendLine($"  groups = {shape.Groups}")
         .AppendLine("}")
-        .AppendLine($"akka.remote.dot-netty.tcp {{ hostname = \"{remoting.Address}\", port = {remoting.Port} }}")
+        .AppendLine(ClassicTransport.SettingsFor(remoting))
         .ToString();
 
     private static string Quoted(string text) =>

@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Cluster;
-using Akka.Dispatch.SysMsg;
-using Akka.Remote;
+using ShardedKv.Actors.AkkaAdapter;
 
 namespace ShardedKv.Cluster.Failover;
 
@@ -18,8 +17,7 @@ internal sealed class LateWatches(Akka.Cluster.Cluster cluster) : UntypedActor, 
     /// <summary>How long after a removal another member may still be unaware of it.</summary>
     private static readonly TimeSpan CheckTime = TimeSpan.FromSeconds(30);
 
-    private readonly IActorRef _remoteWatcher =
-        ((IRemoteActorRefProvider)((ExtendedActorSystem)Context.System).Provider).RemoteWatcher;
+    private readonly RemoteWatches _watches = new((ExtendedActorSystem)Context.System);
 
     private readonly string _guardian =
         Context.System.Settings.Config.GetString("akka.cluster.sharding.guardian-name", "sharding");
@@ -45,9 +43,9 @@ internal sealed class LateWatches(Akka.Cluster.Cluster cluster) : UntypedActor, 
                 _removed.Remove(forget.Address);
                 break;
             case Check:
-                _remoteWatcher.Tell(RemoteWatcher.Stats.Empty);
+                _watches.List(Self);
                 break;
-            case RemoteWatcher.Stats watches when _removed.Count > 0:
+            case var _ when _removed.Count > 0 && RemoteWatches.In(message) is { } watches:
                 End(watches);
                 CheckSoon();
                 break;
@@ -58,18 +56,16 @@ internal sealed class LateWatches(Akka.Cluster.Cluster cluster) : UntypedActor, 
 
     private void CheckSoon() => Timers.StartSingleTimer(nameof(Check), new Check(), CheckInterval);
 
-    private void End(RemoteWatcher.Stats watches)
+    private void End(IEnumerable<(IActorRef Watched, IActorRef Watcher)> watches)
     {
         // A new process at the same address has to be a member before a coordinator accepts its regions.
         var gone = _removed.Except(cluster.State.Members.Select(member => member.Address)).ToHashSet();
-        foreach (var (watched, watcher) in watches.WatchingRefs)
+        foreach (var (watched, watcher) in watches)
         {
             if (gone.Contains(watched.Path.Address) && watched.Path.Elements is ["system", var guardian, ..]
-                && guardian == _guardian && (watched, watcher) is (IInternalActorRef region, IInternalActorRef local))
+                && guardian == _guardian)
             {
-                local.SendSystemMessage(
-                    new DeathWatchNotification(region, existenceConfirmed: false, addressTerminated: true));
-                _remoteWatcher.Tell(new RemoteWatcher.UnwatchRemote(region, local));
+                _watches.End(watched, watcher);
             }
         }
     }

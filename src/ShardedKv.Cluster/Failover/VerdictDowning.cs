@@ -1,7 +1,7 @@
 using Akka.Actor;
 using Akka.Cluster;
 using Akka.Configuration;
-using Akka.Remote;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Failover;
 
 namespace ShardedKv.Cluster.Failover;
@@ -15,6 +15,8 @@ internal sealed class VerdictDowning : IDowningProvider
 
     public VerdictDowning(ActorSystem system, Akka.Cluster.Cluster cluster)
     {
+        // Akka.Cluster may start before the store does.
+        AkkaVersions.Require();
         _cluster = cluster;
         if (!system.Settings.Config.GetBoolean(Switch))
         {
@@ -94,7 +96,7 @@ internal sealed class VerdictDowning : IDowningProvider
                 from peer in _members.Values
                 where peer.Status != MemberStatus.Exiting
                 select new ClusterPeer(
-                    peer.Address, peer.UniqueAddress.Uid, cluster.FailureDetector.IsAvailable(peer.Address)));
+                    peer.Address, UidOf(peer.UniqueAddress), cluster.FailureDetector.IsAvailable(peer.Address)));
             if (_member.Death is null)
             {
                 DownTheDead();
@@ -105,6 +107,8 @@ internal sealed class VerdictDowning : IDowningProvider
             }
         }
 
+        private static long UidOf(UniqueAddress member) => ClusterMembers.UidOf(member);
+
         private void Follow(Member member, MemberStatus? removedFrom)
         {
             if (member.Status is not (MemberStatus.Down or MemberStatus.Removed))
@@ -113,19 +117,19 @@ internal sealed class VerdictDowning : IDowningProvider
             }
             else if (_members.Remove(member.UniqueAddress) && (removedFrom ?? member.Status) == MemberStatus.Down)
             {
-                _member.Downed(member.Address, member.UniqueAddress.Uid);
+                _member.Downed(member.Address, UidOf(member.UniqueAddress));
             }
         }
 
         private void DownTheDead()
         {
-            foreach (var dead in _members.Keys.Where(peer => _member.IsDead(peer.Address, peer.Uid)).ToList())
+            foreach (var dead in _members.Keys.Where(peer => _member.IsDead(peer.Address, UidOf(peer))).ToList())
             {
                 _members.Remove(dead);
 
                 // Akka.Cluster removes only members that are unreachable. This spares the wait for its failure
                 // detector.
-                Context.System.EventStream.Publish(new QuarantinedEvent(dead.Address, dead.Uid));
+                RemoteSystems.PublishQuarantine(Context.System, dead.Address, UidOf(dead));
                 cluster.Down(dead.Address);
             }
         }

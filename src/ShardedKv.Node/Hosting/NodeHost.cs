@@ -5,6 +5,7 @@ using Akka.Actor.Setup;
 using Akka.Event;
 using Hocon;
 using ShardedKv.Actors;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Status;
 using ShardedKv.Node.Admission;
@@ -210,7 +211,7 @@ public sealed class NodeHost
         catch (SocketException failure)
         {
             throw new NodeSettingsException(
-                $"akka.remote.dot-netty.tcp.hostname: '{settings.RemotingHost}' cannot be resolved: {failure.Message}. "
+                $"{ClassicTransport.HostPath}: '{settings.RemotingHost}' cannot be resolved: {failure.Message}. "
                 + "Use an address of this machine that the other nodes can reach.",
                 failure);
         }

@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Configuration;
 using Akka.Event;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Discovery;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
@@ -17,8 +18,8 @@ namespace ShardedKv.Node.Settings;
 internal static class DnsIdentity
 {
     private const string NodeName = "sharded-kv.node.name";
-    private const string Listened = "akka.remote.dot-netty.tcp.hostname";
-    private const string Announced = "akka.remote.dot-netty.tcp.public-hostname";
+    private const string Listened = ClassicTransport.HostPath;
+    private const string Announced = ClassicTransport.PublicHostPath;
 
     /// <summary>A data directory keeps its node's name, because a recreated container has a new host name.</summary>
     public static Config WithName(Config config, string directory)
@@ -29,7 +30,7 @@ internal static class DnsIdentity
         }
 
         var name = DataDirectory.NodeIn(directory)?.Value
-            ?? DefaultNodeName.Of(Environment.MachineName, SettingsWarnings.Shown(config, "port"));
+            ?? DefaultNodeName.Of(Environment.MachineName, ClassicTransport.AnnouncedPort(config));
         return config.WithText(NodeName, name);
     }
 
@@ -41,7 +42,7 @@ internal static class DnsIdentity
         var host = config.GetString(path);
         if (!IPAddress.TryParse(host, out var address))
         {
-            var family = config.GetString("akka.remote.dot-netty.tcp.dns-use-ipv6", "") is "on" or "true"
+            var family = ClassicTransport.PrefersIPv6(config)
                 ? AddressFamily.InterNetworkV6
                 : AddressFamily.InterNetwork;
             address = Single(path, host, OwnAddressesOf(path, host, resolver), family);

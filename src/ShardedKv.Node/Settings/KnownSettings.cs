@@ -1,5 +1,6 @@
 using System.Reflection;
 using Hocon;
+using ShardedKv.Actors.AkkaAdapter;
 
 namespace ShardedKv.Node.Settings;
 
@@ -22,7 +23,7 @@ internal sealed class KnownSettings
     ];
 
     /// <summary>Has every key of the section for TCP, too; nobody means it.</summary>
-    private const string Udp = "akka.remote.dot-netty.udp.";
+    private const string Udp = $"{ClassicTransport.UdpSection}.";
 
     private static readonly Lazy<KnownSettings> _all = new(() => new KnownSettings(_parts.SelectMany(References)));
 

@@ -2,6 +2,7 @@ using System.Net;
 using Akka.Configuration;
 using Hocon;
 using ShardedKv.Actors;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Discovery;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
@@ -15,7 +16,6 @@ namespace ShardedKv.Node.Settings;
 public static class NodeSettingsReader
 {
     private const string Section = "sharded-kv";
-    private const string Remoting = "akka.remote.dot-netty.tcp.";
     private const string ClosingTimeout = "akka.coordinated-shutdown.phases.before-actor-system-terminate.timeout";
 
     /// <summary>The time that a node gets to close its stores after it has handed over its replicas.</summary>
@@ -34,18 +34,18 @@ public static class NodeSettingsReader
         var directory = Path.GetFullPath(Text(config, Section + ".node.data-directory",
             "Choose a directory that only this node uses."));
         var http = Http(config);
-        var remotingHost = Text(config, Remoting + "hostname",
+        var remotingHost = Text(config, ClassicTransport.HostPath,
             "Use the address at which the other nodes can reach this node.");
-        var remotingPort = Number(config, Remoting + "port", 1, IPEndPoint.MaxPort);
-        var shownHost = SettingsWarnings.Shown(config, "hostname");
+        var remotingPort = Number(config, ClassicTransport.PortPath, 1, IPEndPoint.MaxPort);
+        var shownHost = ClassicTransport.AnnouncedHost(config);
         if (DnsBootstrap.Read(new SettingsReader(config, Section)) is { } dns)
         {
             dns.RequireNodeCount();
             config = DnsIdentity.WithAddress(DnsIdentity.WithName(config, directory), resolver);
-            remotingHost = config.GetString(Remoting + "hostname");
+            remotingHost = config.GetString(ClassicTransport.HostPath);
 
             // Clients keep a host name, which an HTTPS certificate is more likely to have than an address.
-            shownHost = IPAddress.TryParse(shownHost, out _) ? SettingsWarnings.Shown(config, "hostname") : shownHost;
+            shownHost = IPAddress.TryParse(shownHost, out _) ? ClassicTransport.AnnouncedHost(config) : shownHost;
         }
 
         var name = Text(config, Section + ".node.name", "Give each node a unique name, such as n1.");
@@ -104,7 +104,8 @@ public static class NodeSettingsReader
         {
             Tls = HttpTlsSettings.Read(config),
             BrowserHosts = [.. Get(config, Section + ".http.browser-hosts", path => config.GetStringList(path))],
-            OwnNames = [.. ((string[])["hostname", "public-hostname"]).Select(name => config.GetString(Remoting + name, "")).Where(name => name.Length > 0)],
+            OwnNames = [.. ((string[])[ClassicTransport.HostPath, ClassicTransport.PublicHostPath])
+                .Select(path => config.GetString(path, "")).Where(name => name.Length > 0)],
         };
     }
 
@@ -122,7 +123,8 @@ public static class NodeSettingsReader
         if (http.Port == remotingPort && (http.Address.Equals(IPAddress.Any) || http.Address.Equals(remoting) || IPAddress.Any.Equals(remoting)))
         {
             throw new NodeSettingsException(
-                $"{Section}.http.port: {http.Port} is also used by {Remoting}port; choose different ports.");
+                $"{Section}.http.port: {http.Port} is also used by {ClassicTransport.PortPath}; "
+                + "choose different ports.");
         }
     }
 

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Configuration;
 using Hocon;
+using ShardedKv.Actors.AkkaAdapter;
 
 namespace ShardedKv.Node.Settings;
 
@@ -8,7 +9,6 @@ namespace ShardedKv.Node.Settings;
 internal static class SettingsWarnings
 {
     private const string Nodes = "sharded-kv.bootstrap.nodes";
-    private const string Remoting = "akka.remote.dot-netty.tcp";
 
     /// <summary>The sections that this program reads. What stands beside them is the writer's own, to be taken up by substitutions.</summary>
     private static readonly string[] _sections = ["akka", "sharded-kv"];
@@ -68,13 +68,13 @@ internal static class SettingsWarnings
     /// <summary>The others look for this node where bootstrap.nodes says, and what it does not listen on by that name does not reach it.</summary>
     private static IEnumerable<string> Addresses(Config config, IEnumerable<string> bootstrap, string node)
     {
-        var address = $"{Shown(config, "hostname")}:{Shown(config, "port")}";
+        var address = $"{ClassicTransport.AnnouncedHost(config)}:{ClassicTransport.AnnouncedPort(config)}";
         var nodes = bootstrap.Select(text => text.Split('@', 2)).Where(parts => parts.Length == 2).ToArray();
         foreach (var parts in nodes)
         {
             if (parts[0] == node && parts[1] != address)
             {
-                yield return $"{Nodes} has {node} at {parts[1]}, but {Remoting} has it at {address}. "
+                yield return $"{Nodes} has {node} at {parts[1]}, but {ClassicTransport.Section} has it at {address}. "
                     + "The other nodes will connect to the wrong address, and the status will show it. "
                     + "Use the same host and port in both.";
             }
@@ -89,12 +89,5 @@ internal static class SettingsWarnings
         {
             yield return $"{Nodes} has {string.Join(" and ", shared.Select(parts => parts[0]))} at the same address, {shared.Key}.";
         }
-    }
-
-    /// <summary>What others are told to connect to.</summary>
-    public static string Shown(Config config, string key)
-    {
-        var shown = config.GetString($"{Remoting}.public-{key}", "");
-        return shown is "" or "0" ? config.GetString($"{Remoting}.{key}", "") : shown;
     }
 }

@@ -1,3 +1,4 @@
+using Akka.Actor;
 using Akka.Configuration;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
@@ -34,6 +35,17 @@ public sealed class LinkSettingsTests
         Assert.Equal((host, publicHost), (settings.Host, settings.PublicHost));
     }
 
+    [Theory]
+    [InlineData("n2.example", "n2.example"), InlineData("[fd00::1]", "fd00::1"), InlineData("0.0.0.0", "10.0.0.1")]
+    public void A_running_system_announces_its_links_at_the_host_of_its_provider(string provided, string publicHost)
+    {
+        var settings = Read(
+            """akka.remote.dot-netty.tcp { hostname = "10.0.0.1", public-hostname = "n1.example", port = 9080 }""",
+            new Address("akka.tcp", "shop", provided, 19_080));
+
+        Assert.Equal(("10.0.0.1", 10_080, publicHost), (settings.Host, settings.Port, settings.PublicHost));
+    }
+
     [Fact]
     public void A_port_that_the_section_names_is_the_only_one_that_will_do()
     {
@@ -55,7 +67,8 @@ public sealed class LinkSettingsTests
         Assert.Equal($"sharded-kv.links.{key}", refused.Path);
     }
 
-    private static LinkSettings Read(string config) => LinkSettings.Read(ConfigurationFactory.ParseString(config)
+    private static LinkSettings Read(string config, Address? running = null) => LinkSettings.Read(
+        ConfigurationFactory.ParseString(config)
         .WithFallback(ConfigurationFactory.ParseString("""akka.remote { enabled-transports = ["akka.remote.dot-netty.tcp"], dot-netty.tcp { hostname = "", port = 2552 } }"""))
-        .WithFallback(ShardedKvSettings.Defaults));
+        .WithFallback(ShardedKvSettings.Defaults), running);
 }

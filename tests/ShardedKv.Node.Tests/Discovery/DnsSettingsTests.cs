@@ -2,6 +2,7 @@ using Akka.Actor;
 using Akka.Configuration;
 using Hocon;
 using ShardedKv.Actors;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Node.Settings;
 using ShardedKv.Testing.Certificates;
@@ -59,7 +60,7 @@ public sealed class DnsSettingsTests : IDisposable
         var settings = Read($"{ByName}sharded-kv.http.host = \"0.0.0.0\"\n{Remoting} {{ {remoting} }}");
 
         Assert.Equal(listened, settings.RemotingHost);
-        Assert.Equal(announced, SettingsWarnings.Shown(settings.Akka, "hostname"));
+        Assert.Equal(announced, ClassicTransport.AnnouncedHost(settings.Akka));
         Assert.Equal(http, settings.Akka.GetString("sharded-kv.node.http-address"));
         Assert.Empty(settings.Warnings);
     }

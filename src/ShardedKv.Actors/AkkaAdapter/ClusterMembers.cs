@@ -1,7 +1,7 @@
 using System.Collections;
 using Akka.Actor;
 
-namespace ShardedKv.Actors.Stores;
+namespace ShardedKv.Actors.AkkaAdapter;
 
 /// <summary>Reads the members of Akka.Cluster through its public properties.</summary>
 /// <remarks>It uses reflection because this package does not depend on Akka.Cluster, and applications that use neither
@@ -27,6 +27,10 @@ internal sealed class ClusterMembers(ExtendedActorSystem system)
         var age = Comparer<object>.Create((one, other) => IsOlder(one, other) ? -1 : IsOlder(other, one) ? 1 : 0);
         return [.. members.Order(age).Select(AddressOf).TakeWhile(member => member != system.Provider.DefaultAddress)];
     }
+
+    /// <param name="uniqueAddress">A member's <c>UniqueAddress</c>.</param>
+    /// <returns>The UID of its actor system, as in <see cref="RemoteSystems"/>.</returns>
+    public static long UidOf(object uniqueAddress) => Convert.ToInt64(Read<object>(uniqueAddress, "Uid"));
 
     private static Address AddressOf(object member) => Read<Address>(member, "Address");
 

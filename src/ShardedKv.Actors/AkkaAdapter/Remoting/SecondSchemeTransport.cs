@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport;
+using ShardedKv.Actors.AkkaAdapter;
 
 namespace ShardedKv.Actors.Links.Remoting;
 
@@ -12,7 +13,7 @@ namespace ShardedKv.Actors.Links.Remoting;
 /// </remarks>
 internal sealed class SecondSchemeTransport : Transport
 {
-    private const string EnabledTransports = "akka.remote.enabled-transports";
+    private const string EnabledTransports = ClassicTransport.EnabledPath;
     private const string Section = "akka.remote.sharded-kv-second-scheme";
 
     private readonly SocketTransport _sockets;

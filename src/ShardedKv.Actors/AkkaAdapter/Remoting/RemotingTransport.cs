@@ -10,6 +10,7 @@ namespace ShardedKv.Actors.Links.Remoting;
 /// <see cref="SocketTransport"/>, unless the application gave Akka.Remote certificates or a framing of its own, which
 /// only Akka's transport can apply.
 /// </summary>
+/// <remarks>Settings files name this class, so its namespace and name must stay as they are.</remarks>
 internal sealed class RemotingTransport : Transport
 {
     public const string ClassName = "ShardedKv.Actors.Links.Remoting.RemotingTransport, ShardedKv.Actors";

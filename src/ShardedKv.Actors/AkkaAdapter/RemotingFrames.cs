@@ -1,6 +1,6 @@
 using Akka.Actor;
 
-namespace ShardedKv.Actors.Serialization;
+namespace ShardedKv.Actors.AkkaAdapter;
 
 /// <summary>How much a message to another actor system can hold.</summary>
 internal static class RemotingFrames
@@ -14,7 +14,7 @@ internal static class RemotingFrames
     public static long? RoomIn(ActorSystem system)
     {
         var config = system.Settings.Config;
-        const string transports = "akka.remote.enabled-transports";
+        const string transports = ClassicTransport.EnabledPath;
         var section = config.HasPath(transports) ? config.GetStringList(transports).FirstOrDefault() : null;
         return section is not null && config.HasPath($"{section}.maximum-frame-size") && config.GetByteSize($"{section}.maximum-frame-size") is >= FrameBytesMin and var size
             ? size - Envelope

@@ -1,7 +1,7 @@
 using System.Reflection;
 using Akka.Actor;
 
-namespace ShardedKv.Actors.Stores;
+namespace ShardedKv.Actors.AkkaAdapter;
 
 /// <summary>Has this member's regions of Akka.Cluster.Sharding hand their shards to other members and stop.</summary>
 /// <remarks>Leaving Akka.Cluster would do that too, but it ends the actor system, and with it the health check that

@@ -4,6 +4,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.IO;
 using Akka.Remote.Transport.DotNetty;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Links.Remoting;
 using ShardedKv.Actors.Settings;
 
@@ -25,7 +26,7 @@ namespace ShardedKv.Actors.Links;
 /// </remarks>
 public static class RemotingTls
 {
-    private const string Remoting = "akka.remote.dot-netty.tcp";
+    private const string Remoting = ClassicTransport.Section;
 
     private static readonly string[] _ownCertificate = ["path", "thumbprint", "common-name"];
 
@@ -38,7 +39,14 @@ public static class RemotingTls
     /// turns <c>akka.remote.dot-netty.tcp.enable-ssl</c> off, or if it turns that on with a certificate of its own.
     /// </param>
     /// <exception cref="SettingsException">The TLS settings are incomplete, or their files cannot be used.</exception>
+    /// <exception cref="NotSupportedException">The store does not work with this version of Akka.NET.</exception>
     public static ActorSystemSetup SetupFor(Config config)
+    {
+        AkkaVersions.Require();
+        return SetupOf(config);
+    }
+
+    private static ActorSystemSetup SetupOf(Config config)
     {
         var tls = SettingsIn(config);
         if (tls is null || IsSetOtherwise(config))
