@@ -32,7 +32,7 @@ internal static class ClientTelemetry
         try
         {
             var answer = await send().ConfigureAwait(false);
-            error = KvFailures.IsResult(answer.Reply) ? null : answer.Reply.GetType().Name;
+            error = answer.Reply.IsResult ? null : answer.Reply.GetType().Name;
             return answer;
         }
         catch (Exception failure)

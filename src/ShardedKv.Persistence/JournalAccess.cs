@@ -109,7 +109,8 @@ internal sealed class JournalAccess
     /// </remarks>
     private async Task WaitForStartAsync(IKvStore store)
     {
-        var (began, probe) = (Stopwatch.GetTimestamp(), new StoreCalls(store, StartProbeTimeout, _terminated));
+        var (began, probe) = (Stopwatch.GetTimestamp(), new Get(Keys.Index.Layout));
+        var retries = new RetryLoop(RetryPolicy.Default);
         while (KvReadiness.IsStarting(store))
         {
             if (KvReadiness.IsRestoring(store))
@@ -121,10 +122,13 @@ internal sealed class JournalAccess
                 return;
             }
 
-            if (!StoreCalls.IsTemporary(await probe.AskAsync(new Get(Keys.Index.Layout)).ConfigureAwait(false)))
+            var reply = await store.AskAsync(probe, StartProbeTimeout, _terminated).ConfigureAwait(false);
+            if (!StoreCalls.Policy.IsTemporary(reply))
             {
                 return;
             }
+
+            await retries.PauseAsync(reply, _terminated).ConfigureAwait(false);
         }
     }
 

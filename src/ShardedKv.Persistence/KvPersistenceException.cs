@@ -16,7 +16,7 @@ public sealed class KvPersistenceException : IOException
     /// <summary>The store's last reply, or null if the store was not the cause.</summary>
     public KvReply? Reply { get; }
 
-    internal bool IsTemporary => Reply is not null && Access.StoreCalls.IsTemporary(Reply);
+    internal bool IsTemporary => Reply is not null && Access.StoreCalls.Policy.IsTemporary(Reply);
 
     internal static KvPersistenceException Of(string failedAction, KvReply reply) => new(
         $"{failedAction}: " + reply switch

@@ -6,6 +6,8 @@ using Akka.Persistence.Journal;
 using Akka.Persistence.Query;
 using Akka.Streams;
 using Akka.Streams.Dsl;
+using ShardedKv.Core.Requests;
+using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 using ShardedKv.Persistence.Queries;
 
@@ -138,6 +140,7 @@ public sealed class KvReadJournal :
 
     private async Task<OpenJournal> OpenAsync(bool isLive, CancellationToken cancellation)
     {
+        var retries = new RetryLoop(StoreCalls.Policy);
         while (true)
         {
             try
@@ -146,7 +149,7 @@ public sealed class KvReadJournal :
             }
             catch (KvPersistenceException failure) when (isLive && failure.IsTemporary)
             {
-                // The attempt has waited for the whole timeout, so the next needs no pause.
+                await retries.PauseAsync(failure.Reply, cancellation).ConfigureAwait(false);
             }
         }
     }

@@ -26,6 +26,7 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
     private static readonly TimeSpan Patience = TimeSpan.FromSeconds(30);
 
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(500);
+    private static readonly RetryPolicy Policy = new() { FirstPauseMax = Pause, PauseMax = Pause };
     private static readonly TimeSpan CallTimeout = ShardUploads.AnswerAfter + TimeSpan.FromSeconds(3);
     private static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(15);
 
@@ -225,13 +226,14 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
     {
         Rejected rejected => new BackupException(BackupFailure.Refused, rejected.Detail),
         Unavailable unavailable => new NodeCallException(unavailable.Reason, isAnswered: true),
-        _ => new NodeCallException($"{reply}", isAnswered: true),
+        _ => new NodeCallException($"{reply}", isAnswered: true) { Busy = reply as Busy },
     };
 
     /// <summary>The patience counts from the first failure, because an attempt may rightly take long.</summary>
     private async Task<T> RetryAsync<T>(string what, Func<Task<T>> attempt, CancellationToken cancellation)
     {
-        for (var failing = new Stopwatch(); ; await Task.Delay(Pause, cancellation).ConfigureAwait(false))
+        RetryLoop? retries = null;
+        while (true)
         {
             try
             {
@@ -239,11 +241,13 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
             }
             catch (Exception failure) when (failure is NodeCallException or AskTimeoutException)
             {
-                failing.Start();
-                if (failing.Elapsed > Patience || node.Ended.IsCompleted)
+                retries ??= new RetryLoop(Policy, Patience);
+                if (node.Ended.IsCompleted || retries.NextPause((failure as NodeCallException)?.Busy) is not { } pause)
                 {
                     throw new BackupTargetException($"{what}: {failure.Message}");
                 }
+
+                await Task.Delay(pause, cancellation).ConfigureAwait(false);
             }
         }
     }

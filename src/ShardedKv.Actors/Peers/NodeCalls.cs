@@ -3,6 +3,7 @@ using System.Collections.Concurrent;
 using System.Text;
 using Akka.Actor;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Actors.Peers;
 
@@ -27,6 +28,9 @@ internal enum NodeCallKind : byte
 internal sealed class NodeCallException(string message, bool isAnswered) : Exception(message)
 {
     public bool IsAnswered => isAnswered;
+
+    /// <summary>Null unless the store has asked for a pause.</summary>
+    public Busy? Busy { get; init; }
 }
 
 /// <summary>Questions and answers between nodes, for rare work that runs beside the actors. Any thread.</summary>

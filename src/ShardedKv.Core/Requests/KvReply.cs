@@ -99,6 +99,9 @@ public abstract record KvReply : GroupReply
 
     internal abstract ReplyOutcome Outcome { get; }
 
+    /// <summary>Whether the store carried the request out, even if the key was absent or a condition failed.</summary>
+    internal bool IsResult => Outcome is ReplyOutcome.Ok or ReplyOutcome.Absent or ReplyOutcome.ConditionFailed;
+
     /// <summary>Prints nothing, so that a reply shows only the members of its own type.</summary>
     protected override bool PrintMembers(StringBuilder builder) => false;
 }

@@ -42,16 +42,15 @@ public static class KvStoreLocks
         {
             while (true)
             {
-                var asked = TimeProvider.System.GetTimestamp();
-                var reply = await store.AskPatientlyAsync(request, cancellation).ConfigureAwait(false);
-                switch (reply)
+                var (asked, retries) = (TimeProvider.System.GetTimestamp(), new RetryLoop(RetryPolicy.Patient));
+                switch (await retries.AskAsync(store, request, cancellation).ConfigureAwait(false))
                 {
                     case LockHeld held:
                         return new HeldLock(store, request, held, asked, TimeProvider.System);
                     case LockTaken or { MaySendAgain: true }:
                         break;
-                    default:
-                        throw new LockException(reply);
+                    case var refusal:
+                        throw new LockException(refusal);
                 }
             }
         }

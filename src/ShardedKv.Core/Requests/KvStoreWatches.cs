@@ -5,9 +5,6 @@ namespace ShardedKv.Core.Requests;
 /// <summary>Runs a <see cref="Watch"/> continuously.</summary>
 public static class KvStoreWatches
 {
-    private static readonly TimeSpan PauseFirst = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(1);
-
 #pragma warning disable RS0030 // It decides nothing: it waits for the store, as its callers would.
     /// <summary>
     /// Yields changes as they happen until it is cancelled, and continues through shard moves, restarts and outages.
@@ -52,7 +49,7 @@ public static class KvStoreWatches
         [EnumeratorCancellation] CancellationToken cancellation = default)
     {
         var hasBegun = false;
-        var pause = PauseFirst;
+        var retries = new RetryLoop(RetryPolicy.Patient);
         while (true)
         {
             KvReply reply;
@@ -76,12 +73,11 @@ public static class KvStoreWatches
             cancellation.ThrowIfCancellationRequested();
             if (reply is Watched news)
             {
-                (watch, pause) = (watch with { From = news.Next }, PauseFirst);
+                (watch, retries) = (watch with { From = news.Next }, new RetryLoop(RetryPolicy.Patient));
             }
             else
             {
-                await Task.Delay(pause, cancellation).ConfigureAwait(false);
-                pause = pause * 2 < PauseMax ? pause * 2 : PauseMax;
+                await retries.PauseAsync(reply, cancellation).ConfigureAwait(false);
             }
         }
     }

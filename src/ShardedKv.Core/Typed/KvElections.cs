@@ -34,6 +34,7 @@ public static class KvElections
     {
         ArgumentNullException.ThrowIfNull(candidate);
         ArgumentNullException.ThrowIfNull(lead);
+        var retries = new RetryLoop(RetryPolicy.Default);
         while (true)
         {
             var held = await store.LockAsync(election, lasts ?? KvStoreLocks.Usual, cancellation).ConfigureAwait(false);
@@ -46,7 +47,7 @@ public static class KvElections
                 }
             }
 
-            await Task.Delay(Backoff.PauseMax, cancellation).ConfigureAwait(false);
+            await retries.PauseAsync(null, cancellation).ConfigureAwait(false);
         }
     }
 

@@ -6,10 +6,6 @@ namespace ShardedKv;
 /// <summary>Turns failure replies into exceptions.</summary>
 internal static class KvFailures
 {
-    /// <summary>Whether the store carried the request out, even if the key was absent or a condition failed.</summary>
-    public static bool IsResult(KvReply reply) =>
-        reply.Outcome is ReplyOutcome.Ok or ReplyOutcome.Absent or ReplyOutcome.ConditionFailed;
-
     /// <param name="what">Names the request, and begins the message.</param>
     public static KvException Of(string what, KvReply reply) => reply switch
     {
@@ -38,7 +34,7 @@ internal static class KvFailures
     public static KvException Of(string what, ObjectException failure) => failure.Reply switch
     {
         OutcomeUnknown { Reason: var why } => Of(what, new Unavailable(why)),
-        { } reply when !IsResult(reply) => Of(what, reply),
+        { IsResult: false } reply => Of(what, reply),
         _ => new KvValueException($"{what} failed: {failure.Message}", failure),
     };
 

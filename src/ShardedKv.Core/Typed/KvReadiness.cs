@@ -38,11 +38,11 @@ public static class KvReadiness
         var limit = timeout is null || timeout == Timeout.InfiniteTimeSpan ? TimeSpan.MaxValue : timeout.Value;
         ArgumentOutOfRangeException.ThrowIfLessThan(limit, TimeSpan.Zero, nameof(timeout));
         cancellation.ThrowIfCancellationRequested();
-        var backoff = new Backoff(limit);
+        var retries = new RetryLoop(RetryPolicy.Default, limit);
         while (await CheckAsync(view, Shorter(CheckTime(), view.Timeout), cancellation).ConfigureAwait(false)
             is { } unready)
         {
-            if (unready.IsFinal || backoff.NextPause() is not { } pause)
+            if (unready.IsFinal || retries.NextPause() is not { } pause)
             {
                 var message = unready.IsFinal ? $"The store will not become ready: {unready.Reason}"
                     : limit == TimeSpan.Zero ? $"The store is not ready: {unready.Reason}"
@@ -55,7 +55,7 @@ public static class KvReadiness
 
         // Even a single check needs time for its answer. A node gives that without waiting to become ready.
         TimeSpan CheckTime() =>
-            limit > TimeSpan.Zero ? backoff.Left : view.Whole is IReportsReadiness ? view.Timeout : SingleReadMax;
+            limit > TimeSpan.Zero ? retries.Left : view.Whole is IReportsReadiness ? view.Timeout : SingleReadMax;
     }
 
     /// <inheritdoc cref="IReportsReadiness.IsStarting"/>
@@ -76,7 +76,7 @@ public static class KvReadiness
 
         var probe = new Get(ProbeKey);
         var reply = await store.AskAsync(probe, wait, cancellation).ConfigureAwait(false);
-        if (KvFailures.IsResult(reply))
+        if (reply.IsResult)
         {
             return null;
         }

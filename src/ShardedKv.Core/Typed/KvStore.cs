@@ -12,7 +12,7 @@ namespace ShardedKv;
 /// A view is an <see cref="IKvStore"/> too, so it has all typed methods, and it also applies its prefix, timeout and
 /// token to the requests that you give to <see cref="AskAsync"/>.
 /// </remarks>
-public sealed class KvStore : IKvStore, IScopedStore
+public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
 {
     /// <summary>
     /// The longest value that the typed methods write or read: 64 MiB, because they hold it in memory. Use

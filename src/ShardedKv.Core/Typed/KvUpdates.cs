@@ -130,7 +130,7 @@ public static class KvUpdates
     private static async Task<T> RepeatAsync<T>(
         KvStore store, string what, Func<Task<(bool IsDone, T Result)>> attempt, CancellationToken cancellation)
     {
-        var backoff = new Backoff(store.Timeout);
+        var retries = new RetryLoop(RetryPolicy.Default, store.Timeout);
         for (var attempts = 1; ; attempts++)
         {
             // The caller's context is kept, because the callback may use the state of an actor or a window.
@@ -139,7 +139,7 @@ public static class KvUpdates
                 return result;
             }
 
-            var pause = backoff.NextPause() ?? throw new KvConflictException(
+            var pause = retries.NextPause() ?? throw new KvConflictException(
                 attempts == 1
                     ? $"{what} was not applied, because another writer interfered, and the timeout left no time for "
                         + "a second attempt. Try again, or raise the timeout."

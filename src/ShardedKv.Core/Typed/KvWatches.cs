@@ -68,6 +68,7 @@ public static class KvWatches
 
     internal static async Task<T> ThroughOutagesAsync<T>(Func<Task<T>> attempt, CancellationToken cancellation)
     {
+        var retries = new RetryLoop(RetryPolicy.Default);
         while (true)
         {
             try
@@ -76,7 +77,7 @@ public static class KvWatches
             }
             catch (KvUnavailableException)
             {
-                await Task.Delay(Backoff.PauseMax, cancellation).ConfigureAwait(false);
+                await retries.PauseAsync(null, cancellation).ConfigureAwait(false);
             }
         }
     }

@@ -9,7 +9,11 @@ internal static class ReliableRequests
     /// <summary>One for the process, because the typed methods have no object of their own to keep it in.</summary>
     private static readonly WriteNumbers Numbers = new(TimeProvider.System);
 
-    /// <returns>A reply for which <see cref="KvFailures.IsResult"/> holds.</returns>
+    /// <summary>A cancelled write still awaits the answer to its attempt, though its caller does not. Otherwise each
+    /// cancellation would leave a number unanswered, and so use up a session in the shards.</summary>
+    private static readonly RetryPolicy Policy = new() { ReturnsWhenCancelled = true };
+
+    /// <returns>A reply for which <see cref="KvReply.IsResult"/> holds.</returns>
     /// <exception cref="KvException">The request failed.</exception>
     public static async Task<KvReply> SendAsync(this KvStore store, KvRequest request, CancellationToken cancellation)
     {
@@ -17,7 +21,7 @@ internal static class ReliableRequests
         var reply = await (request is KvWrite write
             ? WriteAsync(store, write, cancellation).WaitAsync(cancellation)
             : RetryAsync(store, request, cancellation)).ConfigureAwait(false);
-        if (KvFailures.IsResult(reply))
+        if (reply.IsResult)
         {
             return reply;
         }
@@ -45,37 +49,6 @@ internal static class ReliableRequests
             : reply;
     }
 
-    /// <remarks>A cancelled write still awaits the answer to its attempt, though its caller does not. Otherwise each
-    /// cancellation would leave a number unanswered, and so use up a session in the shards.</remarks>
-    private static async Task<KvReply> RetryAsync(KvStore store, KvRequest request, CancellationToken cancellation)
-    {
-        var (backoff, deadline) = (new Backoff(store.Timeout), store.Timeout);
-        OutcomeUnknown? unknown = null;
-        while (true)
-        {
-            var reply = await store.AskAsync(request, deadline, request.IsWrite ? default : cancellation)
-                .ConfigureAwait(false);
-            if (KvFailures.IsResult(reply))
-            {
-                return reply;
-            }
-
-            // A failure of this attempt says nothing about an earlier one.
-            unknown = reply as OutcomeUnknown ?? unknown;
-            if (!reply.MaySendAgain || reply is ReadOnly
-                || backoff.NextPause((reply as Busy)?.RetryAfter ?? default) is not { } pause)
-            {
-                return unknown ?? reply;
-            }
-
-            await Task.Delay(pause, BlockingCall.Time, cancellation)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-            if (cancellation.IsCancellationRequested)
-            {
-                return unknown ?? reply;
-            }
-
-            deadline = backoff.Left;
-        }
-    }
+    private static Task<KvReply> RetryAsync(KvStore store, KvRequest request, CancellationToken cancellation) =>
+        new RetryLoop(Policy, store.Timeout).AskAsync(store, request, cancellation);
 }

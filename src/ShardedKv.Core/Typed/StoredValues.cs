@@ -119,7 +119,7 @@ internal static class StoredValues
         try
         {
             var reply = await store.PutObjectAsync(key, content, options, cancellation).ConfigureAwait(false);
-            return KvFailures.IsResult(reply) ? (reply as Done)?.Revision : throw KvFailures.Of(what, reply);
+            return reply.IsResult ? (reply as Done)?.Revision : throw KvFailures.Of(what, reply);
         }
         catch (ObjectException failure)
         {

@@ -8,7 +8,7 @@ namespace ShardedKv.Extensions.Configuration;
 internal sealed class KvConfigurationProvider(KvConfigurationSource source) : ConfigurationProvider, IDisposable
 {
     private static readonly TimeSpan OptionalWaitMax = TimeSpan.FromSeconds(1);
-    private static readonly TimeSpan RetryPause = TimeSpan.FromSeconds(1);
+    private static readonly RetryPolicy Reloads = RetryPolicy.Patient with { FirstPauseMax = TimeSpan.FromSeconds(1) };
 
     private readonly CancellationTokenSource _disposed = new();
     private int _hasStarted;
@@ -48,6 +48,7 @@ internal sealed class KvConfigurationProvider(KvConfigurationSource source) : Co
 
     private async Task RunAsync(CancellationToken cancellation)
     {
+        var retries = new RetryLoop(Reloads);
         while (!cancellation.IsCancellationRequested)
         {
             try
@@ -61,7 +62,7 @@ internal sealed class KvConfigurationProvider(KvConfigurationSource source) : Co
                     Report(failure);
                 }
 
-                await Task.Delay(RetryPause, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                await retries.PauseAsync(null, cancellation).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
         }
     }

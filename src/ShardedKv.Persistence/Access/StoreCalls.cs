@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using System.Diagnostics;
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
@@ -12,40 +11,21 @@ namespace ShardedKv.Persistence.Access;
 /// <param name="Timeout">For each request, or <see cref="TimeSpan.MaxValue"/> for no limit.</param>
 internal sealed record StoreCalls(IKvStore Store, TimeSpan Timeout, CancellationToken Cancellation)
 {
-    private static readonly TimeSpan AttemptMax = TimeSpan.FromSeconds(10);
-    private static readonly TimeSpan AttemptMin = TimeSpan.FromMilliseconds(1);
-    private static readonly TimeSpan FirstPause = TimeSpan.FromMilliseconds(10);
-    private static readonly TimeSpan PauseMax = TimeSpan.FromMilliseconds(500);
+    public static readonly RetryPolicy Policy = new()
+    {
+        PauseMax = TimeSpan.FromMilliseconds(500),
+        AttemptMax = TimeSpan.FromSeconds(10),
+        WaitsForSpace = true,
+        IsIdempotent = true,
+    };
 
     public StoreCalls WithoutTimeout => this with { Timeout = TimeSpan.MaxValue };
 
-    public static bool IsTemporary(KvReply reply) => reply.MaySendAgain || reply is OutcomeUnknown;
-
-    /// <returns>The store's decision, or its last reply when the time is up.</returns>
-    public async Task<KvReply> AskAsync(KvRequest request)
-    {
-        var began = Stopwatch.GetTimestamp();
-        OutcomeUnknown? unknown = null;
-        for (var pause = FirstPause; ; pause = pause * 2 < PauseMax ? pause * 2 : PauseMax)
-        {
-            var left = Timeout - Stopwatch.GetElapsedTime(began);
-            var deadline = TimeSpan.FromTicks(Math.Clamp(left.Ticks, AttemptMin.Ticks, AttemptMax.Ticks));
-            var reply = await Store.AskAsync(request, deadline, Cancellation).ConfigureAwait(false);
-            var failure = reply is ManyAnswered many ? many.Replies.FirstOrDefault(IsTemporary) : reply;
-            if (failure is null || !IsTemporary(failure))
-            {
-                return reply;
-            }
-
-            unknown = failure as OutcomeUnknown ?? unknown;
-            if (Stopwatch.GetElapsedTime(began) + pause >= Timeout)
-            {
-                return unknown ?? failure;
-            }
-
-            await Task.Delay(pause, Cancellation).ConfigureAwait(false);
-        }
-    }
+    /// <summary>A write whose time has run out in a queue still gets one attempt of a millisecond.</summary>
+    /// <returns>The store's decision, or its last reply when no time is left for another attempt.</returns>
+    public Task<KvReply> AskAsync(KvRequest request) =>
+        new RetryLoop(Policy, TimeSpan.FromTicks(Math.Max(Timeout.Ticks, TimeSpan.TicksPerMillisecond)))
+            .AskAsync(Store, request, Cancellation);
 
     public async Task<TReply> ExpectAsync<TReply>(KvRequest request)
         where TReply : KvReply

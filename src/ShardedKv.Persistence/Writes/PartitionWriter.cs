@@ -152,7 +152,7 @@ internal sealed class PartitionWriter(StoreCalls store, PartitionKeys partition)
                     new KvPersistenceException("The upload of a large event has expired before it was committed."));
                 await ResolveAsync(calls, batch).ConfigureAwait(false);
                 break;
-            case var reply when StoreCalls.IsTemporary(reply) || batch.Count == 1:
+            case var reply when StoreCalls.Policy.IsTemporary(reply) || batch.Count == 1:
                 FailOldest(batch, reply);
                 break;
             default:
