@@ -5,6 +5,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using static ShardedKv.Engine.Transactions.CoordinatorState;
 
 namespace ShardedKv.Engine.Transactions;
 
@@ -24,25 +25,23 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
     private readonly Guid name = FirstId(transaction, newId);
     private (Configuration Configuration, KeyHashing Hashing) cluster = (Configuration.Empty, default);
-    private LegacyTransactionCoordinator? legacy;
-    private ParallelPrepares? parallel;
+    private CoordinatorState state = new NotBegun();
+
+    /// <summary>Null if the transaction has no id, or only one part.</summary>
     private RequestDigest? digest;
-    private int prepared;
-    private bool isPreparing;
-    private bool isClaiming;
-    private bool isLockLost;
 
-    public override KvReply? Answer => legacy is null ? Result : legacy.Answer;
+    public override KvReply? Answer => state is RetryingAsLegacy(var legacy) ? legacy.Answer : Result;
 
-    /// <summary>Whether the first attempt may use <see cref="ParallelPrepares"/>. A coordinator that works for another
-    /// must not, because the router would not ask it for <see cref="LockedAttemptsMax"/>.</summary>
+    /// <summary>Whether the first attempt may be <see cref="PreparingInParallel"/>. That of a coordinator that works for
+    /// another must not, because the router would not ask it for <see cref="LockedAttemptsMax"/>.</summary>
     public bool MayPrepareInParallel { get; init; }
 
-    public override int? LockedAttemptsMax => parallel is null ? null : 1;
+    public override int? LockedAttemptsMax => state is PreparingInParallel or Releasing ? 1 : null;
 
-    public override bool HasLostReplies => legacy?.HasLostReplies ?? base.HasLostReplies;
+    public override bool HasLostReplies =>
+        state is RetryingAsLegacy(var legacy) ? legacy.HasLostReplies : base.HasLostReplies;
 
-    private bool IsDeciding => !isPreparing && !isClaiming;
+    private int ParticipantCount => Parts.Count - 1;
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
@@ -50,15 +49,12 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         return base.Begin(configuration, hashing);
     }
 
-    public override KvRequest? Take(int part, KvReply reply) =>
-        legacy is null ? base.Take(part, reply) : Delegate(legacy, part, reply);
-
     protected override IReadOnlyList<KvRequest> FirstSteps()
     {
         if (Parts.Count == 1)
         {
             // One ordinary write, whose bytes are the same at every feature level.
-            Attempt = name;
+            (Attempt, state) = (name, new Deciding(Prepared: 0, IsLockLost: false));
             return [Named(Commit(Findings()), name)];
         }
 
@@ -69,110 +65,160 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
             Attempt = newId().Value;
             List<KvRequest> steps = [.. Participants.Select(part => Prepare(part) with { IsAttempt = true })];
             steps.AddRange(claims ? [Claim()] : []);
-            parallel = new ParallelPrepares(Parts.Count - 1, steps.Count);
+            state = new PreparingInParallel([.. Enumerable.Range(0, steps.Count)], []);
             return steps;
         }
 
-        var first = NewAttempt();
-        isClaiming = claims;
-        return isClaiming ? [first, Claim()] : [first];
+        var first = NewAttempt(isClaiming: claims);
+        return claims ? [first, Claim()] : [first];
     }
 
-    protected override KvRequest? TakeBeforeDecision(int part, KvReply reply)
+    protected override KvRequest? TakeBeforeDecision(int part, KvReply reply) => state switch
     {
-        if (parallel is not null)
-        {
-            return TakeParallel(parallel, part, reply);
-        }
+        PreparingInParallel parallel => TakeParallel(parallel, part, reply),
+        Releasing releasing => TakeRelease(releasing, part, reply),
+        PreparingInOrder ordered => TakeOrdered(ordered, part, reply),
+        AwaitingClaim awaiting => TakeLateClaim(awaiting, reply),
+        Deciding deciding when reply is StepDone done => Decided(deciding, Decider.Read(done)),
+        Deciding deciding => CommitFailed(deciding, reply),
+        RetryingAsLegacy(var legacy) => Delegate(legacy, part, reply),
+        _ => throw new InvalidOperationException($"A transaction got a reply in the state {state}."),
+    };
 
-        if (IsDeciding)
-        {
-            return reply is StepDone done ? Decided(Decider.Read(done)) : CommitFailed(reply);
-        }
-
-        var isClaim = isClaiming && part == ClaimPlace;
-        isClaiming &= !isClaim;
-        isPreparing &= isClaim || reply is OutcomeUnknown;
-        if (reply is Rejected { Reason: RejectReason.LockLost } && digest is not null)
-        {
-            // An earlier attempt may have committed while the token was valid. The deciding shard knows.
-            isLockLost = true;
-        }
-        else if (reply is not StepDone done)
-        {
-            Result = Failure(reply, mayCommit: false);
-            ReleaseBeforeCommit();
-            return null;
-        }
-        else if (!isClaim)
-        {
-            Parts[prepared].Result = Parts[prepared].Read(done);
-            if (++prepared < Parts.Count - 1)
-            {
-                return NextPrepare();
-            }
-        }
-
-        return IsDeciding ? CommitAttempt() : null;
-    }
-
-    private TransactionStep? TakeParallel(ParallelPrepares all, int part, KvReply reply)
+    private TransactionStep? TakeParallel(PreparingInParallel parallel, int part, KvReply reply)
     {
-        var isPrepare = !all.IsReleasing && part < Parts.Count - 1;
+        var (unanswered, prepared) = (parallel.Unanswered.Remove(part), parallel.Prepared);
+        var isPrepare = part < ParticipantCount;
         if (reply is not StepDone && !(isPrepare && reply is KeyLocked))
         {
-            Result = Failure(reply, mayCommit: false);
-            Release(all.Prepared.Select(place => Parts[place]));
-            Leave(all.Uncertain.Where(place => place != part || reply is OutcomeUnknown).Select(GiveUp));
+            var uncertain = reply is OutcomeUnknown ? parallel.Unanswered : unanswered;
+            Fail(reply, prepared, uncertain.Where(place => place < ParticipantCount));
             return null;
         }
 
         if (isPrepare && reply is StepDone done)
         {
             Parts[part].Result = Parts[part].Read(done);
+            prepared = prepared.Add(part);
         }
 
-        all.Answered(part, isDone: reply is StepDone);
-        if (all is { AreAnswered: true, AreAllPrepared: true })
+        if (!unanswered.IsEmpty)
         {
-            (parallel, prepared) = (null, Parts.Count - 1);
-            return CommitAttempt();
+            state = new PreparingInParallel(unanswered, prepared);
+            return null;
         }
 
-        if (all is { AreAnswered: true, IsReleasing: false })
+        if (prepared.Count == ParticipantCount)
         {
-            all.BeginReleasing();
-            foreach (var place in all.Prepared)
+            return Decide(ParticipantCount, isLockLost: false);
+        }
+
+        foreach (var place in prepared)
+        {
+            Asks.Enqueue((place, Resolve(Parts[place], Decision.Abort)));
+        }
+
+        return AwaitReleases(new Releasing(prepared));
+    }
+
+    private TransactionStep? TakeRelease(Releasing releasing, int part, KvReply reply)
+    {
+        if (reply is StepDone)
+        {
+            return AwaitReleases(new Releasing(releasing.Locked.Remove(part)));
+        }
+
+        Fail(reply, releasing.Locked, uncertain: []);
+        return null;
+    }
+
+    private TransactionStep? AwaitReleases(Releasing releasing)
+    {
+        state = releasing;
+        return releasing.Locked.IsEmpty ? NewAttempt() : null;
+    }
+
+    private TransactionStep? TakeOrdered(PreparingInOrder ordered, int part, KvReply reply)
+    {
+        var (prepared, isClaiming, isLockLost) = ordered;
+        var isClaim = isClaiming && part == ClaimPlace;
+        if (IsFailure(reply))
+        {
+            Fail(reply, Enumerable.Range(0, prepared), isClaim || reply is OutcomeUnknown ? [prepared] : []);
+            return null;
+        }
+
+        isLockLost |= reply is not StepDone;
+        if (isClaim)
+        {
+            state = new PreparingInOrder(prepared, IsClaiming: false, isLockLost);
+            return null;
+        }
+
+        if (reply is StepDone done)
+        {
+            Parts[prepared].Result = Parts[prepared].Read(done);
+            if (++prepared < ParticipantCount)
             {
-                Asks.Enqueue((place, Resolve(Parts[place], Decision.Abort)));
+                return NextPrepare(ordered with { Prepared = prepared });
             }
         }
 
-        parallel = all.AreAnswered ? null : all;
-        return parallel is null ? NewAttempt() : null;
+        if (isClaiming)
+        {
+            state = new AwaitingClaim(prepared, isLockLost);
+            return null;
+        }
+
+        return Decide(prepared, isLockLost);
     }
 
-    /// <summary>The part's prepare may arrive after this step, and must not lock its keys then.</summary>
-    private TransactionStep GiveUp(int part) => Resolve(Parts[part], Decision.Abort) with { IsAttempt = true };
-
-    private TransactionStep NewAttempt()
+    private TransactionStep? TakeLateClaim(AwaitingClaim awaiting, KvReply reply)
     {
-        (Attempt, prepared) = (newId().Value, 0);
-        return NextPrepare();
+        if (IsFailure(reply))
+        {
+            Fail(reply, Enumerable.Range(0, awaiting.Prepared), uncertain: []);
+            return null;
+        }
+
+        return Decide(awaiting.Prepared, awaiting.IsLockLost || reply is not StepDone);
     }
 
-    private TransactionStep NextPrepare()
+    /// <summary>A refused fencing token does not end a transaction that has an id. An earlier attempt may have committed
+    /// while the token was valid, which only the deciding shard knows.</summary>
+    private bool IsFailure(KvReply reply) =>
+        reply is not StepDone && !(reply is Rejected { Reason: RejectReason.LockLost } && digest is not null);
+
+    /// <summary>Ends the transaction before its commit was sent.</summary>
+    /// <param name="locked">The places of the parts that hold locks.</param>
+    /// <param name="uncertain">The places of the parts whose prepare may still arrive. It must not lock their keys then.
+    /// </param>
+    private void Fail(KvReply reply, IEnumerable<int> locked, IEnumerable<int> uncertain)
     {
-        isPreparing = true;
-        return Prepare(Parts[prepared]) with { IsAttempt = true };
+        Result = Failure(reply, mayCommit: false);
+        Release(locked.Select(place => Parts[place]));
+        Leave(uncertain.Select(place => Resolve(Parts[place], Decision.Abort) with { IsAttempt = true }));
+    }
+
+    private TransactionStep NewAttempt(bool isClaiming = false, bool isLockLost = false)
+    {
+        Attempt = newId().Value;
+        return NextPrepare(new PreparingInOrder(Prepared: 0, isClaiming, isLockLost));
+    }
+
+    private TransactionStep NextPrepare(PreparingInOrder ordered)
+    {
+        state = ordered;
+        return Prepare(Parts[ordered.Prepared]) with { IsAttempt = true };
     }
 
     /// <summary>An id belongs to a write's first key, so that key's shard has to refuse another transaction with the
     /// same id, which may be decided elsewhere. The step changes nothing and runs beside the first prepare.</summary>
     private TransactionStep Claim() => UnderOwnId(new TransactionStep(Transaction.Key, StepKind.Ask, Attempt));
 
-    private TransactionStep CommitAttempt()
+    private TransactionStep Decide(int prepared, bool isLockLost)
     {
+        state = new Deciding(prepared, isLockLost);
         if (isLockLost)
         {
             return UnderOwnId(new TransactionStep(Decider.Key, StepKind.Commit, Attempt) { Decision = Decision.Abort });
@@ -192,19 +238,19 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         TransactionDigest = digest?.Value,
     };
 
-    private TransactionStep? Decided(StepResult commit)
+    private TransactionStep? Decided(Deciding deciding, StepResult commit)
     {
         if (Parts.Count > 1 && commit.Attempt is null)
         {
             // The attempt took so long that a participant has had it aborted.
             Release(Participants);
-            return NewAttempt();
+            return NewAttempt(isLockLost: deciding.IsLockLost);
         }
 
         var isRetry = commit.Attempt is { } decided && decided != Attempt;
         if (isRetry)
         {
-            Settle(Parts.Take(prepared));
+            Settle(Parts.Take(deciding.Prepared));
             Attempt = commit.Attempt!.Value;
         }
 
@@ -220,26 +266,18 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         return null;
     }
 
-    private KvRequest? CommitFailed(KvReply reply)
+    private KvRequest? CommitFailed(Deciding deciding, KvReply reply)
     {
-        Settle(Parts.Take(prepared));
+        Settle(Parts.Take(deciding.Prepared));
         if (reply is Rejected { Reason: RejectReason.RequestIdReused } && Parts.Count > 1)
         {
             // This may be a retry from before the cluster's level rose. If not, the other coordinator is refused too.
-            legacy = new LegacyTransactionCoordinator(Transaction, name) { IsFallback = true };
+            var legacy = new LegacyTransactionCoordinator(Transaction, name) { IsFallback = true };
+            state = new RetryingAsLegacy(legacy);
             return legacy.Begin(cluster.Configuration, cluster.Hashing)[0];
         }
 
         Result = Failure(reply, mayCommit: true);
         return null;
-    }
-
-    private void ReleaseBeforeCommit()
-    {
-        Release(Parts.Take(prepared));
-        if (isPreparing)
-        {
-            Leave(GiveUp(prepared));
-        }
     }
 }
