@@ -2,7 +2,11 @@ namespace ShardedKv.Backups;
 
 /// <summary>The target cannot be reached, or has refused.</summary>
 internal sealed class BackupTargetException(string message, Exception? cause = null)
-    : BackupException(BackupFailure.Unavailable, message, cause);
+    : BackupException(BackupFailure.Unavailable, message, cause)
+{
+    /// <summary>The address of the file that a <see cref="FrameReader"/> could not read; otherwise null.</summary>
+    public string? File { get; set; }
+}
 
 /// <summary>A key cannot be read, or a file needs another key or none.</summary>
 /// <param name="fault">Completes a sentence about the file.</param>

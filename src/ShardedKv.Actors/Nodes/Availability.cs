@@ -10,8 +10,7 @@ namespace ShardedKv.Actors.Nodes;
 /// <summary>Whether this node can serve: what its supervisors hear, and the region, which refuses at once what could only wait in vain.</summary>
 internal sealed class Availability(IActorRef region, SharedFence fence, ClusterEntry entry, PeerTable peers, LocalReplicas<IActorRef> replicas, StatusCollector status)
 {
-    public const string Stopping = "this node is stopping";
-
+    private const string Stopping = "this node is stopping";
     private const string Stopped = "this node has stopped";
 
     // Of other nodes, that are there: one that takes longer has nothing to offer to a client.
@@ -55,7 +54,7 @@ internal sealed class Availability(IActorRef region, SharedFence fence, ClusterE
         Func<StatusCollector.Picture> picture)
     {
         var known = _isLeaving
-            ? new NodeHealth.NotServing(Stopping)
+            ? new NodeHealth.NotServing(Stopping) { IsStopping = true }
             : HealthRules.Of(meta, isMember, entry.WaitingFor, replicas.Leaderless, replicas.Behind, entry.IsOver)
                 .ForRollouts(rollout.WaitingFor, rollout.Fragility);
         if (known is NodeHealth.NotServing missing && !_isLeaving && entry.IsOver is null

@@ -52,9 +52,9 @@ internal sealed class ReadinessWatch(IActorRef node, Task<string> ended, NodeGat
     }
 
     public async Task<Unready?> CheckAsync(TimeSpan wait, CancellationToken cancellation) =>
-        await ReasonAsync(HealthQuery.ForRequests, wait, cancellation).ConfigureAwait(false) is not { } reason ? null
+        await ObstacleAsync(HealthQuery.ForRequests, wait, cancellation).ConfigureAwait(false) is not { } found ? null
         : FinalReason is { } final ? new Unready(final, IsFinal: true)
-        : new Unready(reason);
+        : new Unready(found.Reason);
 
     /// <summary>Call once. It ends when the node is ready, or will never be.</summary>
     public async Task RunAsync(ILoggingAdapter log)
@@ -65,21 +65,21 @@ internal sealed class ReadinessWatch(IActorRef node, Task<string> ended, NodeGat
         {
             var serves = gate.Start.Reason is null;
             var query = serves ? HealthQuery.Instance : HealthQuery.ForRequests;
-            var reason = await ReasonAsync(query, AnswerWait, CancellationToken.None).ConfigureAwait(false);
-            if (reason is null && serves)
+            var obstacle = await ObstacleAsync(query, AnswerWait, CancellationToken.None).ConfigureAwait(false);
+            if (obstacle is null && serves)
             {
                 Write(lines.IsReady(Stopwatch.GetElapsedTime(began)));
                 break;
             }
 
-            if (reason == Availability.Stopping || FinalReason is not null)
+            if (obstacle is { IsStopping: true } || FinalReason is not null)
             {
                 break;
             }
 
-            if (reason is not null)
+            if (obstacle is not null)
             {
-                Write(lines.Waits(reason, serves, Stopwatch.GetElapsedTime(began)));
+                Write(lines.Waits(obstacle.Reason, serves, Stopwatch.GetElapsedTime(began)));
                 await Task.Delay(LookInterval).ConfigureAwait(false);
             }
         }
@@ -96,16 +96,17 @@ internal sealed class ReadinessWatch(IActorRef node, Task<string> ended, NodeGat
     }
 
     /// <returns>Null if the node is serving.</returns>
-    private async Task<string?> ReasonAsync(HealthQuery query, TimeSpan wait, CancellationToken cancellation)
+    private async Task<NodeHealth.NotServing?> ObstacleAsync(
+        HealthQuery query, TimeSpan wait, CancellationToken cancellation)
     {
         try
         {
             var health = await HealthAsync(query).WaitAsync(wait, cancellation).ConfigureAwait(false);
-            return (health as NodeHealth.NotServing)?.Reason;
+            return health as NodeHealth.NotServing;
         }
         catch (Exception silence) when (silence is TimeoutException or AskTimeoutException)
         {
-            return gate.Start.Reason ?? "the node's actor does not answer";
+            return new NodeHealth.NotServing(gate.Start.Reason ?? "the node's actor does not answer");
         }
     }
 }

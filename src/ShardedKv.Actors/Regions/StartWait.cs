@@ -34,7 +34,7 @@ internal sealed class StartWait
     /// <param name="knowsShards">Until a node does, its queues are full from waiting and not from overload.</param>
     public KvReply Explain(KvReply reply, bool knowsShards) => reply switch
     {
-        Unavailable unavailable => new Unavailable(Explain(unavailable.Reason)),
+        Unavailable unavailable when Reason is not null => new Unavailable(Explain(unavailable.Reason)),
         Busy when !knowsShards && Reason is not null => new Unavailable(Explain("this attempt did nothing")),
         ManyAnswered many => many with { Replies = [.. many.Replies.Select(part => Explain(part, knowsShards))] },
         _ => reply,

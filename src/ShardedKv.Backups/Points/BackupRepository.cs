@@ -90,6 +90,15 @@ internal sealed class BackupRepository(IBackupTarget target, BackupKey? key) : I
         }
     }
 
+    /// <summary>The layer at which <see cref="RowsOf"/> has failed, or the newest if no file is at fault.</summary>
+    public Layer LayerAtFault(Guid cluster, PointShard shard, BackupException failure)
+    {
+        var file = (failure as BackupDamageException)?.File ?? (failure as BackupTargetException)?.File;
+        return shard.Layers.LastOrDefault(
+            layer => file == $"{Address}/{PointName.LayerFile(cluster, layer.Point, shard.Shard, LayerPart.Rows)}",
+            shard.Layers[^1]);
+    }
+
     /// <summary>The keys of a shard at a point, from the files that a restore does not need.</summary>
     public IEnumerable<Key> KeysOf(Guid cluster, PointShard shard, CancellationToken cancellation) =>
         Merged(cluster, shard.Shard, shard.Layers, LayerPart.Keys, cancellation).Select(row => row.Key);

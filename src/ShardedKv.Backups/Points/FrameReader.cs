@@ -99,6 +99,11 @@ internal sealed class FrameReader(IBackupTarget target, string name, long size, 
         {
             throw Damage(failure.Message);
         }
+        catch (BackupTargetException failure)
+        {
+            failure.File = ShownAs;
+            throw;
+        }
     }
 
     private void Fill(Span<byte> bytes)

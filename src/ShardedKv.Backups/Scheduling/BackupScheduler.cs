@@ -293,8 +293,7 @@ internal sealed class BackupScheduler(
         // The files of a point that has been deleted are missing, but that is no damage.
         if (fault is not null && repository.Exists(point, cancellation))
         {
-            var layer = shard.Layers.LastOrDefault(
-                one => fault.Message.Contains(one.Point, StringComparison.Ordinal), shard.Layers[^1]);
+            var layer = repository.LayerAtFault(point.Cluster, shard, fault);
             Note(new DamagedLayer(shard.Shard, layer.Point) { IsInDoubt = fault is BackupTargetException });
             observer.Warn($"{fault.Message}. The next restore point copies shard {shard.Shard} in full again");
         }

@@ -22,14 +22,10 @@ namespace ShardedKv.Cli.Backups;
 /// as long as <paramref name="patience"/> passes without success.</summary>
 internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) : IBackupCluster, IDisposable
 {
-    /// <summary>A refusal that names one of these settings may last until the operator acts.</summary>
-    private static readonly string[] SettingsToWarnOf =
-        ["sharded-kv.node.http-address", "sharded-kv.disk.free-bytes-min"];
-
     /// <summary>A node that keeps a cut and stays silent for this long has probably lost it.</summary>
     private static readonly TimeSpan CutSilenceMax = TimeSpan.FromSeconds(5);
 
-    private readonly ConcurrentDictionary<string, bool> _warnedOf = new();
+    private readonly ConcurrentDictionary<LastingRefusal, bool> _warnedOf = new();
     private readonly ClusterHttp _cluster = new(options with { LearnsLeaders = true });
     private readonly KvClient _keys = new(options with { Timeout = patience });
 
@@ -307,8 +303,8 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         {
             var outcome = await TryAsync(ask, attempt).ConfigureAwait(false);
             if (outcome is Verdict<T>.Elsewhere { Said: { } said }
-                && SettingsToWarnOf.FirstOrDefault(name => said.Contains(name, StringComparison.Ordinal)) is { } setting
-                && _warnedOf.TryAdd(setting, true))
+                && LastingRefusals.Of(said) is { } cause
+                && _warnedOf.TryAdd(cause, true))
             {
                 await Warn($"Still trying to get {what}, for up to {patience.TotalSeconds} s: {said}")
                     .ConfigureAwait(false);

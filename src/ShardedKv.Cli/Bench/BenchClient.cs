@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using ShardedKv.Cli.Verbs;
 
 namespace ShardedKv.Cli.Bench;
 
@@ -21,7 +20,6 @@ internal sealed class BenchClient(Uri address, IBenchConnection connection, Benc
         {
             for (var attempt = 1; await connection.PutAsync(key, cancellation).ConfigureAwait(false) is { } error; attempt++)
             {
-                StopIfDenied(error);
                 if (attempt == tries)
                 {
                     throw new BenchException(
@@ -45,7 +43,6 @@ internal sealed class BenchClient(Uri address, IBenchConnection connection, Benc
                 ? await connection.GetAsync(key, cancellation).ConfigureAwait(false)
                 : await connection.PutAsync(key, cancellation).ConfigureAwait(false);
             var latency = Stopwatch.GetElapsedTime(began);
-            StopIfDenied(error);
             if (phases.Current != BenchPhase.Measured || cancellation.IsCancellationRequested)
             {
                 continue;
@@ -64,16 +61,4 @@ internal sealed class BenchClient(Uri address, IBenchConnection connection, Benc
 
     /// <inheritdoc />
     public void Dispose() => connection.Dispose();
-
-    /// <summary>Going on would measure nothing, and would flood the node's audit log.</summary>
-    private void StopIfDenied(string? error)
-    {
-        if (error is "401" or "403")
-        {
-            throw new UsageException(
-                $"{address} refused the request with status {error}. Run 'skv login' or set SKV_TOKEN, "
-                + "as a user who may read and write the prefix 'bench-'.",
-                ExitCode.Refused);
-        }
-    }
 }

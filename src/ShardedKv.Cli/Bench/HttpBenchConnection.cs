@@ -2,6 +2,7 @@ using System.Net.Security;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using ShardedKv.Cli.Bench.Raw;
+using ShardedKv.Cli.Verbs;
 
 namespace ShardedKv.Cli.Bench;
 
@@ -34,6 +35,15 @@ internal sealed class HttpBenchConnection(Uri address, IRequestForm form, SslCli
             }
 
             var response = await _connection.SendAsync(request, cancellation).ConfigureAwait(false);
+            if (response.Status is 401 or 403)
+            {
+                // Going on would measure nothing, and would flood the node's audit log.
+                throw new UsageException(
+                    $"{address} refused the request with status {response.Status}. Run 'skv login' or set SKV_TOKEN, "
+                    + "as a user who may read and write the prefix 'bench-'.",
+                    ExitCode.Refused);
+            }
+
             return !response.IsSuccess ? response.Status.ToString()
                 : get ? (form.HasValue(response) ? null : "no value")
                 : form.IsWritten(response) ? null

@@ -302,6 +302,13 @@ public sealed record Unavailable(string Reason) : KvReply
 
     public override bool MaySendAgain => true;
 
+    /// <summary>Applications cannot set it, so it is left out when replies are compared.</summary>
+    internal UnavailableCause Cause { get; init; }
+
+    public bool Equals(Unavailable? other) => other is not null && base.Equals(other) && Reason == other.Reason;
+
+    public override int GetHashCode() => HashCode.Combine(base.GetHashCode(), Reason);
+
     internal override ReplyOutcome Outcome => ReplyOutcome.Unavailable;
 }
 

@@ -63,7 +63,7 @@ public static class KvStoreWatches
             }
 
             // A node that has taken the token and waits for a shard has begun the watch, too.
-            hasBegun |= reply is Watched or Unavailable { Reason: Watch.SilenceReason };
+            hasBegun |= reply is Watched or Unavailable { Cause: UnavailableCause.WatchedShardSilent };
             if (reply is not Watched && !(hasBegun && reply.MaySendAgain))
             {
                 throw new WatchException(reply, watch.From);

@@ -49,11 +49,6 @@ public sealed record Watch(KeyRange Range) : KvRequest(default(Key))
     /// </summary>
     public const int BytesMax = 1024 * 1024;
 
-    /// <summary>Why a watch that has begun is answered <see cref="Unavailable"/> by a node that serves.</summary>
-    internal const string SilenceReason =
-        "this node does not hear the leader of a watched shard; ask again with the same token, at another node if "
-        + "there is one";
-
     /// <summary>
     /// The position after which changes are reported: the <see cref="Watched.Next"/> of the previous reply, or the
     /// <see cref="Scanned.Seen"/> of a scan's first page. Null starts a new watch now.

@@ -22,5 +22,13 @@ public abstract record NodeHealth
 
     /// <summary>The node cannot serve requests now.</summary>
     /// <param name="Reason">An explanation for an operator.</param>
-    public sealed record NotServing(string Reason) : NodeHealth;
+    public sealed record NotServing(string Reason) : NodeHealth
+    {
+        /// <summary>The node has begun to shut down. It is left out when answers are compared.</summary>
+        internal bool IsStopping { get; init; }
+
+        public bool Equals(NotServing? other) => other is not null && Reason == other.Reason;
+
+        public override int GetHashCode() => HashCode.Combine(Reason);
+    }
 }

@@ -15,5 +15,7 @@ internal static class YieldReason
         + "this node, which then joins the existing cluster; raise sharded-kv.bootstrap.listen-for if that cluster "
         + "takes long to reach it";
 
+    /// <summary>Decodes the fault in a node's status. That document says only in words that a cluster has yielded, and
+    /// <c>skv</c> must understand released nodes.</summary>
     public static bool Is(string? reason) => reason?.StartsWith(Start, StringComparison.Ordinal) == true;
 }

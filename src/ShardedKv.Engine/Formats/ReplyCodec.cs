@@ -181,7 +181,7 @@ public static class ReplyCodec
             ReplyKind.NotLeader => new NotLeader(text.IsEmpty ? null : new NodeName(Text(text))) { NothingDone = number == 1 },
             ReplyKind.TooStale => new TooStale(text.IsEmpty ? null : new NodeName(Text(text))),
             ReplyKind.Busy => new Busy(TimeSpan.FromMilliseconds(number)),
-            ReplyKind.Unavailable => new Unavailable(Text(text)),
+            ReplyKind.Unavailable => UnavailableReplies.Received(Text(text)),
             ReplyKind.OutcomeUnknown => new OutcomeUnknown(Text(text)) { IsUnsafeToRetry = number == 1 },
             ReplyKind.ConditionFailed => new ConditionFailed(Present(number, value, leftOut)),
             ReplyKind.Replaced => new Replaced(new Revision(number), value),

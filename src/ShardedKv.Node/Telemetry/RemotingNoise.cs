@@ -7,6 +7,7 @@ namespace ShardedKv.Node.Telemetry;
 /// Thins out what Akka.Remote logs every few seconds while it cannot connect to a node. Those lines would bury the one
 /// that says which node is down. The first warning about an address is kept, and the first with each new cause.
 /// </summary>
+/// <remarks>Akka.Remote gives a logger only the text of these events, so they are recognized by it.</remarks>
 internal sealed partial class RemotingNoise(TimeProvider time)
 {
     /// <summary>After so long, a warning about the same address is kept again.</summary>

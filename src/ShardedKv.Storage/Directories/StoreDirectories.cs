@@ -55,7 +55,8 @@ internal static class StoreDirectories
         foreach (var replica in manifest.Replicas.Values)
         {
             Create(root, replica);
-            if (FilePath(root, replica.Group, replica.Replica) is var first && WithdrawnStore.IsMistaken(first))
+            var first = FilePath(root, replica.Group, replica.Replica);
+            if (WithdrawnStore.CauseOf(first) == WithdrawalCause.Mistake)
             {
                 WithdrawnStore.Unmark(first);
             }

@@ -25,7 +25,6 @@ public sealed record StoreFinding(string Replica, long Rows, string? Withdrawn)
 public static class StoreRepair
 {
     private const int PageRowsMax = 256;
-    private const string WrongHash = "do not match their hash";
 
     private static readonly ReadOnlyMemory<byte> First = Array.Empty<byte>();
     private static readonly ReadOnlyMemory<byte> End = new byte[] { 0xFF };
@@ -59,9 +58,11 @@ public static class StoreRepair
         var (name, first) = (Path.GetFileName(directory), Path.Combine(directory, StoreDirectories.FileName));
         if (WithdrawnStore.ReasonOf(first) is { } before)
         {
-            if (!WithdrawnStore.IsMistaken(first))
+            var cause = WithdrawnStore.CauseOf(first);
+            if (cause != WithdrawalCause.Mistake)
             {
-                return LookAgain(name, first, before, isCheck);
+                var withdrawn = new StoreFinding(name, 0, before);
+                return cause == WithdrawalCause.Damage ? LookAgain(withdrawn, first, isCheck) : withdrawn;
             }
 
             if (!isCheck)
@@ -81,16 +82,11 @@ public static class StoreRepair
 
     /// <summary>Puts a withdrawn store back in use if its damaged files are intact again. For a group's only replica,
     /// there is no other way to keep the data.</summary>
-    /// <param name="reason">Why it was withdrawn. Other reasons than damaged files, such as a state that differs from
-    /// the group's, cannot be checked here.</param>
-    private static StoreFinding LookAgain(string name, string first, string reason, bool isCheck)
+    private static StoreFinding LookAgain(StoreFinding withdrawn, string first, bool isCheck)
     {
-        var withdrawn = new StoreFinding(name, 0, reason);
-        var wasDamaged = StoreException.TellsOfDamage(reason) || reason.EndsWith(WrongHash, StringComparison.Ordinal);
         try
         {
-            if (!wasDamaged || !Path.Exists(ReplicaFiles.StoreOf(first))
-                || Examine(first, isCheck) is not (var rows, null))
+            if (!Path.Exists(ReplicaFiles.StoreOf(first)) || Examine(first, isCheck) is not (var rows, null))
             {
                 return withdrawn;
             }
@@ -100,7 +96,7 @@ public static class StoreRepair
                 WithdrawnStore.Unmark(first);
             }
 
-            return new StoreFinding(name, rows, null) { IsSoundAgain = true };
+            return new StoreFinding(withdrawn.Replica, rows, null) { IsSoundAgain = true };
         }
         catch (StoreException)
         {
@@ -201,6 +197,6 @@ public static class StoreRepair
     private static string? Difference(StateHashes.Recount recount)
     {
         var differing = recount.Differing();
-        return differing.IsEmpty ? null : $"the rows of {string.Join(", ", differing)} {WrongHash}";
+        return differing.IsEmpty ? null : $"the rows of {string.Join(", ", differing)} {WithdrawnStore.WrongHash}";
     }
 }

@@ -1,3 +1,4 @@
+using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Storage;
@@ -7,6 +8,9 @@ namespace ShardedKv.Storage;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class WithdrawnStore
 {
+    /// <summary>Ends the reason for a store whose rows differ from their hash.</summary>
+    internal const string WrongHash = "do not match their hash";
+
     private const string Suffix = ".withdrawn";
 
     /// <summary>Durable when it returns. Again: the first reason stays.</summary>
@@ -48,12 +52,24 @@ public static class WithdrawnStore
         Durably.SyncDirectory(Path.GetDirectoryName(first)!);
     }
 
-    /// <summary>Whether the mark was made by the <c>skv repair</c> of a version before RocksDB stores. That one does
-    /// not check the directory's format, and takes a store that is a directory for a missing file.</summary>
-    internal static bool IsMistaken(string first) =>
-        ReasonOf(first) is { } reason
-        && Directory.GetDirectories(Path.GetDirectoryName(first)!).Any(store => reason.StartsWith(
+    /// <summary>Decodes the mark. It holds only the text of the reason, also where a released version has made it.
+    /// </summary>
+    /// <returns>Null if the store is in use.</returns>
+    internal static WithdrawalCause? CauseOf(string first)
+    {
+        if (ReasonOf(first) is not { } reason)
+        {
+            return null;
+        }
+
+        var isMistake = Directory.GetDirectories(Path.GetDirectoryName(first)!).Any(store => reason.StartsWith(
             $"The replica's store file, {Path.GetFileName(store)}, is missing", StringComparison.Ordinal));
+
+        // The first text is how the message of a StoreException ends.
+        var isDamage = reason.Contains($"', {StoreFailure.Corrupt})", StringComparison.Ordinal)
+            || reason.EndsWith(WrongHash, StringComparison.Ordinal);
+        return isMistake ? WithdrawalCause.Mistake : isDamage ? WithdrawalCause.Damage : WithdrawalCause.Other;
+    }
 
     private static string PathOf(string first) => Path.ChangeExtension(Path.GetFullPath(first), Suffix);
 }

@@ -16,10 +16,6 @@ public sealed class StoreException : Exception
     internal static StoreException Damaged(string path, string detail) =>
         new(StoreFailure.Corrupt, path, $"The store is damaged on disk. {detail}");
 
-    /// <summary>Whether a text quotes the message of an exception with <see cref="StoreFailure.Corrupt"/>.</summary>
-    internal static bool TellsOfDamage(string text) =>
-        text.Contains($"', {StoreFailure.Corrupt})", StringComparison.Ordinal);
-
     /// <param name="refused">An <see cref="IOException"/> or an <see cref="UnauthorizedAccessException"/>.</param>
     internal static StoreException OfDisk(string path, Exception refused) => new(
         Files.FullDisk.IsMeantBy(refused) ? StoreFailure.DiskFull
@@ -33,4 +29,7 @@ public sealed class StoreException : Exception
     public bool IsDiskFull => Failure == StoreFailure.DiskFull;
 
     public string Path { get; }
+
+    /// <summary>Whether RocksDB could not create a hard link, for another reason than a full disk.</summary>
+    internal bool IsRefusedLink { get; set; }
 }

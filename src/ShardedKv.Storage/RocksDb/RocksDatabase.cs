@@ -79,7 +79,7 @@ internal sealed unsafe class RocksDatabase : IDisposable
         {
             Add(files, links: !lacksHardLinks);
         }
-        catch (StoreException refused) when (RocksFailures.IsRefusedLink(refused))
+        catch (StoreException refused) when (refused.IsRefusedLink)
         {
             Add(files, links: false);
             lacksHardLinks = true;

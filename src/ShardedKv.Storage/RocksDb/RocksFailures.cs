@@ -19,15 +19,20 @@ internal static class RocksFailures
         }
     }
 
-    /// <summary>Whether RocksDB could not create a hard link, for another reason than a full disk.</summary>
-    /// <remarks>The first text is that of Unix, and the second that of Windows.</remarks>
-    public static bool IsRefusedLink(StoreException failure) => failure.Failure != StoreFailure.DiskFull
-        && (failure.Message.Contains("while link file to", StringComparison.Ordinal)
-            || failure.Message.Contains("Failed to link", StringComparison.Ordinal));
+    public static StoreException Of(string path, string text)
+    {
+        var failure = Classified(path, text);
+
+        // The first text is that of Unix, and the second that of Windows.
+        failure.IsRefusedLink = !failure.IsDiskFull
+            && (text.Contains("while link file to", StringComparison.Ordinal)
+                || text.Contains("Failed to link", StringComparison.Ordinal));
+        return failure;
+    }
 
     /// <remarks>The operating system's reasons come first. RocksDB reports a file that it cannot open as corruption,
     /// whatever the reason, and a sound store must not be given up because the process lacked a descriptor.</remarks>
-    public static StoreException Of(string path, string text)
+    private static StoreException Classified(string path, string text)
     {
         var words = text.Replace(path, "", StringComparison.Ordinal);
         var detail = $"RocksDB error: {text.TrimEnd()}";

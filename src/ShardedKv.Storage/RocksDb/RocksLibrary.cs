@@ -49,6 +49,7 @@ internal static class RocksLibrary
         catch (Exception failure) when (failure is DllNotFoundException or BadImageFormatException)
         {
             // The runtime's message lists every path that it tried. One that exists says most about the cause.
+            // The operating system's loader gives no error code, only this text.
             var tried = failure.Message.Split('\n', StringSplitOptions.RemoveEmptyEntries).Skip(1);
             var cause = tried.FirstOrDefault(line => !line.Contains("No such file", StringComparison.Ordinal));
             return $"the library '{FileName}' cannot be loaded on {RuntimeInformation.RuntimeIdentifier} "

@@ -73,6 +73,32 @@ public sealed class BackupScenarioTests
             _world.Storage.Unreadable.Contains);
     }
 
+    [Theory, InlineData(false), InlineData(true)]
+    public async Task A_fault_in_an_older_layer_is_noted_for_that_layer(bool isUnreadable)
+    {
+        var file = Take().RowsFilesOf(0).Single();
+        _world.Cluster.Write(0);
+        var layers = Take().Manifest.Shards[0].Layers;
+        Assert.Equal(2, layers.Length);
+        if (isUnreadable)
+        {
+            _world.Storage.Unreadable.Add(file);
+        }
+        else
+        {
+            _world.Storage.Damage(file, Harm.Changed);
+        }
+
+        for (var shard = 0; shard < ModelCluster.ShardCount; shard++)
+        {
+            await _world.Leader.Scheduler.RereadAsync(default);
+        }
+
+        Assert.Equal(
+            new DamagedLayer(0, layers[0].Point) { IsInDoubt = isUnreadable },
+            Assert.Single(_world.Leader.Scheduler.Schedule.Damaged));
+    }
+
     [Fact]
     public async Task A_damaged_manifest_makes_a_point_due_at_once()
     {

@@ -252,7 +252,7 @@ internal static class ProblemTypes
             : ByReply.GetValueOrDefault(reply.GetType()))
         ?? throw new ArgumentException($"No HTTP problem stands for the reply {reply}.", nameof(reply));
 
-    private static Unavailable NothingDone(ReceivedProblem problem) => new(problem.Detail);
+    private static Unavailable NothingDone(ReceivedProblem problem) => UnavailableReplies.Received(problem.Detail);
 
     private static OutcomeUnknown MayBeDone(ReceivedProblem problem) => new(problem.Detail);
 

@@ -16,8 +16,8 @@ internal abstract record CoordinatorState
 
     /// <summary>All participants have been asked at once. <see cref="Deciding"/> follows if all of them prepare their
     /// parts, and <see cref="Releasing"/> if one finds a key locked.</summary>
-    /// <remarks>Waiting for a lock out of the shards' order could deadlock, so none of these prepares waits. Waiting and
-    /// its protection from starvation thus stay in one place, and shards need no new rule, as wound-wait would.
+    /// <remarks>Waiting for a lock out of the shards' order could deadlock, so none of these prepares waits. Waiting
+    /// and its protection from starvation thus stay in one place, and shards need no new rule, as wound-wait would.
     /// </remarks>
     /// <param name="Unanswered">The step that claims the transaction's id has the place after the prepares.</param>
     /// <param name="Prepared">The parts that hold locks.</param>

@@ -32,8 +32,8 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
     public override KvReply? Answer => state is RetryingAsLegacy(var legacy) ? legacy.Answer : Result;
 
-    /// <summary>Whether the first attempt may be <see cref="PreparingInParallel"/>. That of a coordinator that works for
-    /// another must not, because the router would not ask it for <see cref="LockedAttemptsMax"/>.</summary>
+    /// <summary>Whether the first attempt may be <see cref="PreparingInParallel"/>. That of a coordinator that works
+    /// for another must not, because the router would not ask it for <see cref="LockedAttemptsMax"/>.</summary>
     public bool MayPrepareInParallel { get; init; }
 
     public override int? LockedAttemptsMax => state is PreparingInParallel or Releasing ? 1 : null;
@@ -184,15 +184,14 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         return Decide(awaiting.Prepared, awaiting.IsLockLost || reply is not StepDone);
     }
 
-    /// <summary>A refused fencing token does not end a transaction that has an id. An earlier attempt may have committed
-    /// while the token was valid, which only the deciding shard knows.</summary>
+    /// <summary>A refused fencing token does not end a transaction that has an id. An earlier attempt may have
+    /// committed while the token was valid, which only the deciding shard knows.</summary>
     private bool IsFailure(KvReply reply) =>
         reply is not StepDone && !(reply is Rejected { Reason: RejectReason.LockLost } && digest is not null);
 
     /// <summary>Ends the transaction before its commit was sent.</summary>
     /// <param name="locked">The places of the parts that hold locks.</param>
-    /// <param name="uncertain">The places of the parts whose prepare may still arrive. It must not lock their keys then.
-    /// </param>
+    /// <param name="uncertain">The places of the parts whose prepare may still arrive, and must lock nothing.</param>
     private void Fail(KvReply reply, IEnumerable<int> locked, IEnumerable<int> uncertain)
     {
         Result = Failure(reply, mayCommit: false);

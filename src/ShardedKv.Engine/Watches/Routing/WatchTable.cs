@@ -30,7 +30,7 @@ internal sealed class WatchTable<TClient>
     /// <summary>A shard gets at least this long to reply, also when the client's deadline is shorter.</summary>
     private const long ReplyMillisecondsMin = 200;
 
-    private static readonly Unavailable Silent = new(Watch.SilenceReason);
+    private static readonly Unavailable Silent = UnavailableReplies.WatchedShardSilent;
 
     private readonly RouterOptions _options;
     private readonly Action<PendingRequest<TClient>, KvReply> _answer;
