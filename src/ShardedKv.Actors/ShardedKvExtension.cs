@@ -219,7 +219,7 @@ public sealed class ShardedKvExtension : IExtension
     internal PortWarnings Ports => _condition.Ports;
 
     /// <summary>Why the node takes no requests for now; null if it takes them.</summary>
-    internal string? Refusal => _gate.RefusalOf(CallKind.Request);
+    internal string? Refusal => _gate.Refusal;
 
     internal StartWait StartWait => _gate.Start;
 
@@ -270,7 +270,7 @@ public sealed class ShardedKvExtension : IExtension
     /// </param>
     /// <exception cref="AskTimeoutException">This node did not answer, for example because it has stopped.</exception>
     public Task<ClusterStatus> StatusAsync(TimeSpan wait) =>
-        _gate.AskAsync<ClusterStatus>(CallKind.Operator, _node, new StatusQuery(wait), wait + AskSlack);
+        _gate.AskAsync<ClusterStatus>(_node, new StatusQuery(wait), wait + AskSlack);
 
     /// <summary>Reports whether this node can serve requests now.</summary>
     public async Task<NodeHealth> HealthAsync()
@@ -285,14 +285,14 @@ public sealed class ShardedKvExtension : IExtension
     /// <see cref="ConfirmedMetaAsync"/> does not.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public async Task<MetaState?> MetaAsync() =>
-        (await _gate.AskAsync<MetaAnswer>(CallKind.Operator, _node, MetaQuery.Instance, AskSlack)
+        (await _gate.AskAsync<MetaAnswer>(_node, MetaQuery.Instance, AskSlack)
             .ConfigureAwait(false)).State;
 
     /// <summary>What the cluster keeps of itself, with all that was acknowledged anywhere before this call. It takes a quorum of the meta group; without one the
     /// answer after <paramref name="wait"/> is that nobody has confirmed it.</summary>
     [EditorBrowsable(EditorBrowsableState.Never)]
     public Task<MetaConfirmation> ConfirmedMetaAsync(TimeSpan wait) =>
-        _gate.AskAsync<MetaConfirmation>(CallKind.Operator, _node, new ConfirmedMetaQuery(wait), wait + AskSlack);
+        _gate.AskAsync<MetaConfirmation>(_node, new ConfirmedMetaQuery(wait), wait + AskSlack);
 
     /// <summary>A shard as a whole, from the replica here that leads its group.</summary>
     /// <exception cref="AskTimeoutException">No answer within <paramref name="wait"/>.</exception>
@@ -306,7 +306,7 @@ public sealed class ShardedKvExtension : IExtension
 
     /// <exception cref="AskTimeoutException">No answer within <paramref name="wait"/>.</exception>
     internal Task<ExportAnswer> ExportAsync(ExportQuery query, TimeSpan wait) =>
-        _gate.AskAsync<ExportAnswer>(CallKind.Export, _node, query, wait);
+        _gate.AskAsync<ExportAnswer>(_node, query, wait);
 
     /// <summary>
     /// Submits an administrative operation and waits until it has taken effect. Prefer the same method of
@@ -330,7 +330,7 @@ public sealed class ShardedKvExtension : IExtension
             ? throw new ArgumentException(
                 $"{operation.GetType().Name} has an uninitialized list or a node without a name", nameof(operation))
             : Core.Operations.PendingOperations.ExplainAsync(Operator, id, _gate.AskAsync<OperationAnswer>(
-                CallKind.Operator, _node, new OperationQuery(id, operation, wait), wait + AskSlack));
+                _node, new OperationQuery(id, operation, wait), wait + AskSlack));
     }
 
     /// <summary>

@@ -16,7 +16,8 @@ public sealed class FolderLayerTests
         ["ShardedKv.Engine"] =
         [
             ["Store"], ["Integrity"], ["Formats"], ["Sessions"], ["Backups"], ["Groups", "HandOff"],
-            ["Meta"], ["Bootstrap"], ["Snapshots"], ["Life"], ["Controller"], ["Members"], ["Replicas"], ["Routing"], ["Nodes"],
+            ["Meta"], ["Bootstrap"], ["Snapshots"], ["Life"], ["Controller"], ["Members"], ["Replicas"],
+            ["Admission", "Routing"], ["Nodes"],
         ],
         ["ShardedKv.Storage"] = [["Files"], ["Memory", "Sqlite", "RocksDb"], ["Stores"], ["Scrubs"], ["Directories"], ["Logs"], ["Snapshots"]],
         ["ShardedKv.Backups"] = [[""], ["Targets"], ["Points", "Single"], ["Writing"], ["Restoring"], ["Scheduling"]],

@@ -25,7 +25,8 @@ public sealed class LayeringTests
         ["ShardedKv.S3"] = ["ShardedKv.Core", "ShardedKv.Backups", "ShardedKv.Actors"],
         ["ShardedKv.TestKit"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka"],
 
-        // The engine is only for obsolete members that take or return its MetaState. DoorTests keeps HTTP free of it.
+        // The engine is only for admission, and for obsolete members that take or return its MetaState. DoorTests
+        // keeps HTTP free of it.
         // The persistence plugin is only for the stored format of journals, whose events the HTTP API lists.
         ["ShardedKv.Node"] =
         [

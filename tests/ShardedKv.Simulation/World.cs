@@ -331,6 +331,11 @@ internal sealed class World
             RestCheck.Run(this);
         }
 
+        if (Scenario.Admission is not null)
+        {
+            AdmissionCheck.Ended(this);
+        }
+
         HandOffCheck.Ended(this);
         Checks.Ended(
             History.Calls, Scenario.Network.DuplicatePercent > 0, Nodes.SelectMany(node => node.Shells).Select(shell => shell.Disk));

@@ -1,5 +1,6 @@
 using System.Diagnostics.Metrics;
 using ShardedKv.Actors.Metrics;
+using ShardedKv.Engine.Admission;
 
 namespace ShardedKv.Actors.Memory;
 

@@ -1,4 +1,5 @@
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Admission;
 
 namespace ShardedKv.Actors.Memory;
 

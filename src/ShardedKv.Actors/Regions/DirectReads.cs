@@ -60,7 +60,7 @@ internal sealed class DirectReads(NodeGate gate, RequestInstruments instruments)
     public KvReply? TryRead(KvRequest request, RequestDoor door, bool isOnCallersThread = false)
     {
         if (request.AsPlainRead is not { } get || _routes is not { } routes
-            || gate.RefusalOf(CallKind.Request) is not null
+            || gate.Refusal is not null
             || RequestRules.Refusal(get, routes.Meta) is not null)
         {
             return null;

@@ -1,25 +1,11 @@
 using Akka.Actor;
+using ShardedKv.Engine.Admission;
 
 namespace ShardedKv.Actors.Regions;
 
-/// <summary>What a caller wants from a node.</summary>
-internal enum CallKind
-{
-    /// <summary>A request for keys or locks.</summary>
-    Request,
-
-    /// <summary>A whole shard, for a backup.</summary>
-    Export,
-
-    /// <summary>The cluster's status or record, or a change to the cluster.</summary>
-    Operator,
-}
-
-/// <summary>The one point at which a node admits or refuses calls, whichever API they come through.</summary>
-/// <remarks>
-/// It is thread-safe. Health checks and metrics do not pass it, because they must be answered when everything else is
-/// refused. Requests that pass it are then limited by <see cref="RegionAdmission"/>.
-/// </remarks>
+/// <summary>Whether a node serves, and how many exports and operator calls wait for its actor. Thread-safe.</summary>
+/// <remarks>A node that refuses requests still answers operators, who need to find out why. Health checks and metrics
+/// are not counted, because they must be answered when everything else is refused.</remarks>
 internal sealed class NodeGate(SharedFence fence)
 {
     /// <summary>Exports and operator calls that may wait for the node's actor at once.</summary>
@@ -47,25 +33,18 @@ internal sealed class NodeGate(SharedFence fence)
         set => _death = value;
     }
 
-    /// <summary>A node that refuses requests still answers operators, who need to find out why.</summary>
-    /// <returns>Null if the call is admitted.</returns>
-    public string? RefusalOf(CallKind kind) => kind switch
-    {
-        CallKind.Request => fence.Now.Refusal ?? Closed,
-        CallKind.Export or CallKind.Operator => Volatile.Read(ref _calls) >= CallsMax
-            ? $"{CallsMax} exports and operator calls are already waiting at this node; try again later"
-            : null,
-        _ => throw new ArgumentOutOfRangeException(nameof(kind), kind, "No rule admits this kind of call."),
-    };
+    /// <summary>Why requests for keys and locks are refused; null if the node takes them.</summary>
+    public string? Refusal => RequestAdmission.Refusal(fence.Now, Closed);
 
-    /// <summary>Sends an admitted export or operator call to the node's actor.</summary>
-    /// <exception cref="CallRefusedException">The call was not admitted.</exception>
+    /// <summary>Sends an export or operator call to the node's actor.</summary>
+    /// <exception cref="CallRefusedException">Too many calls are waiting.</exception>
     /// <exception cref="AskTimeoutException">The actor did not answer in time.</exception>
-    public async Task<T> AskAsync<T>(CallKind kind, IActorRef node, object query, TimeSpan timeout)
+    public async Task<T> AskAsync<T>(IActorRef node, object query, TimeSpan timeout)
     {
-        if (RefusalOf(kind) is { } refusal)
+        if (Volatile.Read(ref _calls) >= CallsMax)
         {
-            throw new CallRefusedException(refusal);
+            throw new CallRefusedException(
+                $"{CallsMax} exports and operator calls are already waiting at this node; try again later");
         }
 
         Interlocked.Increment(ref _calls);

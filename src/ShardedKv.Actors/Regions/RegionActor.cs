@@ -18,6 +18,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Admission;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
@@ -40,7 +41,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private readonly int _place;
     private readonly RegionFencing _fencing;
     private readonly Router<RegionClient> _router;
-    private readonly RegionAdmission _admission;
+    private readonly RequestAdmission<RegionClient> _admission;
     private readonly OutgoingRequests _outgoing = new();
     private readonly List<RegionAsk> _asks = [];
     private IReadOnlyDictionary<NodeName, IActorRef> _links = new Dictionary<NodeName, IActorRef>();
@@ -60,10 +61,14 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         _fencing = new RegionFencing(gate, Context.GetLogger());
         _partitions = partitions;
         _place = place;
+        var options = settings.Router with
+        {
+            Memory = settings.Memory.Clients,
+            Lanes = new() { GatheredBytesMax = settings.Memory.Plan.Gathered },
+        };
         _router = new Router<RegionClient>(
-            settings.Router, static () => new SessionId(Guid.NewGuid()), self, RegionPartitions.FirstNumberOf(place));
-        _admission = new RegionAdmission(
-            _router, settings.Router, settings.Memory, (request, in client, reply) => Answer(request, client, reply));
+            options, static () => new SessionId(Guid.NewGuid()), self, RegionPartitions.FirstNumberOf(place));
+        _admission = _router.Admission;
     }
 
     public ITimerScheduler Timers { get; set; } = null!;
@@ -255,13 +260,10 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private void Accept(KvRequest request, TimeSpan deadline, in RegionClient client)
     {
         var traced = client.Traced(request, client.Ask?.Parent);
-        if (_gate.RefusalOf(CallKind.Request) is { } refusal)
+        if (_admission.Accept(traced, request, deadline, client.Facts(_gate.Refusal), _clock.Now) is { } refusal)
         {
-            Answer(request, traced, new Unavailable(refusal));
-            return;
+            Answer(request, traced, refusal);
         }
-
-        _admission.Accept(traced, request, deadline, _clock.Now);
     }
 
     private void Close(string reason)
@@ -271,7 +273,11 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             _partitions.TellOthers(new ClosePartition(reason));
         }
 
-        _admission.Close(reason, _clock.Now);
+        foreach (var unsent in _admission.Close(reason, _clock.Now))
+        {
+            Answer(unsent.Request, unsent.Client, unsent.Reply);
+        }
+
         _router.Close(reason);
     }
 
@@ -323,11 +329,16 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
 
     private void CarryOut()
     {
-        do
+        CarryOutEffects();
+        while (_admission.TakeTurn(_clock.Now, out var answer))
         {
+            if (answer is { } unsent)
+            {
+                Answer(unsent.Request, unsent.Client, unsent.Reply);
+            }
+
             CarryOutEffects();
         }
-        while (_admission.TakeTurn(_clock.Now));
     }
 
     private void CarryOutEffects()
@@ -336,6 +347,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
         {
             if (effect.Reply is { } reply)
             {
+                _admission.Answered(effect.Request.Hold, reply, _clock.Now);
                 Answer(effect.Request.Request, effect.Request.Client, reply, effect.Request);
             }
             else
@@ -350,11 +362,10 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     {
         _instruments.Answered(request, client.Door, client.ArrivedAt, reply, way is { Attempts: > 0 } ? way.Shard : null);
         RequestSpan.End(client, reply, way);
-        _admission.Answered(client, reply, _clock.Now);
         _hasAnsweredHttp |= client.Door == RequestDoor.Http;
 
         // A refusal has its reason already.
-        var isStarting = _gate.Start.Reason is not null && _gate.RefusalOf(CallKind.Request) is null;
+        var isStarting = _gate.Start.Reason is not null && _gate.Refusal is null;
         client.Answer(isStarting ? _gate.Start.Explain(reply, _partitions.Direct.Routes is not null) : reply);
     }
 

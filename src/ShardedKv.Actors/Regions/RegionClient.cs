@@ -2,7 +2,7 @@ using System.Diagnostics;
 using Akka.Actor;
 using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Admission;
 
 namespace ShardedKv.Actors.Regions;
 
@@ -16,14 +16,6 @@ internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, 
     /// <summary>Set when the client waits for a task, and not as an actor.</summary>
     public RegionAsk? Ask { get; init; }
 
-    /// <summary>The bytes of the node's client memory that the region holds for the request.</summary>
-    public long Charged { get; init; }
-
-    public AdmissionPlace Place { get; init; }
-
-    /// <summary>Set if the request is kept in order with the others of its sender.</summary>
-    public OrderedRequest<RegionClient>? Order { get; init; }
-
     /// <summary>The request has brought no deadline of its own.</summary>
     public bool IsPatient { get; init; }
 
@@ -32,6 +24,10 @@ internal readonly record struct RegionClient(IActorRef Actor, RequestDoor Door, 
 
     /// <summary>A task, or the temporary sender of an Ask, has no other request to be kept in order with.</summary>
     public bool SendsOnce => Ask is not null || LocalActors.IsAsk(Actor);
+
+    /// <param name="refusal">The <see cref="NodeGate.Refusal"/> at this moment.</param>
+    public ArrivalFacts Facts(string? refusal) =>
+        new(refusal, SendsOnce ? null : Actor, IsPatient, IsCharged: Ask?.Door == RequestDoor.Http);
 
     public void Answer(KvReply reply)
     {

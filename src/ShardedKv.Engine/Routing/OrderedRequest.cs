@@ -24,6 +24,9 @@ internal sealed class OrderedRequest<TClient>(
     /// </summary>
     public bool IsPatient { get; init; }
 
+    /// <summary>The bytes of the clients' memory that it holds.</summary>
+    public long Charged { get; init; }
+
     public long Deadline =>
         Math.Max(arrivedAt, IsPatient ? queues.MovedAt : long.MinValue) + (long)deadline.TotalMilliseconds;
 

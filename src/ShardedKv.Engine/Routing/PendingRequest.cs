@@ -3,6 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Admission;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
@@ -48,6 +49,9 @@ public sealed class PendingRequest<TClient>
 
     /// <summary>A read that need not go to the leader.</summary>
     internal bool AnyReplica => !Request.MayBeHeld && Request.ReadAt is { AnyReplica: true };
+
+    /// <summary>The shell gives it back to admission when it delivers the answer.</summary>
+    internal AdmissionHold<TClient> Hold { get; init; }
 
     /// <summary>It has passed admission, and the <see cref="ShardCaller{TClient}"/> has it.</summary>
     internal bool IsStarted { get; set; }

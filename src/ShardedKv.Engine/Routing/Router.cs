@@ -4,6 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Admission;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
@@ -22,7 +23,6 @@ public sealed class Router<TClient>
     private readonly RequestTable<TClient> _table;
     private readonly RouterOutbox<TClient> _outbox;
     private readonly ShardCaller<TClient> _caller;
-    private readonly RouterAdmission<TClient> _admission;
 
     /// <param name="options">Bounds and times.</param>
     /// <param name="newSession">Gives identifiers that no other session anywhere has.</param>
@@ -36,8 +36,11 @@ public sealed class Router<TClient>
         _caller = new(options, _routes, _table, _outbox, new(options, newSession), new(local));
         Watches = new(options, _caller, _outbox.Answer);
         var coordinators = new CoordinatorRunner<TClient>(options, _routes, _table, _outbox, _caller, newSession);
-        _admission = new(options, _routes, _table, _outbox, _caller, coordinators, Watches);
+        Admission = new(options, _routes, _table, _outbox, _caller, coordinators, Watches);
     }
+
+    /// <summary>Where a node offers its requests, so that all of its limits apply.</summary>
+    internal RequestAdmission<TClient> Admission { get; }
 
     /// <summary>The clients that wait for changes.</summary>
     internal WatchTable<TClient> Watches { get; }
@@ -49,12 +52,6 @@ public sealed class Router<TClient>
     public ConfigNumber ConfigurationAt => _routes.Configuration.Number;
 
     public bool TryNextEffect(out RoutingEffect<TClient> effect) => _outbox.TryNext(out effect);
-
-    /// <returns>Why the request can never be done; null if it can.</returns>
-    internal Rejected? RefusalOf(KvRequest request) => RequestRules.Refusal(request, _routes.Limits);
-
-    /// <returns>The group that has the request's first key; null while no configuration is known.</returns>
-    internal GroupId? GroupOf(KvRequest request) => _routes.IsKnown ? _routes.ShardOf(request).Group : null;
 
     /// <summary>Takes over a newer state of the meta group; requests that waited for a route go out.</summary>
     public void Configure(MetaState meta, MonotonicTime now)
@@ -80,7 +77,7 @@ public sealed class Router<TClient>
     }
 
     public void Accept(TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now) =>
-        _admission.Accept(client, request, deadline, now, null);
+        Admission.Route(client, request, deadline, now);
 
     /// <summary>Accepts a request whose turn has come in its sender's order (<see cref="SenderOrder{TClient}"/>).
     /// </summary>
@@ -88,7 +85,7 @@ public sealed class Router<TClient>
     /// none.</param>
     internal PendingRequest<TClient> AcceptAfter(
         PendingRequest<TClient>? after, TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now) =>
-        _admission.Accept(client, request, deadline, now, after);
+        Admission.Route(client, request, deadline, now, after);
 
     /// <summary>Handles a replica's reply. It is ignored if the request has been answered already.</summary>
     public void Replied(Correlation correlation, KvReply reply, MonotonicTime now)
@@ -163,7 +160,7 @@ public sealed class Router<TClient>
         }
         else
         {
-            _admission.TryStart(request, now);
+            Admission.TryStart(request, now);
         }
     }
 }

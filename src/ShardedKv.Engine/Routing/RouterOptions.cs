@@ -1,4 +1,5 @@
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Admission;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Transactions;
 
@@ -13,6 +14,11 @@ public sealed record RouterOptions
 
     /// <summary>Reads the current standing of this process's membership lease. Null without failover.</summary>
     internal Func<MemberStanding>? Standing { get; init; }
+
+    /// <summary>The memory that requests are charged to. Null if they are not charged.</summary>
+    internal IClientMemory? Memory { get; init; }
+
+    internal LaneLimits Lanes { get; init; } = new();
 
     /// <summary>Requests that may wait at once; the next one is answered Busy.</summary>
     public int RequestsMax { get; init; } = 65_536;

@@ -51,12 +51,14 @@ internal sealed class SenderOrder<TClient>
     /// <param name="request">A valid request that <see cref="AppliesTo"/> accepts.</param>
     /// <param name="isPatient">As <see cref="OrderedRequest{TClient}.IsPatient"/>.</param>
     public void Add(
-        object sender, TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now, bool isPatient = false)
+        object sender, TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now, bool isPatient = false,
+        long charged = 0)
     {
         var queues = CollectionsMarshal.GetValueRefOrAddDefault(_senders, sender, out _) ??= new(sender);
         var ordered = new OrderedRequest<TClient>(queues, client, request, ++_numbers, now.Milliseconds, deadline)
         {
             IsPatient = isPatient,
+            Charged = charged,
         };
         queues.Add(ordered);
         Waiting++;

@@ -2,7 +2,7 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
-using ShardedKv.Actors.Memory;
+using ShardedKv.Engine.Admission;
 using ShardedKv.Node.Http.Framing;
 
 namespace ShardedKv.Node.Admission;

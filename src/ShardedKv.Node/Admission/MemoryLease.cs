@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Memory;
+using ShardedKv.Engine.Admission;
 
 namespace ShardedKv.Node.Admission;
 

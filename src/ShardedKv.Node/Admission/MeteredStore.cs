@@ -1,4 +1,5 @@
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Admission;
 
 namespace ShardedKv.Node.Admission;
 
@@ -21,7 +22,7 @@ internal sealed class MeteredStore(IKvStore store, RequestMemory memory, TimeSpa
         }
 
         var began = TimeProvider.System.GetTimestamp();
-        var time = Left(deadline ?? usualDeadline, memory.Waited);
+        var time = RequestAdmission.TimeLeft(deadline ?? usualDeadline, memory.Waited);
         var (reply, cost) = await TryAskAsync(request, time, request.IsWrite, cancellation).ConfigureAwait(false);
         if (reply is not null)
         {
@@ -34,14 +35,11 @@ internal sealed class MeteredStore(IKvStore store, RequestMemory memory, TimeSpa
             return NoRoom;
         }
 
-        time = Left(time, TimeProvider.System.GetElapsedTime(began));
+        time = RequestAdmission.TimeLeft(time, TimeProvider.System.GetElapsedTime(began));
         return (await TryAskAsync(request, time, mustKeep: false, cancellation).ConfigureAwait(false)).Reply ?? NoRoom;
     }
 
     private static bool WaitsForLock(KvRequest request) => request.IsWrite && request.Type.Has(RequestTraits.Waits);
-
-    /// <summary>Waiting for memory takes at most half of a request's time.</summary>
-    private static TimeSpan Left(TimeSpan time, TimeSpan spent) => spent < time / 2 ? time - spent : time / 2;
 
     /// <returns>No reply if there is no room for it.</returns>
     private async ValueTask<(KvReply? Reply, long Cost)> TryAskAsync(

@@ -1,5 +1,5 @@
 using Microsoft.AspNetCore.Http.Features;
-using ShardedKv.Actors.Memory;
+using ShardedKv.Engine.Admission;
 
 namespace ShardedKv.Node.Admission;
 
@@ -7,10 +7,6 @@ namespace ShardedKv.Node.Admission;
 /// connection use it again.</summary>
 internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection features)
 {
-    /// <summary>Longer than <see cref="SlowClientRules.SlowMilliseconds"/>, so that slow clients make room in time.
-    /// </summary>
-    private static readonly TimeSpan WaitMax = TimeSpan.FromSeconds(3);
-
     /// <summary>The most that a response to a health check or a scrape gets when there is no room.</summary>
     private const int ProbeBytesMax = 256 * 1024;
 
@@ -54,8 +50,8 @@ internal sealed class RequestMemory(ClientLimits limits, IFeatureCollection feat
         var hasRoom = _connection is null
             ? _base.TryResize(MemoryUse.Connections, ClientLimits.ConnectionBytes)
             : _connection.TryBegin(Pace, out var isAlone) && TryHoldStream(_connection, isAlone);
-        _patience = IsOnSpareConnection ? TimeSpan.Zero : deadline / 2 < WaitMax ? deadline / 2 : WaitMax;
-        return limits.Counted(hasRoom || kind == AdmissionKind.Probe);
+        _patience = RequestAdmission.PatienceForMemory(deadline, IsOnSpareConnection);
+        return limits.Counted(RequestAdmission.MayBegin(hasRoom, isProbe: kind == AdmissionKind.Probe));
     }
 
     public void End()

@@ -4,6 +4,7 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Admission;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Memory;

@@ -9,15 +9,18 @@ public sealed class NodeGateTests
     private readonly NodeGate _gate = new(new SharedFence(new ApplicationFence("shop", ClosesWhenQuarantined: true)));
 
     [Fact]
-    public void A_node_that_refuses_requests_still_admits_operators()
+    public async Task A_node_that_refuses_requests_still_admits_operators()
     {
-        Assert.Null(_gate.RefusalOf(CallKind.Request));
+        using var system = ActorSystem.Create("gate");
+        var node = system.ActorOf(Props.Create(() => new SlowNode()));
+        Assert.Null(_gate.Refusal);
 
         _gate.Closed = "this node is stopping";
+        var call = Call(node);
+        node.Tell(true);
 
-        Assert.Equal("this node is stopping", _gate.RefusalOf(CallKind.Request));
-        Assert.Null(_gate.RefusalOf(CallKind.Operator));
-        Assert.Null(_gate.RefusalOf(CallKind.Export));
+        Assert.Equal("this node is stopping", _gate.Refusal);
+        Assert.Equal("answer", await call);
     }
 
     [Fact]
@@ -25,17 +28,19 @@ public sealed class NodeGateTests
     {
         using var system = ActorSystem.Create("gate");
         var node = system.ActorOf(Props.Create(() => new SlowNode()));
-        var waiting = Enumerable.Range(0, NodeGate.CallsMax).Select(_ => Call(CallKind.Operator)).ToList();
+        var waiting = Enumerable.Range(0, NodeGate.CallsMax).Select(_ => Call(node)).ToList();
 
-        await Assert.ThrowsAsync<CallRefusedException>(() => Call(CallKind.Export));
-        Assert.Null(_gate.RefusalOf(CallKind.Request));
+        await Assert.ThrowsAsync<CallRefusedException>(() => Call(node));
+        Assert.Null(_gate.Refusal);
         node.Tell(true);
         await Task.WhenAll(waiting);
 
-        Assert.Null(_gate.RefusalOf(CallKind.Export));
-
-        Task<string> Call(CallKind kind) => _gate.AskAsync<string>(kind, node, "query", TestCluster.Patience);
+        var later = Call(node);
+        node.Tell(true);
+        Assert.Equal("answer", await later);
     }
+
+    private Task<string> Call(IActorRef node) => _gate.AskAsync<string>(node, "query", TestCluster.Patience);
 
     private sealed class SlowNode : ReceiveActor
     {

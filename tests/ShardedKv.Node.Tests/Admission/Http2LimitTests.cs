@@ -5,6 +5,7 @@ using System.Net;
 using ShardedKv.Actors.Memory;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Admission;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http;
 using ShardedKv.Node.Http.Framing;

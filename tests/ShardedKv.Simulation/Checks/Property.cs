@@ -43,6 +43,7 @@ internal static class Property
     public const string ManyKeys = "many keys";
     public const string ReferenceModel = "reference model";
     public const string SenderOrder = "sender's order";
+    public const string Admission = "admission";
     public const string Starvation = "starvation";
 
     /// <summary>A round of the mixed workload was stuck, or its judge gave up.</summary>

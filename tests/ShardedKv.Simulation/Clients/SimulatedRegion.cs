@@ -3,11 +3,12 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
-using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Admission;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Reports;
+using ShardedKv.Simulation.Scenarios;
 using ShardedKv.Simulation.Time;
 
 namespace ShardedKv.Simulation.Clients;
@@ -16,6 +17,10 @@ namespace ShardedKv.Simulation.Clients;
 /// that no fault but the network's befalls.</summary>
 internal sealed class SimulatedRegion
 {
+    private const int BodyBytesMax = 6_000;
+    private const string Closed = "this node does not serve for a moment";
+
+    private static readonly TimeSpan ClosedMax = TimeSpan.FromMilliseconds(200);
     private static readonly TimeSpan TickInterval = TimeSpan.FromMilliseconds(50);
 
     /// <summary>Lets a short deadline end in the middle of a transaction.</summary>
@@ -25,7 +30,10 @@ internal sealed class SimulatedRegion
     private readonly int _endpoint;
     private readonly NodeClock _clock;
     private readonly Router<ClientCall> _router;
-    private readonly SenderOrder<ClientCall> _order = new();
+    private readonly AdmissionProfile _limits;
+    private readonly SimulatedMemory _memory;
+    private readonly SeededRandom _random;
+    private TimeSpan _closedUntil;
     private int _sessions;
     private long _leaptMilliseconds;
 
@@ -35,8 +43,15 @@ internal sealed class SimulatedRegion
         _endpoint = endpoint;
         _clock = new NodeClock(world.Time, 1000, world.Source($"region clock {endpoint}").Next(world.Scenario.ClockStepMax + 1));
         Reads = new DirectReads(world, endpoint, world.Source($"reads {endpoint}"));
+        _limits = world.Scenario.Admission ?? AdmissionProfile.Ample;
+        _memory = new SimulatedMemory(world.Time, _limits.MemoryBytes);
+        _random = world.Source($"admission {endpoint}");
+        Check = new AdmissionCheck(endpoint, Held);
         var options = new RouterOptions
         {
+            RequestsMax = _limits.RequestsMax,
+            Memory = _memory,
+            Lanes = _limits.Lanes,
             AttemptTimeout = world.Scenario.AttemptTimeout,
             SessionLifetime = world.Scenario.Limits.SessionLifetime,
             SessionSpanMax = Math.Min(2048, world.Scenario.Limits.SessionRepliesMax),
@@ -57,6 +72,8 @@ internal sealed class SimulatedRegion
     /// <summary>Beside the router, to replicas that it would not choose.</summary>
     public DirectReads Reads { get; }
 
+    public AdmissionCheck Check { get; }
+
     private MonotonicTime Now => new(_clock.Now.Milliseconds + _leaptMilliseconds);
 
     /// <summary>Its time passes at once, as for a process that has stood still.</summary>
@@ -70,16 +87,23 @@ internal sealed class SimulatedRegion
 
     public void Accept(ClientCall call, TimeSpan deadline)
     {
-        _router.Accept(call, call.Call.Request, deadline, Now);
-        CarryOut();
+        Check.Arrived(call);
+        if (_limits.HttpPercent > 0 && _random.Chance(_limits.HttpPercent))
+        {
+            AcceptOverHttp(call, deadline);
+        }
+        else
+        {
+            Offer(call, deadline, default);
+        }
     }
 
     /// <summary>Accepts a request as the message of an actor, which keeps it in order with that actor's
     /// others.</summary>
     public void Tell(object sender, ClientCall call, TimeSpan deadline)
     {
-        _order.Add(sender, call, call.Call.Request, deadline, Now);
-        CarryOut();
+        Check.Arrived(call);
+        Offer(call, deadline, new() { Sender = sender });
     }
 
     public void Receive(Packet packet)
@@ -104,12 +128,52 @@ internal sealed class SimulatedRegion
         CarryOut();
     }
 
+    private void AcceptOverHttp(ClientCall call, TimeSpan deadline)
+    {
+        var (bytes, began) = (1 + _random.Next(BodyBytesMax), _world.Time.Now);
+        var patience = RequestAdmission.PatienceForMemory(deadline, isOnSpareConnection: _random.Chance(10));
+        _memory.Wait(MemoryUse.Small, bytes, patience, isTaken =>
+        {
+            if (isTaken)
+            {
+                call.BodyBytes = bytes;
+                Offer(call, RequestAdmission.TimeLeft(deadline, _world.Time.Now - began), new() { IsCharged = true });
+            }
+            else
+            {
+                _world.Trace.Line("region", $"{_endpoint} has no memory for a body");
+                Answer(call, new Busy(TimeSpan.FromSeconds(1)));
+            }
+        });
+    }
+
+    private void Offer(ClientCall call, TimeSpan deadline, ArrivalFacts facts)
+    {
+        facts = facts with { Refusal = _world.Time.Now < _closedUntil ? Closed : null };
+        if (_router.Admission.Accept(call, call.Call.Request, deadline, facts, Now) is { } refusal)
+        {
+            _world.Trace.Line("region", $"{_endpoint} refuses at once: {refusal}");
+            Answer(call, refusal);
+        }
+
+        CarryOut();
+    }
+
     private bool Tick()
     {
-        if (_router.Waiting + _order.Waiting > 0)
+        if (_limits.ClosePercent > 0 && _world.TakesLoad && _random.Chance(_limits.ClosePercent))
+        {
+            _closedUntil = _world.Time.Now + _random.UpTo(ClosedMax);
+            var answers = _router.Admission.Close(Closed, Now);
+            _router.Close(Closed);
+            answers.ForEach(AnswerUnsent);
+            CarryOut();
+        }
+
+        if (_router.Waiting + _router.Admission.Waiting > 0)
         {
             _router.Tick(Now);
-            _order.Tick(Now);
+            _router.Admission.Tick(Now);
             CarryOut();
         }
 
@@ -119,19 +183,43 @@ internal sealed class SimulatedRegion
     private void CarryOut()
     {
         CarryOutEffects();
-        while (_order.TryNextTurn(out var turn))
+        while (_router.Admission.TakeTurn(Now, out var answer))
         {
-            if (turn.Reply is { } reply)
+            if (answer is { } unsent)
             {
-                turn.Client.Answered(reply);
-                continue;
+                AnswerUnsent(unsent);
             }
 
-            var call = turn.Client with { Order = turn };
-            _order.Sent(turn, _router.AcceptAfter(turn.After, call, turn.Request, turn.TimeLeft(Now), Now), Now);
             CarryOutEffects();
         }
     }
+
+    private void AnswerUnsent(UnsentAnswer<ClientCall> unsent)
+    {
+        if (_world.Scenario.Admission is not null)
+        {
+            _world.Trace.Line("region", $"{_endpoint} ends a wait: {unsent.Reply}");
+        }
+
+        Answer(unsent.Client, unsent.Reply);
+    }
+
+    private void Answer(ClientCall call, KvReply reply)
+    {
+        if (call.BodyBytes > 0)
+        {
+            _memory.Release(MemoryUse.Small, call.BodyBytes);
+        }
+
+        Check.Answered(call);
+        call.Answered(reply);
+    }
+
+    private string? Held() =>
+        !_memory.IsFree ? "memory"
+        : _router.Admission.Admitted != 0 ? "a place in a lane"
+        : _router.Admission.Waiting != 0 ? "a place in a queue"
+        : null;
 
     private void CarryOutEffects()
     {
@@ -140,12 +228,8 @@ internal sealed class SimulatedRegion
             var request = effect.Request;
             if (effect.Reply is { } reply)
             {
-                if (request.Client.Order is { } turn)
-                {
-                    _order.Answered(turn, reply, Now);
-                }
-
-                request.Client.Answered(reply);
+                _router.Admission.Answered(request.Hold, reply, Now);
+                Answer(request.Client, reply);
             }
             else
             {
@@ -177,7 +261,8 @@ internal sealed record ClientCall(Call Call, Action<KvReply> Answered)
     /// <summary>One for each put of a request for many.</summary>
     public IReadOnlyDictionary<KvRequest, Call>? Puts { get; init; }
 
-    public OrderedRequest<ClientCall>? Order { get; init; }
+    /// <summary>The memory that the request has taken on its way through HTTP.</summary>
+    public long BodyBytes { get; set; }
 
     public void Sent(KvRequest request, SessionStamp stamp)
     {

@@ -30,6 +30,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
           --recovery    such clusters, which lose a majority for good and are recovered
           --failover    such clusters, which decide which members of Akka.Cluster are dead
           --deployments such clusters, whose hosts are replaced as soon as their health allows
+          --overload    mixed and cluster worlds whose regions have tiny limits
           --trace       write what happens to the console (with one seed)
           --keep-going  go on after a seed that failed
           --output DIR  where a failing seed's trace and page go (default: the folder of temporary files)
@@ -48,7 +49,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
             switch (name)
             {
                 case "--trace" or "--keep-going" or "--moves" or "--members" or "--mixed" or "--cluster"
-                    or "--recovery" or "--failover" or "--deployments" or "--help":
+                    or "--recovery" or "--failover" or "--deployments" or "--overload" or "--help":
                     given[name] = "";
                     break;
                 case "--seed" or "--seeds" or "--minutes" or "--jobs" or "--output" when place + 1 < arguments.Length:

@@ -79,6 +79,9 @@ internal sealed record Scenario
     /// <summary>Not null: a <see cref="Simulation.Deployments.Deployer"/> decides which nodes run.</summary>
     public DeploymentProfile? Deployments { get; init; }
 
+    /// <summary>Null: the regions have <see cref="AdmissionProfile.Ample"/> limits.</summary>
+    public AdmissionProfile? Admission { get; init; }
+
     /// <summary>Of the ticks of a replica that sleeps; the others are left out.</summary>
     public int SleepTickPercent { get; init; } = 100;
 
@@ -106,6 +109,7 @@ internal sealed record Scenario
 
     public WorldKind Worlds => this switch
     {
+        { Admission: not null } => WorldKind.Overload,
         { Failover: not null } => WorldKind.Failover,
         { Deployments: not null } => WorldKind.Deployments,
         { LosesMajority: true } => WorldKind.Recovery,
@@ -144,6 +148,6 @@ internal sealed record Scenario
           operations every {OperationPause.TotalMilliseconds}ms at most: {string.Join(", ", Operations)}
           moves: {Moves?.ToString() ?? "none"}, {HandOffs}
           members: {Members?.ToString() ?? "tended"}{(Cluster is null ? "" : $", {Cluster}")}
-          deployments: {Deployments?.ToString() ?? "none"}
+          deployments: {Deployments?.ToString() ?? "none"}{(Admission is null ? "" : $"\n  admission: {Admission}")}
         """;
 }

@@ -25,4 +25,7 @@ internal enum WorldKind
 
     /// <summary>Such clusters, whose hosts an operator adds, replaces and removes.</summary>
     Deployments,
+
+    /// <summary>Mixed and cluster worlds whose regions have tiny limits.</summary>
+    Overload,
 }

@@ -1,19 +1,23 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Admission;
 using ShardedKv.Raft;
-using Admission = ShardedKv.Engine.Routing.AdmissionQueue<int>;
 
-namespace ShardedKv.Engine.Tests.Routing;
+namespace ShardedKv.Engine.Tests.Admission;
 
 /// <summary>Which requests a region sends at once, and which wait or are refused. A key's length is its group.</summary>
 public sealed class AdmissionQueueTests
 {
+    private const int LaneRequestsMax = 1_024;
+    private const int RewritesMin = 16;
+
     private static readonly TimeSpan Deadline = TimeSpan.FromSeconds(10);
     private static readonly Key First = Key.FromText("a");
     private static readonly Key Second = Key.FromText("bb");
 
-    private readonly Admission _queue = new(16L << 20, request => new GroupId(request.Key.Memory.Length));
+    private readonly AdmissionQueue<int> _queue =
+        new(new() { GatheredBytesMax = 16L << 20 }, request => new GroupId(request.Key.Memory.Length));
+
     private readonly Queue<AdmissionPlace> _admitted = new();
     private MonotonicTime _now = new(0);
     private int _clients;
@@ -21,12 +25,12 @@ public sealed class AdmissionQueueTests
     [Fact]
     public void A_full_group_holds_up_no_other_and_its_requests_follow_in_order()
     {
-        Assert.Equal(Admission.LaneRequestsMax, Offer(new Delete(First), Admission.LaneRequestsMax + 2));
+        Assert.Equal(LaneRequestsMax, Offer(new Delete(First), LaneRequestsMax + 2));
         Assert.Equal(1, Offer(new Get(Second), 1));
 
         Answer(2);
 
-        Assert.Equal([Admission.LaneRequestsMax + 1, Admission.LaneRequestsMax + 2], Turns().Select(turn => turn.Client));
+        Assert.Equal([LaneRequestsMax + 1, LaneRequestsMax + 2], Turns().Select(turn => turn.Client));
         Assert.Equal(0, _queue.Waiting);
     }
 
@@ -49,7 +53,7 @@ public sealed class AdmissionQueueTests
     }
 
     [Theory]
-    [InlineData(100, Admission.LaneRequestsMax), InlineData(1 << 20, 3)]
+    [InlineData(100, LaneRequestsMax), InlineData(1 << 20, 3)]
     public void Reads_are_limited_by_the_size_of_their_recent_replies_and_hold_up_no_write(int replyBytes, int expected)
     {
         Assert.Equal(128, Offer(new Get(First), 10_000));
@@ -63,7 +67,7 @@ public sealed class AdmissionQueueTests
     [Fact]
     public void A_request_is_refused_after_half_of_its_time_also_behind_a_more_patient_one()
     {
-        Offer(new Delete(First), Admission.LaneRequestsMax + 1);
+        Offer(new Delete(First), LaneRequestsMax + 1);
         Offer(new Delete(First), 1, TimeSpan.FromSeconds(1));
 
         _queue.Tick(new MonotonicTime(499));
@@ -87,17 +91,17 @@ public sealed class AdmissionQueueTests
     [Fact]
     public void Renewals_and_watches_never_wait()
     {
-        Offer(new Delete(First), Admission.LaneRequestsMax + 1);
+        Offer(new Delete(First), LaneRequestsMax + 1);
 
         Assert.Equal(1, Offer(new RenewLock(First, LockHolder.FromText("h"), Deadline), 1));
         Assert.Equal(5_000, Offer(new Watch(KeyRange.All), 5_000));
     }
 
     [Theory]
-    [InlineData(1, Admission.LaneRequestsMax), InlineData(AdmissionLane.SlowMilliseconds, Admission.RewritesMin)]
+    [InlineData(1, LaneRequestsMax), InlineData(AdmissionLane.SlowMilliseconds, RewritesMin)]
     public void Appends_are_sent_in_numbers_only_while_they_are_quick(long milliseconds, int expected)
     {
-        Assert.Equal(Admission.RewritesMin, Offer(new Append(First, new byte[1]), 10_000));
+        Assert.Equal(RewritesMin, Offer(new Append(First, new byte[1]), 10_000));
         Assert.Equal(1, Offer(new Put(First, new byte[1]), 1));
 
         AnswerRounds(8, milliseconds);
@@ -108,7 +112,7 @@ public sealed class AdmissionQueueTests
     [Fact]
     public void Closing_refuses_every_request_that_waits()
     {
-        Offer(new Delete(First), Admission.LaneRequestsMax + 3);
+        Offer(new Delete(First), LaneRequestsMax + 3);
 
         _queue.Close(_now);
 

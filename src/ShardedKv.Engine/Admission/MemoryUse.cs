@@ -1,4 +1,4 @@
-namespace ShardedKv.Actors.Memory;
+namespace ShardedKv.Engine.Admission;
 
 /// <summary>What clients hold memory for. Each use has a part of its own, so that none can starve the others.</summary>
 internal enum MemoryUse

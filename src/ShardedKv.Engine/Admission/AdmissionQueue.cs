@@ -3,7 +3,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Engine.Routing;
+namespace ShardedKv.Engine.Admission;
 
 /// <summary>Lets only as many requests into the router as the groups can answer in good time; the others wait here.
 /// </summary>
@@ -12,29 +12,20 @@ namespace ShardedKv.Engine.Routing;
 /// load. A request that waits here has not been sent, so it can be answered <see cref="Busy"/>. Each group has lanes
 /// of its own, so that a group without a leader holds up nobody else. Pure: time comes in with each call.
 /// </remarks>
-/// <param name="gatheredBytesMax">For the replies that scans and reads of many keys collect from the shards.</param>
 /// <param name="groupOf">The group of a request's first key; null while that is not known.</param>
-internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequest, GroupId?> groupOf)
+internal sealed class AdmissionQueue<TClient>(LaneLimits limits, Func<KvRequest, GroupId?> groupOf)
 {
-    /// <summary>Enough to fill the log entries of a group whose disk takes tens of milliseconds for each.</summary>
-    public const int LaneRequestsMax = 1_024;
-
-    /// <summary>Room for two of the largest values with their keys, so that one is sent while the other is written.
-    /// </summary>
-    public const long LaneBytesMin = (2L << 20) + (16 << 10);
-
-    public const long LaneBytesMax = 6L << 20;
-
-    /// <summary>An append of one byte can rewrite a megabyte. So many of them keep a group busy for a moment.</summary>
-    public const int RewritesMin = 16;
-
     /// <summary>What each operation of a request weighs beside its bytes, for the time that it takes.</summary>
     private const long OperationBytes = 512;
 
-    private readonly AdmissionLane _gathered =
-        new(LaneRequestsMax, LaneRequestsMax, gatheredBytesMax, gatheredBytesMax);
+    private const long RewriteOperationBytes = LaneLimits.UsualBytesMax / Batch.OperationsMax;
 
-    private readonly AdmissionLane _unplaced = new(LaneRequestsMax, LaneRequestsMax, LaneBytesMax, LaneBytesMax);
+    private readonly AdmissionLane _gathered =
+        new(limits.RequestsMax, limits.RequestsMax, limits.GatheredBytesMax, limits.GatheredBytesMax);
+
+    private readonly AdmissionLane _unplaced =
+        new(limits.RequestsMax, limits.RequestsMax, limits.BytesMax, limits.BytesMax);
+
     private readonly Dictionary<(GroupId Group, bool Reads, bool Rewrites), AdmissionLane> _groups = [];
     private readonly Dictionary<AdmissionLane, LinkedList<Waiter>> _waiting = [];
     private readonly Queue<AdmissionTurn<TClient>> _turns = new();
@@ -129,15 +120,15 @@ internal sealed class AdmissionQueue<TClient>(long gatheredBytesMax, Func<KvRequ
         var rewrites = Rewrites(request);
         if (!_groups.TryGetValue((group, !request.IsWrite, rewrites), out var lane))
         {
-            var requestsMin = rewrites ? RewritesMin : LaneRequestsMax;
-            lane = new AdmissionLane(requestsMin, LaneRequestsMax, LaneBytesMin, LaneBytesMax)
+            var requestsMin = rewrites ? limits.RewritesMin : limits.RequestsMax;
+            lane = new AdmissionLane(requestsMin, limits.RequestsMax, limits.BytesMin, limits.BytesMax)
             {
                 CountsReplies = !request.IsWrite,
             };
             _groups.Add((group, !request.IsWrite, rewrites), lane);
         }
 
-        var operationBytes = rewrites ? LaneBytesMax / Batch.OperationsMax : OperationBytes;
+        var operationBytes = rewrites ? RewriteOperationBytes : OperationBytes;
         return new(lane, bytes + (request.Parts.Count() * operationBytes));
     }
 

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Engine.Routing;
+namespace ShardedKv.Engine.Admission;
 
 /// <summary>Counts the admitted requests of one lane of an <see cref="AdmissionQueue{TClient}"/>.</summary>
 /// <remarks>

@@ -1,0 +1,332 @@
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Routing;
+using ShardedKv.Engine.Watches;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Admission;
+
+/// <summary>The first steps of admission, which keep no state, so that any thread may ask.</summary>
+/// <remarks>This file has every reason why a node delays or refuses a request before it tries to send it to its group,
+/// numbered in the order in which a request meets them. Only HTTP requests take the first two steps.</remarks>
+internal static class RequestAdmission
+{
+    /// <summary>Longer than a client may stall, so that slow clients are disconnected in time to make room.</summary>
+    private static readonly TimeSpan MemoryWaitMax = TimeSpan.FromSeconds(3);
+
+    /// <summary>Step 1. A request is refused if the server has no room for its connection or stream. Health checks and
+    /// metrics are answered when nothing else is.</summary>
+    public static bool MayBegin(bool hasRoom, bool isProbe) => hasRoom || isProbe;
+
+    /// <summary>Step 2. A request waits until <see cref="MemoryShares"/> has room for its body and its reply. It is
+    /// refused after this time, which is zero on a connection beyond the node's limit.</summary>
+    public static TimeSpan PatienceForMemory(TimeSpan deadline, bool isOnSpareConnection) =>
+        isOnSpareConnection ? TimeSpan.Zero : deadline / 2 < MemoryWaitMax ? deadline / 2 : MemoryWaitMax;
+
+    /// <summary>The time that a request has left after step 2, which takes at most half of it.</summary>
+    public static TimeSpan TimeLeft(TimeSpan time, TimeSpan waited) => waited < time / 2 ? time - waited : time / 2;
+
+    /// <summary>Step 3. A request is answered <see cref="Unavailable"/> if this process may have been replaced, or if
+    /// the node has stopped serving.</summary>
+    /// <returns>The reason; null if the node takes requests.</returns>
+    public static string? Refusal(ApplicationFence fence, string? closed) => fence.Refusal ?? closed;
+}
+
+/// <summary>The steps of admission that a request takes in its region. Pure; one caller at a time.</summary>
+/// <remarks>The shell offers each request to <see cref="Accept"/>, and reports each of the router's answers to
+/// <see cref="Answered"/>. Whenever the router has no more effects, it calls <see cref="TakeTurn"/>.</remarks>
+internal sealed class RequestAdmission<TClient>(
+    RouterOptions options,
+    RoutingView routes,
+    RequestTable<TClient> table,
+    RouterOutbox<TClient> outbox,
+    ShardCaller<TClient> caller,
+    CoordinatorRunner<TClient> coordinators,
+    WatchTable<TClient> watches)
+{
+    /// <summary>The tasks, timers and table entries of one request.</summary>
+    private const int RequestBytes = 768;
+
+    private readonly SenderOrder<TClient> _order = new();
+    private readonly AdmissionQueue<(TClient Client, AdmissionHold<TClient> Hold)> _queue =
+        new(options.Lanes, request => routes.IsKnown ? routes.ShardOf(request).Group : null);
+
+    private readonly Busy _busy = new(options.RetryPauseMax);
+    private long _small;
+    private long _large;
+    private KvReply? _closed;
+
+    /// <summary>The requests that wait at step 6 or 7.</summary>
+    public int Waiting => _queue.Waiting + _order.Waiting;
+
+    /// <summary>The requests that have a place in a lane.</summary>
+    public int Admitted => _queue.Admitted;
+
+    /// <summary>The requests at the node's other partitions, as of their last ticks.</summary>
+    public int InOtherPartitions { get; set; }
+
+    /// <summary>Whether a new request of this actor might have to wait for an earlier one.</summary>
+    public bool HasRequestsOf(object sender) => _order.HasRequestsOf(sender);
+
+    /// <returns>The refusal; null if the request is taken, and will be answered later.</returns>
+    public KvReply? Accept(
+        in TClient client, KvRequest request, TimeSpan deadline, in ArrivalFacts facts, MonotonicTime now)
+    {
+        // Step 3, as above.
+        if (facts.Refusal is { } reason)
+        {
+            return new Unavailable(reason);
+        }
+
+        // Step 4. A request is refused if the node has too many. Overload must not cost a holder its lock, or keep the
+        // keys of a transaction locked. Nor may requests that wait for a restore keep it from ending.
+        var isUrgent = request.Type.Has(RequestTraits.Urgent) || request.FillsNewCluster;
+        if (!isUrgent && Waiting + Admitted + InOtherPartitions >= options.RequestsMax)
+        {
+            return Overloaded(request);
+        }
+
+        // Step 5. It is refused if there is no memory for it.
+        var bytes = PayloadSize.Of(request);
+        var isOrdered = facts.Sender is not null && SenderOrder<TClient>.AppliesTo(request) && FaultOf(request) is null;
+        var charge = (facts.IsCharged ? 0 : RequestBytes + bytes)
+            + (isOrdered ? SenderOrder<TClient>.BytesOf(request) : 0);
+        if (!TryCharge(charge, isUrgent))
+        {
+            return Overloaded(request);
+        }
+
+        // Step 6. It waits for its sender's earlier requests for the same keys, until its deadline.
+        if (isOrdered)
+        {
+            _order.Add(facts.Sender!, client, request, deadline, now, facts.IsPatient, charge);
+        }
+        else
+        {
+            EnterLane(client, request, bytes, deadline, new(charge), now);
+        }
+
+        return null;
+    }
+
+    /// <summary>Step 7. A request waits while its group is busy, and is refused after half of its time.</summary>
+    private void EnterLane(
+        in TClient client, KvRequest request, long bytes, TimeSpan deadline, in AdmissionHold<TClient> hold,
+        MonotonicTime now)
+    {
+        if (_queue.TryAdmit((client, hold), request, bytes, deadline, now, out var place))
+        {
+            Route(client, request, deadline, now, hold.Order?.After, hold with { Place = place });
+        }
+    }
+
+    /// <summary>Gives a request to the router. A program that uses the router alone begins here.</summary>
+    /// <param name="after">An unanswered write of the same key that it must not overtake; null if there is none.
+    /// </param>
+    public PendingRequest<TClient> Route(
+        in TClient client, KvRequest request, TimeSpan deadline, MonotonicTime now,
+        PendingRequest<TClient>? after = null, in AdmissionHold<TClient> hold = default)
+    {
+        var end = now.Milliseconds + (long)options.DeadlineOf(request, deadline).TotalMilliseconds;
+        var pending = new PendingRequest<TClient>(table.NextNumber(), client, request, end)
+        {
+            Predecessor = after,
+            Hold = hold,
+        };
+        if ((table.Count >= options.RequestsMax && !request.FillsNewCluster) || !table.TryBegin(request))
+        {
+            // Step 8. It is refused if the router is full, counting the parts of requests, or runs the same job.
+            outbox.Answer(pending, _busy);
+        }
+        else if (FaultOf(request) is { } fault)
+        {
+            // Step 9. It is rejected if it is invalid.
+            outbox.Answer(pending, fault);
+        }
+        else
+        {
+            table.Add(pending);
+            TryStart(pending, now);
+        }
+
+        if (hold.Order is { } ordered)
+        {
+            _order.Sent(ordered, pending, now);
+        }
+
+        return pending;
+    }
+
+    /// <summary>Starts a request of the router's table, or pauses it. The router tries again until its deadline.
+    /// </summary>
+    public void TryStart(PendingRequest<TClient> pending, MonotonicTime now)
+    {
+        if (routes.IsKnown)
+        {
+            pending.Request = LockRequestRules.AtLevel(pending.Request, routes.Meta.FeatureLevel);
+        }
+
+        var request = pending.Request;
+        if (!routes.Admits(request))
+        {
+            // Step 10. It waits while the cluster is not known, or is restoring.
+            Pause(pending, now);
+        }
+        else if (RequestRules.Refusal(request, routes) is { } refusal)
+        {
+            // Step 11. It is rejected if this cluster cannot do it, for example at its feature level.
+            outbox.Complete(pending, refusal, now);
+        }
+        else if (pending.Predecessor is { } earlier
+            && (!caller.CanFollow(earlier, now) || coordinators.CoordinatorOf(request) is not null))
+        {
+            // Step 12. It waits for an earlier write of its sender that it cannot name to the shard.
+            Pause(pending, now);
+        }
+        else if (request.ResumesFrom is not null)
+        {
+            table.Remove(pending);
+            watches.Accept(pending, routes.Configuration, routes.Meta, now);
+        }
+        else if (coordinators.CoordinatorOf(request) is not { } coordinator)
+        {
+            caller.Start(pending, now);
+        }
+        else if (coordinators.HasRoomFor(coordinator))
+        {
+            coordinators.Start(pending, coordinator, now);
+        }
+        else
+        {
+            // Step 13. A scan waits while too many scans are running.
+            Pause(pending, now);
+        }
+    }
+
+    /// <summary>Continues one request whose wait at step 6 or 7 has ended.</summary>
+    /// <param name="answer">Set if the request ends without being sent. The shell delivers it.</param>
+    /// <returns>False if it is nobody's turn.</returns>
+    public bool TakeTurn(MonotonicTime now, out UnsentAnswer<TClient>? answer)
+    {
+        answer = null;
+        if (_queue.TryNextTurn(out var turn))
+        {
+            var (client, hold) = turn.Client;
+            if (turn.Place is { } place)
+            {
+                Route(client, turn.Request, turn.Deadline, now, hold.Order?.After, hold with { Place = place });
+            }
+            else
+            {
+                answer = End(client, turn.Request, hold, Overloaded(turn.Request), now);
+            }
+        }
+        else if (_order.TryNextTurn(out var next))
+        {
+            var hold = new AdmissionHold<TClient>(next.Charged, next);
+            if ((next.Reply ?? _closed) is { } reply)
+            {
+                answer = End(next.Client, next.Request, hold, reply, now);
+            }
+            else
+            {
+                EnterLane(next.Client, next.Request, PayloadSize.Of(next.Request), next.TimeLeft(now), hold, now);
+            }
+        }
+        else
+        {
+            return false;
+        }
+
+        return true;
+    }
+
+    /// <summary>Releases what a request holds, which can give others their turn.</summary>
+    public void Answered(in AdmissionHold<TClient> hold, KvReply reply, MonotonicTime now)
+    {
+        var wasRead = hold.Place.Lane is { CountsReplies: true } && reply is Found or NotFound;
+        _queue.Leave(hold.Place, now, wasRead ? PayloadSize.Of(reply) : null);
+        if (hold.Order is { } ordered)
+        {
+            _order.Answered(ordered, reply, now);
+        }
+
+        if (hold.Charged > 0)
+        {
+            Release(MemoryShares.UseOf(hold.Charged), hold.Charged);
+        }
+    }
+
+    public void Tick(MonotonicTime now)
+    {
+        _order.Tick(now);
+        _queue.Tick(now);
+    }
+
+    /// <summary>Ends the requests that wait for their turn. To be called before the router's are ended.</summary>
+    public List<UnsentAnswer<TClient>> Close(string reason, MonotonicTime now)
+    {
+        _closed = new Unavailable(reason);
+        _order.Close(_closed);
+        _queue.Close(now);
+        List<UnsentAnswer<TClient>> answers = [];
+        while (TakeTurn(now, out var answer))
+        {
+            if (answer is { } unsent)
+            {
+                answers.Add(unsent);
+            }
+        }
+
+        _closed = null;
+        return answers;
+    }
+
+    /// <summary>Gives back the memory of requests that will never be answered.</summary>
+    public void ReleaseAll()
+    {
+        Release(MemoryUse.Small, _small);
+        Release(MemoryUse.Large, _large);
+    }
+
+    private Rejected? FaultOf(KvRequest request) => RequestRules.Refusal(request, routes.Limits);
+
+    /// <summary>A request that can never succeed is told so, because its client would repeat it after a Busy.</summary>
+    private KvReply Overloaded(KvRequest request) => FaultOf(request) ?? _closed ?? _busy;
+
+    private void Pause(PendingRequest<TClient> request, MonotonicTime now) =>
+        request.Pause(now, options.RetryPause, options.RetryPauseMax);
+
+    private UnsentAnswer<TClient> End(
+        in TClient client, KvRequest request, in AdmissionHold<TClient> hold, KvReply reply, MonotonicTime now)
+    {
+        Answered(hold, reply, now);
+        return new(client, request, reply);
+    }
+
+    private bool TryCharge(long bytes, bool isUrgent)
+    {
+        var use = MemoryShares.UseOf(bytes);
+        if (bytes > 0 && options.Memory is { } memory && !memory.TryTake(use, bytes))
+        {
+            if (!isUrgent)
+            {
+                return false;
+            }
+
+            memory.Take(use, bytes);
+        }
+
+        Held(use) += bytes;
+        return true;
+    }
+
+    private void Release(MemoryUse use, long bytes)
+    {
+        options.Memory?.Release(use, bytes);
+        Held(use) -= bytes;
+    }
+
+    private ref long Held(MemoryUse use) => ref use == MemoryUse.Small ? ref _small : ref _large;
+}
