@@ -41,6 +41,22 @@ internal sealed class CoordinatorRunner<TClient>(
         }
     }
 
+    /// <summary>Ends a request whose coordinator needs another step, which a closing router cannot send.</summary>
+    public void Abandon(PendingRequest<TClient> whole, string reason)
+    {
+        KvReply reply = whole.IsWrite
+            ? new OutcomeUnknown($"the write was begun but not finished, and now {reason}")
+            : new Unavailable(reason);
+        End(whole, reply, null);
+    }
+
+    private void End(PendingRequest<TClient> whole, KvReply answer, MonotonicTime? now)
+    {
+        table.RemovePartsOf(whole);
+        _scans -= whole.Coordinator!.IsScan ? 1 : 0;
+        outbox.Deliver(whole, answer, now);
+    }
+
     private void Call(PendingRequest<TClient> whole, int place, KvRequest part, MonotonicTime now)
     {
         var deadline = whole.Coordinator!.DeadlineOf(whole.Deadline, now);
@@ -62,9 +78,7 @@ internal sealed class CoordinatorRunner<TClient>(
         }
         else if (coordinator.Answer is { } answer)
         {
-            table.RemovePartsOf(whole);
-            _scans -= coordinator.IsScan ? 1 : 0;
-            outbox.Deliver(whole, answer, now);
+            End(whole, answer, now);
         }
         else
         {

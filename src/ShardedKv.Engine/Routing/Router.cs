@@ -23,6 +23,7 @@ public sealed class Router<TClient>
     private readonly RequestTable<TClient> _table;
     private readonly RouterOutbox<TClient> _outbox;
     private readonly ShardCaller<TClient> _caller;
+    private readonly CoordinatorRunner<TClient> _coordinators;
 
     /// <param name="options">Bounds and times.</param>
     /// <param name="newSession">Gives identifiers that no other session anywhere has.</param>
@@ -35,8 +36,8 @@ public sealed class Router<TClient>
         _outbox = new(_table, _routes);
         _caller = new(options, _routes, _table, _outbox, new(options, newSession), new(local));
         Watches = new(options, _caller, _outbox.Answer);
-        var coordinators = new CoordinatorRunner<TClient>(options, _routes, _table, _outbox, _caller, newSession);
-        Admission = new(options, _routes, _table, _outbox, _caller, coordinators, Watches);
+        _coordinators = new(options, _routes, _table, _outbox, _caller, newSession);
+        Admission = new(options, _routes, _table, _outbox, _caller, _coordinators, Watches);
     }
 
     /// <summary>Where a node offers its requests, so that all of its limits apply.</summary>
@@ -118,13 +119,22 @@ public sealed class Router<TClient>
     public void Close(string reason)
     {
         Watches.Close(new Unavailable(reason));
-        foreach (var request in _table.InOrder())
+        var requests = _table.InOrder();
+        foreach (var request in requests)
         {
             request.GiveUp();
             KvReply reply = request.MayBeDone
                 ? new OutcomeUnknown($"the write was sent but not answered, and now {reason}")
                 : new Unavailable(reason);
             _outbox.Complete(request, reply, null);
+        }
+
+        foreach (var request in requests)
+        {
+            if (request.Whole is { IsAnswered: false } whole)
+            {
+                _coordinators.Abandon(whole, reason);
+            }
         }
     }
 

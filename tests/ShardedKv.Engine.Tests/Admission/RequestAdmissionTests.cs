@@ -68,6 +68,19 @@ public sealed class RequestAdmissionTests
         Assert.Equal(0, _memory.Held);
     }
 
+    [Fact]
+    public void Closing_answers_a_request_between_two_of_its_steps()
+    {
+        _bench.KnowsTime();
+        Offer(new AcquireLock(Write.Key, LockHolder.FromText("h"), Deadline) { Waits = true });
+        _bench.Reply(Assert.Single(_bench.Effects()), new LockTaken(new LockToken(Write.Key, 1), 1, Deadline));
+        Assert.Null(Assert.Single(_bench.Effects()).Reply);
+
+        _bench.Router.Close("stopping");
+
+        Assert.IsType<OutcomeUnknown>(Assert.Single(_bench.Effects()).Reply);
+    }
+
     [Theory]
     [InlineData(500, "old"), InlineData(501, "new")]
     public void Released_memory_goes_to_the_oldest_waiter_until_that_one_is_overdue(long now, string expected)
