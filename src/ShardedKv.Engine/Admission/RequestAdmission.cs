@@ -8,8 +8,11 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.Admission;
 
 /// <summary>The first steps of admission, which keep no state, so that any thread may ask.</summary>
-/// <remarks>This file has every reason why a node delays or refuses a request before it tries to send it to its group,
-/// numbered in the order in which a request meets them. Only HTTP requests take the first two steps.</remarks>
+/// <remarks>
+/// This file has the reasons why a node delays or refuses a request, numbered in the order in which a request meets
+/// them. Only HTTP requests take the first two steps. After the last step, <see cref="ShardCaller{TClient}"/> sends the
+/// request, for which it needs a leader, this member's lease, and room in the node's session.
+/// </remarks>
 internal static class RequestAdmission
 {
     /// <summary>Longer than a client may stall, so that slow clients are disconnected in time to make room.</summary>
