@@ -1,5 +1,5 @@
 using Akka.Actor;
-using ShardedKv.Core.Keys;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;
 
