@@ -1,4 +1,4 @@
-using ShardedKv.Actors.Gatherings;
+using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors;
 

@@ -1,3 +1,5 @@
+using ShardedKv.Backups.Points;
+
 namespace ShardedKv.Backups;
 
 /// <summary>The target cannot be reached, or has refused.</summary>

@@ -1,6 +1,6 @@
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Backups;
@@ -40,7 +40,7 @@ internal interface IBackupCluster : ITakesCuts
     /// take, and has failed: send its rows in smaller parts.</returns>
     Task<long?> RestoreAsync(Restore part, CancellationToken cancellation);
 
-    /// <returns>The users, roles and tokens, as <see cref="Node.Security.SavedAccess"/> writes them.</returns>
+    /// <returns>The users, roles and tokens, as <see cref="Core.Security.SavedAccess"/> writes them.</returns>
     Task<byte[]> SaveUsersAsync(CancellationToken cancellation);
 
     Task<AccessRestoredDocument> RestoreUsersAsync(AccessRestoreDocument request, CancellationToken cancellation);

@@ -39,7 +39,7 @@ internal sealed record StoredBackup(
     /// and throws <see cref="BackupException"/>.</summary>
     public Func<int, CancellationToken, IEnumerable<Key>>? KeysOf { get; init; }
 
-    /// <summary>The users, roles and tokens, as <see cref="Node.Security.SavedAccess"/> writes them; null if they were
+    /// <summary>The users, roles and tokens, as <see cref="Core.Security.SavedAccess"/> writes them; null if they were
     /// not saved.</summary>
     public byte[]? Access { get; init; }
 

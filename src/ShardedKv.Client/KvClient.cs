@@ -1,9 +1,10 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Client.Http;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Client;
 

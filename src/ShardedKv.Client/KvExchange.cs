@@ -1,8 +1,10 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using ShardedKv.Client.Http;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Client;
 

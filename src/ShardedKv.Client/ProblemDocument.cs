@@ -1,7 +1,7 @@
 using System.Text;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Problems;
 
 namespace ShardedKv.Client;
 

@@ -1,6 +1,5 @@
 using System.Collections.Immutable;
 using Akka.Actor;
-using ShardedKv.Actors.Gatherings;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Hosting.Discovery;
 

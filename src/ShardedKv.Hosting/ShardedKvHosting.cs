@@ -5,7 +5,6 @@ using Microsoft.Extensions.DependencyInjection;
 using Microsoft.Extensions.DependencyInjection.Extensions;
 using ShardedKv.Actors;
 using ShardedKv.Actors.AkkaAdapter;
-using ShardedKv.Actors.Serialization;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using ShardedKv.Raft.Persistence;
 
 namespace ShardedKv.Raft;
 

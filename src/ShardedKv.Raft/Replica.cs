@@ -1,4 +1,9 @@
 using System.Collections.Immutable;
+using ShardedKv.Raft.Elections;
+using ShardedKv.Raft.Following;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Messages;
+using ShardedKv.Raft.Snapshots;
 
 namespace ShardedKv.Raft;
 

@@ -1,3 +1,12 @@
+using ShardedKv.Raft.Elections;
+using ShardedKv.Raft.Leading;
+using ShardedKv.Raft.Log;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Persistence;
+using ShardedKv.Raft.Quiescence;
+using ShardedKv.Raft.Reads;
+using ShardedKv.Raft.Replication;
+
 namespace ShardedKv.Raft;
 
 /// <summary>What the parts of a replica share, and the changes that all of them make the same way.</summary>

@@ -2,6 +2,7 @@ using Amazon;
 using Amazon.Runtime;
 using Amazon.S3;
 using ShardedKv.Backups;
+using ShardedKv.Backups.Targets;
 
 namespace ShardedKv.S3;
 

@@ -2,6 +2,7 @@ using System.Net;
 using Amazon.S3;
 using Amazon.S3.Model;
 using ShardedKv.Backups;
+using ShardedKv.Backups.Targets;
 
 namespace ShardedKv.S3;
 

@@ -1,5 +1,6 @@
 using Amazon.S3.Model;
 using ShardedKv.Backups;
+using ShardedKv.Backups.Targets;
 
 namespace ShardedKv.S3;
 

@@ -10,8 +10,10 @@ public sealed class DoorTests
     public void Http_names_the_contract_and_what_one_node_tells_of_itself()
     {
         var beyond = NamedType.Of("ShardedKv.Node")
-            .Where(named => named.Folder == "Http" && named.Type.ContainingAssembly.Name is var home
-                && home.StartsWith("ShardedKv.", StringComparison.Ordinal) && home is not ("ShardedKv.Core" or "ShardedKv.Node"))
+            .Where(named => named.Folder is "Framing" or "Http" or "OpenApi" or "Endpoints" or "Server")
+            .Where(named => named.Type.ContainingAssembly.Name is var home
+                && home.StartsWith("ShardedKv.", StringComparison.Ordinal)
+                && home is not ("ShardedKv.Core" or "ShardedKv.Http" or "ShardedKv.Node"))
             .Select(named => (named.Type.ContainingType ?? named.Type).Name);
 
         Assert.Equal(OfOneNode, beyond.Distinct().Order(StringComparer.Ordinal));

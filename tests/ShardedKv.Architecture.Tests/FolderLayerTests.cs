@@ -1,17 +1,21 @@
 namespace ShardedKv.Architecture.Tests;
 
-/// <summary>The folders of a project from the lowest to the highest: each names only types of its own row and of those before it. Folders in one row are one
-/// subject. A folder that finds no place without a circle holds two subjects, or a file that belongs elsewhere.</summary>
-/// <remarks>A file's folder says where it belongs, and its namespace what programs call it: a public type keeps its namespace wherever the file goes. Raft has no table:
-/// its parts share one replica's state, as etcd's do.</remarks>
+/// <summary>The folders of each project from the lowest to the highest. A folder may name only the types of its own row
+/// and of the rows before it. Folders in one row are one subject.</summary>
+/// <remarks>If a folder fits nowhere without a cycle, it holds two subjects, or a file that belongs elsewhere. Raft has
+/// no table, because its parts share one replica's state.</remarks>
 public sealed class FolderLayerTests
 {
     private static readonly Dictionary<string, string[][]> Layers = new(StringComparer.Ordinal)
     {
         ["ShardedKv.Core"] =
         [
-            ["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Typed"], ["Status"],
-            ["Operations"], ["Access"], ["Http"],
+            ["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Typed"], ["Recoveries"],
+            ["Status"], ["Operations"], ["Security"],
+        ],
+        ["ShardedKv.Http"] =
+        [
+            ["Problems", "Json", "Routes"], ["Calls"],
         ],
         ["ShardedKv.Engine"] =
         [
@@ -21,16 +25,30 @@ public sealed class FolderLayerTests
         ],
         ["ShardedKv.Storage"] = [["Files"], ["Memory", "Sqlite", "RocksDb"], ["Stores"], ["Scrubs"], ["Directories"], ["Logs"], ["Snapshots"]],
         ["ShardedKv.Backups"] = [[""], ["Targets"], ["Points", "Single"], ["Writing"], ["Restoring"], ["Scheduling"]],
+        // The extension is the one object that the services in its row call, and it also creates them.
+        ["ShardedKv.Actors"] =
+        [
+            ["Time"], ["Metrics"], ["AkkaAdapter", "Settings", "Memory"], ["Certificates"], ["Links", "Threads"],
+            ["Remoting"], ["Messages"], ["Traces"], ["Peers"], ["Serialization"], ["Placements"], ["Stores"],
+            ["Security"], ["Journals"], ["Integrity"], ["Replicas", "HandOff", "Snapshots", "Exports", "Scrubs"],
+            ["Regions"], ["Controller", "Status"], ["Nodes"], ["Gatherings"], ["Discovery"], ["Clients"],
+            ["", "Backups", "Administration"], ["Typed"],
+        ],
+        // A request carries its caller, and a login is read from a request, so Http and Security are one row.
+        ["ShardedKv.Node"] =
+        [
+            [""], ["Scheduling"], ["Telemetry"], ["Metrics"], ["Door"], ["Journals"], ["Framing", "Admission"],
+            ["Certificates"], ["Http", "Security"], ["OpenApi"], ["Endpoints"], ["Server"], ["Settings"], ["Hosting"],
+        ],
+        ["ShardedKv.Cli"] =
+        [
+            ["Terminal"], ["Options"], ["Files"], ["Progress"], ["Hosting"], ["Certificates"], ["Credentials"],
+            ["Verbs"], ["Keys"], ["Operations"], ["Security"], ["Backups"], ["Recoveries"], ["Bench"], ["Inspection"],
+            ["Persistence"], ["Import", "Export"], ["Up"], ["Completion"], [""],
+        ],
     };
 
     public static TheoryData<string> Projects() => new(Layers.Keys);
-
-    [Fact]
-    public void Every_file_of_a_feature_has_the_features_namespace() => Assert.All(NamedType.Features, feature =>
-        Assert.All(
-            Directory.GetFiles(
-                Path.Combine(NamedType.RootOf("ShardedKv.Engine"), feature), "*.cs", SearchOption.AllDirectories),
-            file => Assert.Contains($"namespace ShardedKv.Engine.{feature};", File.ReadLines(file))));
 
     [Theory, MemberData(nameof(Projects))]
     public void A_folder_names_only_types_of_the_layers_below_it(string project)

@@ -14,11 +14,17 @@ public sealed class LayeringTests
         ["ShardedKv.Hocon"] = [],
         ["ShardedKv.Core"] = [],
         ["ShardedKv.Engine"] = ["ShardedKv.Raft", "ShardedKv.Core"],
-        ["ShardedKv.Client"] = ["ShardedKv.Core"],
+        ["ShardedKv.Http"] = ["ShardedKv.Core"],
+        ["ShardedKv.Client"] = ["ShardedKv.Core", "ShardedKv.Http"],
         ["ShardedKv.Extensions"] = ["ShardedKv.Core"],
         ["ShardedKv.Storage"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine"],
-        ["ShardedKv.Backups"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage"],
-        ["ShardedKv.Actors"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Backups", "ShardedKv.Hocon", "Akka.Streams", .. ActorRuntime],
+        ["ShardedKv.Backups"] =
+            ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Http", "ShardedKv.Engine", "ShardedKv.Storage"],
+        ["ShardedKv.Actors"] =
+        [
+            "ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Http", "ShardedKv.Engine", "ShardedKv.Storage",
+            "ShardedKv.Backups", "ShardedKv.Hocon", "Akka.Streams", .. ActorRuntime,
+        ],
         ["ShardedKv.Cluster"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Cluster.Sharding", "Akka.Coordination", "Akka.Remote", "Akka.Cluster.Tools", "Akka.DistributedData", "Akka.Hosting", "Akka.DependencyInjection", "Akka.Persistence"],
         ["ShardedKv.Hosting"] = ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "Akka", "Akka.Cluster", "Akka.Discovery", "Akka.Hosting", "Akka.DependencyInjection"],
         ["ShardedKv.Persistence"] = ["ShardedKv.Core", "ShardedKv.Actors", "Akka", "Akka.Streams", "Akka.Persistence", "Akka.Persistence.Query", "Akka.Persistence.Hosting", "Akka.Hosting"],
@@ -31,10 +37,14 @@ public sealed class LayeringTests
         ["ShardedKv.Node"] =
         [
             "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", "ShardedKv.Actors", "ShardedKv.Hocon",
-            "ShardedKv.Persistence", .. ActorRuntime,
+            "ShardedKv.Http", "ShardedKv.Persistence", .. ActorRuntime,
         ],
         ["ShardedKv.Cli"] =
-            ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Client", "ShardedKv.Storage", "ShardedKv.Backups", "ShardedKv.Actors", "ShardedKv.Node", "ShardedKv.Hocon", "ShardedKv.Persistence", "ShardedKv.S3", .. ActorRuntime],
+        [
+            "ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Http", "ShardedKv.Engine", "ShardedKv.Client",
+            "ShardedKv.Storage", "ShardedKv.Backups", "ShardedKv.Actors", "ShardedKv.Node", "ShardedKv.Hocon",
+            "ShardedKv.Persistence", "ShardedKv.S3", .. ActorRuntime,
+        ],
     };
 
     public static TheoryData<string> ProjectNames() => new(Repository.Projects.Keys.Order(StringComparer.Ordinal));
@@ -69,7 +79,8 @@ public sealed class LayeringTests
         Assert.DoesNotContain(assembly.GetTypes(), type => type.FullName!.StartsWith("Akka.", StringComparison.Ordinal));
     }
 
-    [Theory, InlineData("ShardedKv.Raft"), InlineData("ShardedKv.Core"), InlineData("ShardedKv.Engine")]
+    [Theory]
+    [InlineData("ShardedKv.Raft"), InlineData("ShardedKv.Core"), InlineData("ShardedKv.Http"), InlineData("ShardedKv.Engine")]
     public void A_pure_project_sees_no_clock_no_chance_and_no_task(string project)
     {
         Assert.Contains("true", Repository.Projects[project].Descendants("PureProject").Select(p => p.Value));

@@ -8,11 +8,11 @@ namespace ShardedKv.Architecture.Tests;
 /// <param name="Folder">Directly below the project's; "" for a file beside them.</param>
 internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol Type)
 {
-    /// <summary>The folders of the engine that each hold one feature, through all layers.</summary>
+    /// <summary>The folders that each hold one feature, under the same name in every project.</summary>
     public static readonly string[] Features =
     [
-        "Balancing", "Batches", "Cuts", "Deployments", "Expiry", "Failover", "Locks", "RangeDeletes", "Recoveries",
-        "Scans", "Transactions", "Watches",
+        "AkkaAdapter", "Backups", "Balancing", "Batches", "Certificates", "Cuts", "Deployments", "Expiry", "Failover",
+        "Locks", "RangeDeletes", "Recoveries", "Scans", "Transactions", "Watches",
     ];
 
     public static IEnumerable<NamedType> Of(string project) =>
@@ -50,7 +50,7 @@ internal sealed record NamedType(string Folder, string Source, INamedTypeSymbol 
     public static string FolderOf(string root, string file) =>
         Path.GetRelativePath(root, file).Split(Path.DirectorySeparatorChar) switch
         {
-            [var feature, var layer, _] when root == RootOf("ShardedKv.Engine") && Features.Contains(feature) => layer,
+            [var feature, var layer, _] when Features.Contains(feature) => layer,
             [var folder, _, ..] => folder,
             _ => "",
         };

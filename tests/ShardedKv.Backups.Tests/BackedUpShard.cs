@@ -1,3 +1,5 @@
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;

@@ -1,4 +1,6 @@
 using System.Collections.Immutable;
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Scheduling;
 
 namespace ShardedKv.Backups.Tests;
 

@@ -1,3 +1,5 @@
+using ShardedKv.Backups.Points;
+
 namespace ShardedKv.Backups.Tests;
 
 public sealed class PointChoiceTests

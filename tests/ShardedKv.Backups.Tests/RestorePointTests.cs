@@ -1,4 +1,7 @@
 using System.Text;
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Restoring;
+using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Objects;
 
 namespace ShardedKv.Backups.Tests;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using ShardedKv.Core.Formats;
-using ShardedKv.Core.Http.Calls;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Calls;
 
 namespace ShardedKv.Client.Tests;
 

@@ -4,9 +4,9 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Http;
 using ShardedKv.Actors.Status;
 using ShardedKv.Client.Http;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Routes;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Client.Tests;

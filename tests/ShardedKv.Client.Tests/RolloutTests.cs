@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using System.Text.Json;
 using ShardedKv.Client.Http;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Client.Tests;
 

@@ -1,9 +1,8 @@
 using System.Collections.Concurrent;
 using System.Net;
-using ShardedKv.Client.Http;
-using ShardedKv.Core.Http.Calls;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Calls;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Client.Tests;

@@ -1,6 +1,6 @@
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Problems;
 
 namespace ShardedKv.Client.Tests;
 

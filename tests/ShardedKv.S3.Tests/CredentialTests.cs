@@ -1,3 +1,5 @@
+using ShardedKv.Backups.Targets;
+
 namespace ShardedKv.S3.Tests;
 
 /// <summary>Each test keeps one target open, as a node does for all of its life.</summary>

@@ -1,3 +1,5 @@
+using ShardedKv.Backups.Targets;
+
 namespace ShardedKv.S3.Tests;
 
 public sealed class S3TargetTests : IDisposable

@@ -1,6 +1,7 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ShardedKv.Backups;
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Scheduling;
 using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Actors.Backups;

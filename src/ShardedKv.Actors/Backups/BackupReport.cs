@@ -1,9 +1,9 @@
 using System.Text.Json;
 using ShardedKv.Actors.Peers;
-using ShardedKv.Backups;
+using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Operations;
+using ShardedKv.Http.Json;
 
 namespace ShardedKv.Actors.Backups;
 

@@ -1,6 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
+using ShardedKv.Backups.Restoring;
+using ShardedKv.Backups.Single;
+using ShardedKv.Backups.Writing;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 

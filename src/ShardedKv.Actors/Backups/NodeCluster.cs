@@ -1,17 +1,19 @@
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using Akka.Actor;
-using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Administration;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Writing;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
 using ShardedKv.Node.Http;
 using ShardedKv.Raft;
 

@@ -1,8 +1,8 @@
 using System.Security.Cryptography;
+using ShardedKv.Actors.Administration;
 using ShardedKv.Actors.Peers;
-using ShardedKv.Actors.Security;
-using ShardedKv.Core.Http;
-using ShardedKv.Node.Security;
+using ShardedKv.Core.Security;
+using ShardedKv.Http.Json;
 
 namespace ShardedKv.Actors.Backups;
 

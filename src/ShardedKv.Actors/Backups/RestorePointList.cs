@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
 using System.Diagnostics;
 using ShardedKv.Backups;
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Actors.Backups;

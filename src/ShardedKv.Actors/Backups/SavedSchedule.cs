@@ -1,5 +1,6 @@
 using System.Text.Json;
 using ShardedKv.Backups;
+using ShardedKv.Backups.Scheduling;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Actors.Backups;

@@ -1,9 +1,11 @@
 using System.Diagnostics;
 using Akka.Event;
-using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Scheduling;
+using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Operations;
 

@@ -1,5 +1,7 @@
 using ShardedKv.Actors.Exports;
 using ShardedKv.Backups;
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Writing;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 

@@ -3,8 +3,9 @@ using Akka.Event;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Backups;
-using ShardedKv.Core.Meta;
+using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Operations;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Actors.Backups;
 

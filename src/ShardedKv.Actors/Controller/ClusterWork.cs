@@ -1,19 +1,21 @@
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
-using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Controller;
 

@@ -1,9 +1,8 @@
 using System.Buffers.Binary;
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
-using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Raft;

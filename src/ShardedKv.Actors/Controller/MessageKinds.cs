@@ -1,5 +1,5 @@
 using ShardedKv.Actors.Peers;
-using ShardedKv.Core.Controller;
+using ShardedKv.Engine.Controller;
 
 namespace ShardedKv.Actors.Controller;
 

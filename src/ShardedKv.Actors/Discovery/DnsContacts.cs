@@ -3,7 +3,6 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.AkkaAdapter;
-using ShardedKv.Actors.Gatherings;
 using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Discovery;

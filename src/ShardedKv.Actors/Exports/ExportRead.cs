@@ -2,7 +2,7 @@ using Akka.Actor;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Exports;
 

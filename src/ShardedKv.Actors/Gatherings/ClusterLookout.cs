@@ -2,8 +2,9 @@ using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
-using ShardedKv.Core.Bootstrap;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Actors.Gatherings;
 

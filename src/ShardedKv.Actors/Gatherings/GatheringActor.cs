@@ -3,11 +3,14 @@ using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Bootstrap;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Gatherings;

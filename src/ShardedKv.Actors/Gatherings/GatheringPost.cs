@@ -1,7 +1,8 @@
 using System.Text.Json;
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Core.Bootstrap;
+using ShardedKv.Actors.Settings;
+using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Actors.Gatherings;
 

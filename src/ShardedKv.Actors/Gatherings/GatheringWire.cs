@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ShardedKv.Core.Bootstrap;
+using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Actors.Gatherings;
 

@@ -1,7 +1,8 @@
 using Akka.Actor;
 using ShardedKv.Actors.Controller;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Regions;
+using ShardedKv.Actors.Time;
 
 namespace ShardedKv.Actors.Gatherings;
 

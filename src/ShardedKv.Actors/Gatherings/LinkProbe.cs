@@ -3,6 +3,7 @@ using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Gatherings;

@@ -1,7 +1,7 @@
 using Akka.Actor;
 using ShardedKv.Actors.Nodes;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Actors.Gatherings;
 

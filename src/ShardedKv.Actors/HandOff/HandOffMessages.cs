@@ -1,3 +1,4 @@
+using ShardedKv.Actors.Messages;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;

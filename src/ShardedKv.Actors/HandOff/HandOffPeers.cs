@@ -1,9 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.HandOff;

@@ -1,7 +1,7 @@
 using Akka.Actor;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Peers;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.HandOff;
 

@@ -1,9 +1,9 @@
 using Akka.Event;
 using Google.Protobuf;
-using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Integrity;

@@ -1,7 +1,8 @@
 using Akka.Actor;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Integrity;

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using ShardedKv.Actors.Integrity.Wire;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Raft;
 using SectionHash = ShardedKv.Core.Integrity.SectionHash;
 

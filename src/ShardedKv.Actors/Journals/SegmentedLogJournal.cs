@@ -5,7 +5,7 @@ using Akka.Configuration;
 using Akka.Event;
 using Akka.Persistence;
 using Akka.Persistence.Journal;
-using ShardedKv.Actors.Replicas;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Life;
 using ShardedKv.Storage;

@@ -1,3 +1,5 @@
+using ShardedKv.Actors.Certificates;
+
 namespace ShardedKv.Actors.Links;
 
 /// <summary>How the nodes of a cluster reach each other for the store's own traffic: by TCP, or in memory where all of them live in one process.</summary>

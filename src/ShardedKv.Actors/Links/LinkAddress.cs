@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Sockets;
+using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Links;
 

@@ -2,7 +2,7 @@ using System.Buffers;
 using System.Buffers.Binary;
 using Google.Protobuf;
 using ShardedKv.Actors.Peers;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Actors.Links;
 

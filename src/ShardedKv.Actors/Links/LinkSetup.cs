@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Event;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Threads;
 
 namespace ShardedKv.Actors.Links;

@@ -1,6 +1,7 @@
 using System.Net;
 using System.Net.Sockets;
 using Akka.Event;
+using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Links;
 

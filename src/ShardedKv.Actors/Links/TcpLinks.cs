@@ -4,6 +4,8 @@ using System.IO.Pipelines;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using Akka.Event;
+using ShardedKv.Actors.Certificates;
+using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Links;
 

@@ -1,7 +1,7 @@
 using System.Numerics;
-using ShardedKv.Actors.Status;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Status;
 
 namespace ShardedKv.Actors.Metrics;
 

@@ -1,5 +1,4 @@
 using System.Runtime.InteropServices;
-using ShardedKv.Actors.Status;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Actors.Metrics;

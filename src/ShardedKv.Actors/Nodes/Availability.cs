@@ -1,9 +1,11 @@
 using Akka.Actor;
+using ShardedKv.Actors.Messages;
+using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
 

@@ -5,7 +5,7 @@ using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
 

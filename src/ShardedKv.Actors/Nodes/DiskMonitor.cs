@@ -2,13 +2,14 @@ using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Journals;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Peers;
-using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Nodes;

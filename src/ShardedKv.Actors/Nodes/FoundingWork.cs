@@ -2,7 +2,7 @@ using Akka.Actor;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Bootstrap;
+using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Actors.Nodes;
 

@@ -1,6 +1,6 @@
 using Akka.Event;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Nodes;

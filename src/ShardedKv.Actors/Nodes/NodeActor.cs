@@ -3,14 +3,16 @@ using Akka.Event;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.HandOff;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Integrity;
+using ShardedKv.Engine.Meta;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 
 namespace ShardedKv.Actors.Nodes;

@@ -1,4 +1,4 @@
-using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Certificates;
 using ShardedKv.Actors.Security;
 
 namespace ShardedKv.Actors.Nodes;

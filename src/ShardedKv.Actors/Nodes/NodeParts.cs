@@ -2,20 +2,19 @@ using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Failures;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Nodes;
-using ShardedKv.Storage;
+using ShardedKv.Storage.Directories;
 
 namespace ShardedKv.Actors.Nodes;
 

@@ -1,5 +1,5 @@
 using System.Diagnostics;
-using ShardedKv.Actors.Status;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Core.Groups;
 using ShardedKv.Engine.Nodes;
 

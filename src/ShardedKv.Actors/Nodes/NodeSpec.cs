@@ -5,6 +5,7 @@ using ShardedKv.Actors.Placements;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
+using ShardedKv.Actors.Time;
 using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Nodes;

@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ShardedKv.Actors.Messages;
 
 namespace ShardedKv.Actors.Nodes;
 

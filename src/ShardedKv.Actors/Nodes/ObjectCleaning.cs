@@ -1,8 +1,9 @@
 using Akka.Event;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Failures;
-using ShardedKv.Core.Nodes;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
 

@@ -1,5 +1,6 @@
 using Akka;
 using Akka.Actor;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Nodes;

@@ -3,14 +3,16 @@ using Akka.Event;
 using Akka.Remote;
 using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Threads;
-using ShardedKv.Core.Bootstrap;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
 

@@ -1,9 +1,10 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Core.Typed;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;

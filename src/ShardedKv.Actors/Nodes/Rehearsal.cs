@@ -1,12 +1,13 @@
 using System.Runtime.ExceptionServices;
 using Akka.Event;
 using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Bootstrap;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Nodes;
 

@@ -1,7 +1,7 @@
 using Akka.Event;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Failures;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 

@@ -1,11 +1,14 @@
 using Akka.Actor;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Metrics;
+using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Threads;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Snapshots;

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Event;
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Actors.Nodes;
 

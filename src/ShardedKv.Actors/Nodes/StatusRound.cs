@@ -1,3 +1,4 @@
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 

@@ -1,3 +1,5 @@
+using ShardedKv.Actors.Settings;
+
 namespace ShardedKv.Actors.Peers;
 
 /// <summary>What may be on its way through Akka.Remote, whose queue has no bound of its own: so many bytes beyond what the peer has said that it took.</summary>

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Google.Protobuf.Collections;
-using ShardedKv.Actors.HandOff;
-using ShardedKv.Actors.Snapshots;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;

@@ -2,6 +2,7 @@ using Google.Protobuf;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 

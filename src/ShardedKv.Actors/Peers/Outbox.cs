@@ -1,8 +1,8 @@
 using Google.Protobuf;
-using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Memory;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers.Wire;
-using ShardedKv.Actors.Snapshots;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Raft;

@@ -2,6 +2,7 @@ using Akka.Actor;
 using Google.Protobuf;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Peers.Wire;
+using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Peers;
 

@@ -16,7 +16,7 @@ internal sealed record PeerIdentity(
     /// <summary>The sender is a client: it asks, and holds nothing.</summary>
     public bool IsClient { get; init; }
 
-    /// <summary>As <see cref="Core.Bootstrap.ClusterEntry.YieldedTo"/>.</summary>
+    /// <summary>As <see cref="Engine.Bootstrap.ClusterEntry.YieldedTo"/>.</summary>
     public ClusterId? YieldedTo { get; init; }
 
     /// <summary>As <see cref="Core.Bootstrap.NodeHello.RestoresOnStart"/>.</summary>

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Memory;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Peers;

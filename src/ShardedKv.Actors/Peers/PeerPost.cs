@@ -1,8 +1,7 @@
 using Akka.Actor;
 using Akka.Dispatch;
 using Akka.Event;
-using ShardedKv.Actors.HandOff;
-using ShardedKv.Actors.Snapshots;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Requests;
 

@@ -3,6 +3,7 @@ using Akka.Event;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Actors.Peers;

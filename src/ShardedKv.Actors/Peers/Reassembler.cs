@@ -1,3 +1,5 @@
+using ShardedKv.Actors.Settings;
+
 namespace ShardedKv.Actors.Peers;
 
 /// <summary>

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Peers;
 

@@ -1,5 +1,4 @@
 using System.Collections.Immutable;
-using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Routing;

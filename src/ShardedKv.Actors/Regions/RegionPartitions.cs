@@ -1,10 +1,10 @@
 using Akka.Actor;
 using ShardedKv.Actors.Failover;
 using ShardedKv.Actors.Metrics;
-using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Actors.Threads;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Actors.Regions;
 

@@ -3,6 +3,7 @@ using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.HandOff;
 using ShardedKv.Actors.Integrity;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Threads;
@@ -11,8 +12,8 @@ using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Storage;
 

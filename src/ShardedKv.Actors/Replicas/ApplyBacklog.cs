@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Actors.Messages;
+using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Replicas;
 

@@ -1,9 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Threads;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Replicas;
 

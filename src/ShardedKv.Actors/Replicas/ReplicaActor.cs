@@ -1,19 +1,19 @@
 using Akka.Actor;
 using Akka.Event;
 using Akka.Persistence;
-using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Failover;
 using ShardedKv.Actors.Journals;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Failures;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Nodes;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ReplicaRecovery = ShardedKv.Core.Life.Recovery;
 

@@ -1,6 +1,6 @@
 using Akka.Actor;
 using Akka.Persistence;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;

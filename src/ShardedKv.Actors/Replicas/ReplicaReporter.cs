@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;

@@ -1,8 +1,8 @@
 using Akka.Actor;
 using ShardedKv.Actors.Metrics;
-using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Actors.Time;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Snapshots;
 

@@ -2,15 +2,14 @@ using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.HandOff;
-using ShardedKv.Actors.Metrics;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Snapshots;
-using ShardedKv.Actors.Traces;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;

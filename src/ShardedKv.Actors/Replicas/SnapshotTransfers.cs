@@ -1,11 +1,12 @@
 using System.Diagnostics;
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Replicas;
-using ShardedKv.Core.Snapshots;
+using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Replicas;

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Replicas;
 
 namespace ShardedKv.Actors.Replicas;
 

@@ -2,7 +2,7 @@ using ShardedKv.Core.Failures;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 

@@ -1,6 +1,7 @@
 using Akka.Actor;
-using ShardedKv.Actors.Nodes;
-using ShardedKv.Core.Integrity;
+using ShardedKv.Actors.Settings;
+using ShardedKv.Actors.Time;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Scrubs;

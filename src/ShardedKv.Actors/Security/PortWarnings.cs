@@ -1,7 +1,8 @@
 using System.Net;
 using Akka.Actor;
 using ShardedKv.Actors.AkkaAdapter;
-using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Certificates;
+using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Security;
 

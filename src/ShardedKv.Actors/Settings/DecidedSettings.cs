@@ -1,7 +1,6 @@
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Configuration;
-using ShardedKv.Actors.Gatherings;
 
 namespace ShardedKv.Actors.Settings;
 

@@ -1,5 +1,4 @@
 using Akka.Configuration;
-using ShardedKv.Actors.Journals;
 
 namespace ShardedKv.Actors.Settings;
 

@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
 using Akka.Configuration;
 using Akka.Configuration.Hocon;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Meta;
+using ShardedKv.Http.Json;
 
 namespace ShardedKv.Actors.Settings;
 

@@ -1,6 +1,8 @@
 using Akka.Actor;
 using Akka.Event;
-using ShardedKv.Core.Snapshots;
+using ShardedKv.Actors.Messages;
+using ShardedKv.Actors.Settings;
+using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 using ShardedKv.Storage.RocksDb;

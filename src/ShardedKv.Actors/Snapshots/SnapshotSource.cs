@@ -1,8 +1,10 @@
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Replicas;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Snapshots;
+using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 using ShardedKv.Storage.RocksDb;

@@ -1,11 +1,12 @@
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Snapshots;
+using ShardedKv.Engine.Snapshots;
 using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Snapshots;

@@ -1,9 +1,11 @@
 using System.Collections.Concurrent;
 using System.Text.Json;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Status;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Status;

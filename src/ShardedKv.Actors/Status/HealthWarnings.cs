@@ -1,4 +1,4 @@
-using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Certificates;
 
 namespace ShardedKv.Actors.Status;
 

@@ -1,7 +1,9 @@
+using ShardedKv.Actors.Messages;
+using ShardedKv.Actors.Metrics;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Status;

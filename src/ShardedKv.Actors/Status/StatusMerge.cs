@@ -1,9 +1,12 @@
 using System.Collections.Immutable;
 using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Messages;
+using ShardedKv.Actors.Metrics;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;

@@ -2,6 +2,7 @@ using Akka.Actor;
 using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Typed;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv;
 

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
+using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>The restore points in a target. The methods block, and throw <see cref="BackupException"/>.</summary>
 /// <param name="key">Null if the points are not encrypted.</param>

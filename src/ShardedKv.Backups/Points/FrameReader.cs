@@ -1,7 +1,8 @@
 using System.Buffers.Binary;
 using System.IO.Compression;
+using ShardedKv.Backups.Targets;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>Reads a file that <see cref="FrameWriter"/> wrote, and refuses it unless it is whole.</summary>
 /// <remarks>It reads piece by piece and keeps nothing open, so it may rest for any time while others are read.

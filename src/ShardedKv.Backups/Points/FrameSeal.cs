@@ -1,8 +1,8 @@
 using System.Buffers.Binary;
 using System.Security.Cryptography;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>Protects the frames of one file of a restore point, in their order: with AES-256-GCM if there is a key, and
 /// with CRC-32C otherwise.</summary>

@@ -1,8 +1,9 @@
 using System.Buffers;
 using System.Buffers.Binary;
 using System.IO.Compression;
+using ShardedKv.Backups.Targets;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>Writes one file of a restore point as compressed and <see cref="FrameSeal">sealed</see> frames.</summary>
 internal sealed class FrameWriter(IBackupUpload upload, FrameSeal seal) : IDisposable

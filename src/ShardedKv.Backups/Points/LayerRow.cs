@@ -1,11 +1,12 @@
 using System.Buffers.Binary;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Formats;
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Store;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>A key in a layer of a restore point: LayerRowMessage of backup.proto.</summary>
 /// <param name="Revision">0 says that the key was deleted.</param>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>How a shard is divided into layers, and put together again. All rows come in the order of their keys.
 /// </summary>

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>Finds the restore point that the user means.</summary>
 /// <param name="points">Cluster by cluster, the oldest of each first, and at least one.</param>

@@ -1,4 +1,4 @@
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>Puts the restore points of one cluster in order, and decides which of them have expired.</summary>
 internal static class PointHistory

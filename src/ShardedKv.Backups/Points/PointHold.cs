@@ -1,6 +1,7 @@
+using ShardedKv.Backups.Targets;
 using ShardedKv.Storage.Files;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>A small file in the target that keeps a point from being deleted while it is read or built on.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>Names a restore point, as in <c>20270131T020000123Z-7f3a</c>. Its text sorts by time.</summary>
 /// <param name="Time">In whole milliseconds.</param>

@@ -4,7 +4,7 @@ using System.Text.Json.Serialization;
 using ShardedKv.Core.Formats;
 using ShardedKv.Node.Http;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>Describes a restore point. It names every file that the point needs, and is written after them.</summary>
 internal sealed record PointManifest(int Format, ConfigurationDocument Configuration, ImmutableArray<PointShard> Shards)
@@ -20,7 +20,7 @@ internal sealed record PointManifest(int Format, ConfigurationDocument Configura
     /// <summary>The layers of earlier points that the cluster has found damaged; null if there are none.</summary>
     public ImmutableArray<DamagedLayer>? Damaged { get; init; }
 
-    /// <summary>The users, roles and tokens, as <see cref="Node.Security.SavedAccess"/> writes them; null if they were
+    /// <summary>The users, roles and tokens, as <see cref="Core.Security.SavedAccess"/> writes them; null if they were
     /// not saved. Earlier versions ignore them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public byte[]? Access { get; init; }

@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>What the name of a point's manifest says, so that a listing of a target needs to read no file.</summary>
 /// <remarks>

@@ -1,4 +1,4 @@
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>Deletes one cluster's restore points and their layers, beside any other use of the target. It may be
 /// interrupted anywhere. The methods block, and throw <see cref="BackupException"/>.</summary>

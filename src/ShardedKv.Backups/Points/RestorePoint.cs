@@ -3,7 +3,7 @@ using System.Runtime.CompilerServices;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Meta;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>Opens and describes the points of a cluster's scheduled backups.</summary>
 internal static class RestorePoint

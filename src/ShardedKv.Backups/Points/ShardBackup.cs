@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Objects;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Points;
 
 /// <summary>Adds one shard to a restore point.</summary>
 /// <param name="Point">The id of the new point.</param>

@@ -4,7 +4,7 @@ using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>The journals of Akka.Persistence in a backup, and how far each of their partitions had been written.
 /// </summary>

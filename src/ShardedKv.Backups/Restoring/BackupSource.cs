@@ -1,4 +1,8 @@
-namespace ShardedKv.Backups;
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Single;
+using ShardedKv.Backups.Targets;
+
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>A place that has a single backup or restore points. The methods block, and throw
 /// <see cref="BackupException"/>.</summary>

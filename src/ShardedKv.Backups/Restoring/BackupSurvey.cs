@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using ShardedKv.Backups.Single;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Node.Http;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>What a restore has to know about a backup's rows before it begins. It learns that while the backup is
 /// verified.</summary>

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>What a restore loses with the damaged shards of a backup.</summary>
 internal sealed class Loss

@@ -2,7 +2,7 @@ using System.Collections;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>Where the keys of a backup's file lie in a cluster that looks at another part of them: few of them elsewhere than in the file's own range, and mostly none.</summary>
 /// <param name="hashing">Of the backup's cluster.</param>

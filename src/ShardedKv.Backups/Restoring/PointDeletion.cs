@@ -1,4 +1,6 @@
-namespace ShardedKv.Backups;
+using ShardedKv.Backups.Points;
+
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>Deletes the restore points that an operator names, and the files that only they need. The methods block,
 /// and throw <see cref="BackupException"/>.</summary>

@@ -7,7 +7,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>The keys with one prefix, and the parts of their large values, which are stored under other keys.</summary>
 internal sealed class PrefixSelection(Key prefix)

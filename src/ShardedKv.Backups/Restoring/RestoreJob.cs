@@ -1,6 +1,6 @@
-using ShardedKv.Node.Security;
+using ShardedKv.Core.Security;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>The steps of a restore, for all callers: choose a backup, verify what is needed of it, and load that.
 /// The methods throw <see cref="BackupException"/>.</summary>

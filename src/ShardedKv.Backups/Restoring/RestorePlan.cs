@@ -3,7 +3,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>Which shards of a backup go to one shard of the target, and in which order: by their ranges. The same each
 /// time, so that a restore that is run again counts the same rows.</summary>

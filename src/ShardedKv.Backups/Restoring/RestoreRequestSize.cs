@@ -1,7 +1,7 @@
 using System.Numerics;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>How large the requests of one restore are. Large ones cost the nodes far less for each row, but would time
 /// out on a slow network. So they begin small, and grow while the answers come quickly. Thread-safe.</summary>

@@ -6,7 +6,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>Loads a verified backup into a cluster that runs, whatever its shard map, and holds the result against the backup.</summary>
 internal sealed class RestoreRun(IBackupCluster cluster, ShowProgress show)

@@ -4,7 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>Holds a shard against the backup key by key, where clients wrote besides the restore, so that the sums of both cannot be equal. Both come in the order of keys,
 /// and one row of each is held.</summary>

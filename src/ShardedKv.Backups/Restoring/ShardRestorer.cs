@@ -5,7 +5,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>Gives one shard of the target the backup's rows for it, one request after another. It keeps the rows of one
 /// request in memory.</summary>

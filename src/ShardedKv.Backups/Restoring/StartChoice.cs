@@ -1,4 +1,6 @@
-namespace ShardedKv.Backups;
+using ShardedKv.Backups.Points;
+
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>Which restore point a new cluster begins with. Without a cluster and a point, it is the newest.</summary>
 /// <remarks>The choice stays in the settings after the restore, and is made again at the next disaster. It must then

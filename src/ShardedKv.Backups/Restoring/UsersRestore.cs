@@ -1,7 +1,7 @@
-using ShardedKv.Core.Http;
-using ShardedKv.Node.Security;
+using ShardedKv.Core.Security;
+using ShardedKv.Http.Json;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>Restores a backup's users, roles and tokens. The methods throw <see cref="BackupException"/>.</summary>
 /// <remarks>A caller over HTTP does this after the keys, because it ends the caller's session, and may turn the

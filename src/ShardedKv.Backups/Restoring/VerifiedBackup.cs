@@ -2,7 +2,7 @@ using System.Collections.Concurrent;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Restoring;
 
 /// <summary>The part of a backup that is to be restored, which has been read to its end and found intact.</summary>
 internal sealed record VerifiedBackup(StoredBackup Stored, BackupSurvey Survey)

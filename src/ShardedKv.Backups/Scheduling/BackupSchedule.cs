@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
+using ShardedKv.Backups.Points;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Scheduling;
 
 /// <summary>The settings that decide when backups are made, read again and deleted.</summary>
 /// <param name="RereadEvery">Null if backups are not read again.</param>

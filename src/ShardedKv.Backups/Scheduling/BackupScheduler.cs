@@ -1,6 +1,8 @@
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Writing;
 using ShardedKv.Core.Groups;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Scheduling;
 
 /// <summary>Hears what the scheduler has done. Any thread.</summary>
 internal interface IBackupObserver

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography;
+using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Backups;
 using ShardedKv.Storage.Files;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Single;
 
 /// <summary>The directory of a single backup: a file for each shard, and a manifest.</summary>
 internal sealed class BackupDirectory(string path)

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Security.Cryptography;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Single;
 
 /// <param name="Revision">The shard's.</param>
 /// <param name="Hash">The rows' sum as the file's trailer has it, 16 hexadecimal digits.</param>

@@ -5,7 +5,7 @@ using System.Text.Json;
 using System.Text.Json.Serialization;
 using ShardedKv.Node.Http;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Single;
 
 /// <summary><c>backup.json</c>: what a backup holds. Written last, so that a backup without one is none.</summary>
 /// <param name="Backup">Names this backup; a restore of it that is taken up again is known by it.</param>
@@ -26,7 +26,7 @@ internal sealed record BackupManifest(
     /// <summary>Whether all shards are of one instant. Earlier versions neither write nor need it.</summary>
     public bool Consistent { get; init; }
 
-    /// <summary>The users, roles and tokens, as <see cref="Node.Security.SavedAccess"/> writes them; null if they were
+    /// <summary>The users, roles and tokens, as <see cref="Core.Security.SavedAccess"/> writes them; null if they were
     /// not saved. Earlier versions ignore them.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public byte[]? Access { get; init; }

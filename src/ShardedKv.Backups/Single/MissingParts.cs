@@ -4,7 +4,7 @@ using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Single;
 
 /// <summary>Adds to a backup's files the parts of large values that were uploaded while it was made shard by shard
 /// (<see cref="ObjectTally"/>).</summary>

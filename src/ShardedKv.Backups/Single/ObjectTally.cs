@@ -3,7 +3,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Single;
 
 /// <summary>Which large values a backup names, and which of their rows it has. Without a cut, each shard is copied at a
 /// moment of its own, so a value that is uploaded meanwhile can be in the backup while some of its parts are

@@ -1,4 +1,4 @@
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Targets;
 
 /// <summary>Opens a target by its address, without contacting it.</summary>
 internal static class BackupTargets

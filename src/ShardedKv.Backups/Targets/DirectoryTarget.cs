@@ -1,6 +1,6 @@
 using ShardedKv.Storage.Files;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Targets;
 
 /// <summary>Keeps restore points in a directory.</summary>
 /// <param name="root">A full path.</param>

@@ -1,4 +1,4 @@
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Targets;
 
 /// <summary>Where restore points are kept: files with names like <c>a/b/c</c>, each written once.</summary>
 /// <remarks>The methods block, may be called from several threads, and throw <see cref="BackupTargetException"/>.

@@ -1,4 +1,4 @@
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Targets;
 
 /// <summary>A URL like <c>s3://bucket/prefix?endpoint=https://host&amp;region=eu-west-1</c>.</summary>
 /// <param name="Prefix">Empty, or ending with a slash.</param>

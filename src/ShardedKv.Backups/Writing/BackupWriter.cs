@@ -1,7 +1,7 @@
 using System.Collections.Concurrent;
 using ShardedKv.Node.Http;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Writing;
 
 /// <summary>Decides how the shards of a backup are stored.</summary>
 /// <typeparam name="TShard">What is known of a shard that has been written.</typeparam>

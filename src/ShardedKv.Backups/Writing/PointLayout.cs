@@ -1,8 +1,10 @@
 using System.Collections.Immutable;
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Groups;
 using ShardedKv.Node.Http;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Writing;
 
 /// <summary>A cluster whose nodes write their shards to the target themselves.</summary>
 internal interface IWritesPoints : ITakesCuts

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ShardedKv.Core.Backups;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Writing;
 
 /// <summary>Slows the reading of a shard down to a rate. For one thread.</summary>
 internal sealed class ReadPace(long bytesPerSecond, CancellationToken cancellation)

@@ -1,10 +1,11 @@
 using System.Security.Cryptography;
+using ShardedKv.Backups.Single;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Http;
 
-namespace ShardedKv.Backups;
+namespace ShardedKv.Backups.Writing;
 
 /// <summary>Stores a backup in a directory of its own, with each shard's export as one file.</summary>
 internal sealed class SingleLayout(IBackupCluster cluster, BackupDirectory directory)

@@ -9,11 +9,13 @@ using ShardedKv.Client.Http;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Backups;

@@ -1,5 +1,6 @@
 using System.CommandLine;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Options;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Certificates;
 

@@ -1,8 +1,8 @@
 using System.Net;
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using ShardedKv.Actors.Links;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Actors.Certificates;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Certificates;
 

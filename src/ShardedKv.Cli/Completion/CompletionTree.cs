@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.CommandLine;
 using System.CommandLine.Completions;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Options;
 
 namespace ShardedKv.Cli.Completion;
 

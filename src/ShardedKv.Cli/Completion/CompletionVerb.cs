@@ -1,5 +1,5 @@
 using System.CommandLine;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Completion;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using System.Text.Json;
 using ShardedKv.Cli.Files;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Storage.Files;
 
 namespace ShardedKv.Cli.Credentials;

@@ -1,4 +1,5 @@
 using System.Text.Json.Serialization;
+using ShardedKv.Cli.Certificates;
 using ShardedKv.Client;
 
 namespace ShardedKv.Cli.Credentials;

@@ -1,5 +1,5 @@
 using System.Text;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client.Logins;
 
 namespace ShardedKv.Cli.Credentials;

@@ -3,9 +3,9 @@ using System.Buffers.Text;
 using System.Text;
 using System.Text.RegularExpressions;
 using System.Text.Unicode;
-using ShardedKv.Cli.Verbs;
-using ShardedKv.Core.Http;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
 
 namespace ShardedKv.Cli.Export;
 

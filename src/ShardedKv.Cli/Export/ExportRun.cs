@@ -1,7 +1,8 @@
 using System.Buffers;
 using ShardedKv.Cli.Import;
+using ShardedKv.Cli.Keys;
 using ShardedKv.Cli.Progress;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;

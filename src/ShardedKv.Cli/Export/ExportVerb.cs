@@ -1,8 +1,11 @@
 using System.CommandLine;
 using System.Text.Json;
+using ShardedKv.Cli.Credentials;
 using ShardedKv.Cli.Files;
+using ShardedKv.Cli.Keys;
+using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Progress;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.Text.Json;
-using ShardedKv.Cli.Verbs;
-using ShardedKv.Core.Http;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
 
 namespace ShardedKv.Cli.Export;
 

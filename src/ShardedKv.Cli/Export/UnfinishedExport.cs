@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using ShardedKv.Cli.Files;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Cli.Export;

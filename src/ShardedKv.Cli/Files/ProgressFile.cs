@@ -1,5 +1,5 @@
 using System.Text.Json;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Files;
 

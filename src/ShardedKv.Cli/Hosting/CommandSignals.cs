@@ -1,4 +1,5 @@
 using System.Runtime.InteropServices;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Hosting;
 

@@ -1,3 +1,5 @@
+using ShardedKv.Cli.Terminal;
+
 namespace ShardedKv.Cli.Hosting;
 
 /// <summary>Returns a stand-alone node's unused memory to the operating system once the node has become idle.</summary>

@@ -1,6 +1,6 @@
 using System.ComponentModel;
 using System.IO.Pipes;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Cli.Hosting;

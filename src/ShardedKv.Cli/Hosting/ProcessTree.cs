@@ -1,4 +1,5 @@
 using System.Diagnostics;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Hosting;
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using System.Threading.Channels;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Hosting;
 

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.RegularExpressions;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Import;
 

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using CsvHelper;
 using CsvHelper.Configuration;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Cli.Import;

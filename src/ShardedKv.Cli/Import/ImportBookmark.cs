@@ -1,5 +1,5 @@
 using ShardedKv.Cli.Files;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Import;
 

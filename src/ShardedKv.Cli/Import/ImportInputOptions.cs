@@ -1,7 +1,8 @@
 using System.CommandLine;
 using System.Text;
 using ShardedKv.Cli.Files;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Options;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Import;
 

@@ -1,5 +1,5 @@
 using System.Globalization;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Keys;
 
 namespace ShardedKv.Cli.Import;
 

@@ -1,5 +1,5 @@
 using System.Text.Unicode;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using static ShardedKv.Core.Requests.QuotedText;

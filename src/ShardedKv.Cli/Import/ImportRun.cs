@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
 using System.IO.Pipelines;
 using System.Runtime.CompilerServices;
+using ShardedKv.Cli.Keys;
 using ShardedKv.Cli.Progress;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;

@@ -1,7 +1,10 @@
 using System.CommandLine;
 using System.Text.Json;
+using ShardedKv.Cli.Credentials;
+using ShardedKv.Cli.Keys;
+using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Progress;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 
 namespace ShardedKv.Cli.Import;

@@ -1,5 +1,5 @@
 using System.Text;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Cli.Import;

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json;
-using ShardedKv.Cli.Verbs;
-using ShardedKv.Core.Http;
+using ShardedKv.Cli.Terminal;
+using ShardedKv.Http.Json;
 using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Cli.Import;

@@ -1,6 +1,6 @@
 using System.Text.Json;
 using System.Text.Unicode;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Import;
 

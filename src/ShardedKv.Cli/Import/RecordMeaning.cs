@@ -2,10 +2,11 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using ShardedKv.Cli.Verbs;
-using ShardedKv.Core.Http;
+using ShardedKv.Cli.Options;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
 
 namespace ShardedKv.Cli.Import;
 

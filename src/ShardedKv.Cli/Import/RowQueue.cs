@@ -1,6 +1,6 @@
 using System.Text;
 using System.Threading.Channels;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Import;
 

@@ -1,6 +1,7 @@
 using System.Globalization;
 using System.Text;
 using ShardedKv.Actors.Status;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Inspection;
 

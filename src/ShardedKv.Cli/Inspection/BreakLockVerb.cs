@@ -1,8 +1,11 @@
 using System.CommandLine;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Credentials;
+using ShardedKv.Cli.Keys;
+using ShardedKv.Cli.Options;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
 
 namespace ShardedKv.Cli.Inspection;
 

@@ -1,7 +1,10 @@
 using System.Buffers.Text;
 using System.CommandLine;
+using ShardedKv.Cli.Options;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Cli.Verbs;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Cli.Inspection;
 

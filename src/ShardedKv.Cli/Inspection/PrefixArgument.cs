@@ -1,7 +1,8 @@
 using System.Buffers.Text;
 using System.CommandLine;
-using ShardedKv.Cli.Verbs;
-using ShardedKv.Core.Http;
+using ShardedKv.Cli.Options;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Cli.Inspection;
 

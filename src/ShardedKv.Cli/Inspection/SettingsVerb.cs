@@ -1,6 +1,8 @@
 using System.CommandLine;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Cli.Verbs;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Cli.Inspection;
 

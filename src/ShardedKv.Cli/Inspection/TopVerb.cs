@@ -1,7 +1,9 @@
 using System.CommandLine;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Cli.Verbs;
 using ShardedKv.Client.Http;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Cli.Inspection;
 

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Text.Json;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client.Http;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Meta;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Operations;

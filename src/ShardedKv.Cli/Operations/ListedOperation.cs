@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Node.Http;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Progress;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Operations;
 

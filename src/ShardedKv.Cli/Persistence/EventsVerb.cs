@@ -5,7 +5,8 @@ using System.Globalization;
 using System.Text;
 using System.Text.Json;
 using System.Text.Unicode;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Options;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;
 

@@ -1,5 +1,8 @@
 using System.CommandLine;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Credentials;
+using ShardedKv.Cli.Keys;
+using ShardedKv.Cli.Options;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Core.Objects;
 using ShardedKv.Persistence;

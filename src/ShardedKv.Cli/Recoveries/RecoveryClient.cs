@@ -1,10 +1,13 @@
 using System.Text.Json;
 using ShardedKv.Actors.Status;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Operations;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Recoveries;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Recoveries;

@@ -1,4 +1,5 @@
 using ShardedKv.Cli.Hosting;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Up;
 
@@ -20,7 +21,7 @@ internal static class LocalCluster
         OneCluster.Check(plans);
         directory.Secure?.Prepare(plans);
         var secure = directory.Secure is { } files ? new SecureStart(plans, files, console) : null;
-        var where = Verbs.MessageText.Line(directory.Path);
+        var where = Cli.Terminal.MessageText.Line(directory.Path);
         await console.WriteLineAsync(
             $"starting {plans.Count} {(plans.Count == 1 ? "node" : "nodes")} over {where}, shards {directory.Shape.Shards}, groups {directory.Shape.Groups}")
             .ConfigureAwait(false);

@@ -1,3 +1,5 @@
+using ShardedKv.Cli.Terminal;
+
 namespace ShardedKv.Cli.Up;
 
 /// <summary>A node of <c>skv up</c> cannot run; the message ends with its own words.</summary>

@@ -2,7 +2,7 @@ using System.Net;
 using System.Text;
 using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Cli.Certificates;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Node.Hosting;
 
 namespace ShardedKv.Cli.Up;

@@ -20,7 +20,7 @@ internal sealed class NodeProcess : IDisposable
     {
         var start = OwnProgram.With(
         [
-            "node", "--config", plan.File, Verbs.NodeVerb.SupervisedOption,
+            "node", "--config", plan.File, Cli.Hosting.NodeVerb.SupervisedOption,
             .. overrides.SelectMany(text => new[] { "--set", text }),
         ]);
         start.RedirectStandardInput = start.RedirectStandardOutput = start.RedirectStandardError = true;

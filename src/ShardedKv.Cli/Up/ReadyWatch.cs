@@ -1,7 +1,7 @@
 using ShardedKv.Actors.Status;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Cli.Up;

@@ -1,12 +1,14 @@
 using System.Diagnostics;
 using System.Security.Cryptography;
-using ShardedKv.Cli.Access;
+using ShardedKv.Cli.Certificates;
 using ShardedKv.Cli.Credentials;
 using ShardedKv.Cli.Files;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Security;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
-using ShardedKv.Core.Http;
-using ShardedKv.Node.Security;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
+using ShardedKv.Node.Security.Authentication;
 
 namespace ShardedKv.Cli.Up;
 

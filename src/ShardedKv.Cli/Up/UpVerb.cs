@@ -1,6 +1,7 @@
 using System.CommandLine;
 using System.Net;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Options;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Up;
 

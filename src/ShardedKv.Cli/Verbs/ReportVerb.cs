@@ -1,8 +1,11 @@
 using System.CommandLine;
 using System.Text;
 using System.Text.Json.Serialization.Metadata;
+using ShardedKv.Cli.Credentials;
+using ShardedKv.Cli.Options;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client.Http;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Json;
 
 namespace ShardedKv.Cli.Verbs;
 

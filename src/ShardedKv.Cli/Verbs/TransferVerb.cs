@@ -1,4 +1,5 @@
 using ShardedKv.Backups;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Operations;
 
 namespace ShardedKv.Cli.Verbs;

@@ -1,6 +1,6 @@
 using System.Text;
 using Microsoft.Extensions.Diagnostics.HealthChecks;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Json;
 
 namespace ShardedKv.Client.Hosting;
 

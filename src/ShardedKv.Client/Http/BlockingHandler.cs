@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net.Security;
+using ShardedKv.Client.Certificates;
 using ShardedKv.Core.Requests;
 
 namespace ShardedKv.Client.Http;

@@ -1,8 +1,8 @@
 using System.Buffers;
 using System.IO.Pipelines;
 using ShardedKv.Core.Formats;
-using ShardedKv.Core.Http;
-using ShardedKv.Core.Http.Calls;
+using ShardedKv.Http.Calls;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Client.Http;
 

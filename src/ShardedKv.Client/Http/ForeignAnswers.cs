@@ -1,5 +1,6 @@
 using System.Text.Json;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Client.Http;
 

@@ -1,5 +1,6 @@
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Client.Http;
 

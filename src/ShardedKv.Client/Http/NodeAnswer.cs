@@ -1,5 +1,6 @@
 using System.Text.Json.Serialization.Metadata;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Problems;
 
 namespace ShardedKv.Client.Http;
 

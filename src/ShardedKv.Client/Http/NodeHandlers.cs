@@ -1,4 +1,5 @@
 using System.Net;
+using ShardedKv.Client.Certificates;
 
 namespace ShardedKv.Client.Http;
 

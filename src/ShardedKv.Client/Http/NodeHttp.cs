@@ -3,9 +3,10 @@ using System.Globalization;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using ShardedKv.Client.Logins;
-using ShardedKv.Core.Http;
-using ShardedKv.Core.Http.Calls;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Calls;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Client.Http;

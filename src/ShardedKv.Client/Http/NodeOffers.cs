@@ -1,5 +1,6 @@
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Client.Http;
 

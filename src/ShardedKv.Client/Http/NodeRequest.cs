@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Globalization;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Client.Http;
 

@@ -1,4 +1,5 @@
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Client.Http;
 

@@ -1,7 +1,7 @@
 using System.Diagnostics;
-using ShardedKv.Core.Http;
-using ShardedKv.Core.Http.Calls;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Calls;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Client.Http;
 

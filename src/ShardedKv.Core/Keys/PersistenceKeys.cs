@@ -1,5 +1,5 @@
 using System.Text;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Keys;
 

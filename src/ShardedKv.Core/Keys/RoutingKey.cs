@@ -1,4 +1,4 @@
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Keys;
 

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Backups;
 

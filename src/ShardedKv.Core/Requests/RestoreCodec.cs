@@ -3,6 +3,7 @@ using ShardedKv.Core.Backups;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Groups;
 

@@ -3,6 +3,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Requests;
 

@@ -1,4 +1,4 @@
-namespace ShardedKv.Actors.Status;
+namespace ShardedKv.Core.Status;
 
 /// <summary>A key with its rates, as estimated from a sample. Nodes send it to each other as JSON.</summary>
 internal sealed record HotKey(byte[] Key, double RequestsPerSecond, double WritesPerSecond)

@@ -1,4 +1,4 @@
-namespace ShardedKv;
+namespace ShardedKv.Core.Typed;
 
 /// <summary>A store that knows whether it serves requests, without being sent one.</summary>
 internal interface IReportsReadiness

@@ -1,5 +1,6 @@
 using System.Text;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv;
 

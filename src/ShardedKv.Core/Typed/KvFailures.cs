@@ -1,7 +1,7 @@
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv;
+namespace ShardedKv.Core.Typed;
 
 /// <summary>Turns failure replies into exceptions.</summary>
 internal static class KvFailures

@@ -1,6 +1,7 @@
 using System.Text.Json.Serialization;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv;
 

@@ -1,5 +1,6 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv;
 

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv;
+namespace ShardedKv.Core.Typed;
 
 /// <summary>Sends a request until it has a result or its time is over. A write is applied at most once.</summary>
 internal static class ReliableRequests

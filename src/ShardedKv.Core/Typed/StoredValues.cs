@@ -3,7 +3,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv;
+namespace ShardedKv.Core.Typed;
 
 /// <summary>Reads and writes the bytes of a value, whether it is small or stored in parts.</summary>
 internal static class StoredValues

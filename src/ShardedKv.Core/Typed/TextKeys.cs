@@ -2,7 +2,7 @@ using System.Text;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv;
+namespace ShardedKv.Core.Typed;
 
 /// <summary>Converts between strings and keys.</summary>
 internal static class TextKeys

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Keys;
 
-namespace ShardedKv;
+namespace ShardedKv.Core.Typed;
 
 /// <summary>Converts values with a serializer. Strings and bytes are stored as they are, as skv and HTTP store them.
 /// </summary>

@@ -3,7 +3,7 @@ using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 
-namespace ShardedKv.Core.Formats;
+namespace ShardedKv.Core.Wire;
 
 /// <summary>CRC-32C (Castagnoli, as in RFC 3720): finds damage, not malice.</summary>
 internal static class Crc32C

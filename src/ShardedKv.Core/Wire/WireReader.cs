@@ -1,4 +1,6 @@
-namespace ShardedKv.Core.Formats;
+using ShardedKv.Core.Formats;
+
+namespace ShardedKv.Core.Wire;
 
 /// <summary>Reads protobuf's wire form over memory that it slices and never copies: generated types copy each bytes field.
 /// Unknown fields are skipped by the caller through <see cref="Skip"/>.</summary>

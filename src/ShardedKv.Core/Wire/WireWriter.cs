@@ -1,6 +1,6 @@
 using System.Numerics;
 
-namespace ShardedKv.Core.Formats;
+namespace ShardedKv.Core.Wire;
 
 /// <summary>Writes protobuf's wire form into an array of exactly the right size, which the caller has summed up with the Size
 /// functions: no growing, one copy of each value. A default number and empty bytes are left out, as protobuf does.</summary>

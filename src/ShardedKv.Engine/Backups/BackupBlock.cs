@@ -1,6 +1,7 @@
 using System.Buffers.Binary;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.Backups;
 

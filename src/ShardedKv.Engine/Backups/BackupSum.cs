@@ -1,6 +1,5 @@
-using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Core.Backups;
 

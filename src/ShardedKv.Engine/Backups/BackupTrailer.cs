@@ -1,8 +1,9 @@
 using Google.Protobuf;
+using ShardedKv.Core.Backups;
 using ShardedKv.Core.Formats;
 using ShardedKv.Engine.Formats;
 
-namespace ShardedKv.Core.Backups;
+namespace ShardedKv.Engine.Backups;
 
 /// <summary>The last block: BackupTrailerMessage of backup.proto. What ends without it was cut off.</summary>
 internal static class BackupTrailer

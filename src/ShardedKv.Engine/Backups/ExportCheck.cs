@@ -2,6 +2,8 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Backups;
 
 namespace ShardedKv.Core.Backups;
 

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Backups;
 

@@ -1,7 +1,9 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Backups;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Core.Backups;
 

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Configurations;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>Proposals are numbered by it. No two nodes use the same, and none uses one twice.</summary>
 internal readonly record struct Ballot(long Round, NodeName By) : IComparable<Ballot>

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Bootstrap;

@@ -1,7 +1,7 @@
 using System.Buffers.Binary;
 using ShardedKv.Core.Configurations;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>A cluster's ID ends with the time of its founding, so that two clusters agree on which is older.</summary>
 /// <remarks>These are UUIDs of version 8. Earlier releases made random ones, which count as older than all of them.

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Configurations;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>A member of a cluster tries to connect to the node that it expects at this node's address.</summary>
 /// <param name="Callee">The name that it expects. Null if it runs an earlier release, which does not say.</param>

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>How a node becomes one of a cluster, and whether it still is: the first nodes make it (<see cref="Bootstrapper"/>), any other joins it (<see cref="Joiner"/>).</summary>
 /// <remarks>Pure. One caller, who carries out what <see cref="TryNextEffect"/> gives after each input and at the start, in that order.</remarks>

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Configurations;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>A node that takes part in the gathering of a cluster.</summary>
 /// <param name="Address">host:port of its actor system.</param>

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
+using ShardedKv.Core.Bootstrap;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>Has nodes that no list names agree upon the cluster's first nodes, however different the sets of others are that each of them sees.</summary>
 /// <remarks>

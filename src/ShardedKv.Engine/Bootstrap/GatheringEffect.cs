@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>What the shell carries out, in order. Closed.</summary>
 internal abstract record GatheringEffect

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Serialization;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>What nodes tell each other before there is a cluster. May get lost, come late, twice and in any order. Closed.</summary>
 [JsonDerivedType(typeof(Question), "question")]

@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <param name="Nodes">The first nodes, in the order in which all of them will have them.</param>
 internal sealed record Proposal(Ballot Ballot, ImmutableArray<FirstNode> Nodes);

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>What a node sees of the others before there is a cluster: where some may be, who has been heard, and what is missing yet.</summary>
 /// <param name="total">As for a <see cref="Gathering"/>.</param>

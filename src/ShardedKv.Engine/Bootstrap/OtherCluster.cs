@@ -1,6 +1,6 @@
 using ShardedKv.Core.Configurations;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>A working cluster has answered where this node's settings or discovery expect its own.</summary>
 /// <param name="TimeOfDay">By the clock of the node that has answered, in milliseconds since 1970. Null if it does not

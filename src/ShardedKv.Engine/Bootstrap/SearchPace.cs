@@ -1,4 +1,4 @@
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>Decides when to ask discovery again: at every tick at first, then less often, without end.</summary>
 internal sealed class SearchPace

@@ -1,4 +1,4 @@
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>Decides when a node that misses no peer asks discovery all the same, to notice a second cluster.</summary>
 internal sealed class WatchPace

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Configurations;
 
-namespace ShardedKv.Core.Bootstrap;
+namespace ShardedKv.Engine.Bootstrap;
 
 /// <summary>What a node says once its cluster has yielded to another.</summary>
 internal static class YieldReason

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
@@ -7,7 +8,7 @@ using ShardedKv.Engine.Balancing;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>
 /// Directs the cluster while g0 is led on its node: keeps what nodes say of themselves and for how long each is away, and turns it into what <see cref="ControllerDirector"/> and

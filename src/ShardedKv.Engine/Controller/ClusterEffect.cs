@@ -1,8 +1,9 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>What a <see cref="ClusterNode{TAsker}"/> has done. Closed.</summary>
 internal abstract record ClusterEffect

@@ -1,4 +1,4 @@
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>What nodes tell each other about g0. Each may get lost, and is then asked for or proposed again.</summary>
 internal enum ClusterMessageKind

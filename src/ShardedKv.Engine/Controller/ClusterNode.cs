@@ -1,11 +1,12 @@
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>A node's dealings with g0, and all that it decides about them: follows g0's state, takes there what is asked for at this node, and directs the cluster while g0 is led here.</summary>
 /// <remarks>Pure. One caller, who says before each input what the node sees around it, and carries out what <see cref="TryNextEffect"/> gives after it, in that order.</remarks>

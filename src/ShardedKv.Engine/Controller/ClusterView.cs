@@ -3,7 +3,7 @@ using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>What a node sees around it when something happens.</summary>
 /// <param name="There">The other nodes that can be heard.</param>

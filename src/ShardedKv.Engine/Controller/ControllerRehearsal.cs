@@ -1,11 +1,12 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
-/// <summary>Has a controller that nobody heeds look at the cluster as it is, for the reason of <see cref="Replicas.LeaderRehearsal"/>: the node that comes to lead g0 directs the cluster from
+/// <summary>Has a controller that nobody heeds look at the cluster as it is, for the reason of <see cref="Engine.Replicas.LeaderRehearsal"/>: the node that comes to lead g0 directs the cluster from
 /// then on, and hears meanwhile of new leaders.</summary>
 internal static class ControllerRehearsal
 {

@@ -1,7 +1,8 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>What the cluster needs next. Closed.</summary>
 internal abstract record ControllerStep

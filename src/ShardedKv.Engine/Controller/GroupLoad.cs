@@ -1,7 +1,7 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 internal readonly record struct WeighedShard(ShardId Shard, long Bytes);
 

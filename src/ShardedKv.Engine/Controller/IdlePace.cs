@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>Decides when to repeat work that goes over all groups. With many groups it is done less often while nothing
 /// changes, so that an idle cluster stays cheap.</summary>

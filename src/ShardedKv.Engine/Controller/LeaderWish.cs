@@ -1,8 +1,9 @@
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>What an application would have of a leader: that it leads where the application's own part of the work is. <see cref="LeaderSpread"/> has the last word, so who wishes
 /// keeps to its evenness.</summary>

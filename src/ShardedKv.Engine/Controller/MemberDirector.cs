@@ -1,5 +1,6 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
 
 namespace ShardedKv.Core.Controller;

@@ -4,7 +4,7 @@ using ShardedKv.Core.Formats;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>
 /// Has a replica of g0, this node's own or another node's, confirm what g0's state is, for those who must not be told by a copy that lags. One question

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>What a node asks replicas of g0.</summary>
 /// <param name="Number">Its answer confirms for all who asked the node before it had this number.</param>

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>A node's replica of g0.</summary>
 /// <param name="Leads">The term in which it leads; null: it does not.</param>

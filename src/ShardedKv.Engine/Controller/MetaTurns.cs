@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>Which node to ask next about g0. Each caller has turns of its own: shared ones could lead it to the same node every time.</summary>
 internal sealed class MetaTurns

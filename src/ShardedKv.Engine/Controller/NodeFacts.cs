@@ -3,7 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>What a node says of itself, as far as a controller has to know it.</summary>
 internal sealed record NodeFacts(NodeName Node)

@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>The nodes as a planner sees them: who may get a replica or a leadership, and how many replicas each has. Leaving replicas, g0 and groups
 /// that have left do not count.</summary>

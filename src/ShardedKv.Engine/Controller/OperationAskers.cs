@@ -1,10 +1,9 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Meta;
-using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>Takes the operations that are asked for at this node to g0, again until g0's state shows them, and answers when it shows how they ended.</summary>
 internal sealed class OperationAskers<TAsker>(Queue<ClusterEffect> effects, MetaProposals proposals, MetaConfirmations confirmations)

@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
-using ShardedKv.Engine.Controller;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>The next step of one pending operation: form its groups, plan, wait until what moves is copied ahead, publish.</summary>
 /// <remarks>A plan is published as it was made. Shards' sizes change while they are copied ahead, and copies for a plan that followed them would never be

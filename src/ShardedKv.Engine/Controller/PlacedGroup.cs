@@ -1,6 +1,7 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>A group's placement against what its leader tells.</summary>
 /// <param name="Fact">Null while no leader is known.</param>
@@ -10,7 +11,7 @@ internal sealed record PlacedGroup(Placement Placement, GroupMembersFact? Fact)
     public bool IsUnderWay { get; } = Placement.Replicas.Any(replica => replica.IsLeaving)
         || (Fact is not null && Placement.Staying.Any(replica => !Fact.Members.Voters.Contains(replica.Replica)));
 
-    /// <summary>The group goes on without it for good: who came last is a member, so that no older placement is followed any more (<see cref="Members.GroupMembers"/>),
+    /// <summary>The group goes on without it for good: who came last is a member, so that no older placement is followed any more (<see cref="Core.Members.GroupMembers"/>),
     /// and it is none.</summary>
     public bool IsWithout(ReplicaPlacement leaving) =>
         Fact is not null && Fact.PlacementVersion >= Placement.Version && !Fact.Members.HasMember(leaving.Replica)

@@ -1,8 +1,10 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>The next replica that is placed; a part of <see cref="MemberDirector"/>.</summary>
 internal sealed class PlacementChanges(MetaState state, DirectorSettings settings, NodeLoads loads, PlacedGroup[] groups)

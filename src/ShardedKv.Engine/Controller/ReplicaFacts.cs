@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Keys;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>What a replica says of its group.</summary>
 /// <param name="Term">The latest that it knows.</param>

@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
 using System.Text;
+using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
 
-namespace ShardedKv.Core.Controller;
+namespace ShardedKv.Engine.Controller;
 
 /// <summary>Names what a director proposes: the same step gets the same id, however often it is proposed.</summary>
 internal static class StepId

@@ -1,6 +1,8 @@
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Core.Requests;
+namespace ShardedKv.Engine.Formats;
 
 /// <summary>The numbers are in the log's format: RequestMessage.Condition.</summary>
 internal enum ConditionKind

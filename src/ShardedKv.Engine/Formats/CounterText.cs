@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Globalization;
 using System.Text;
 
-namespace ShardedKv.Core.Requests;
+namespace ShardedKv.Engine.Formats;
 
 /// <summary>A counter as its key's value: a signed 64-bit number in decimal digits, so that people and programs read and set it as any other value.</summary>
 internal static class CounterText

@@ -1,6 +1,7 @@
 using Google.Protobuf;
+using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Core.Formats;
+namespace ShardedKv.Engine.Formats;
 
 /// <summary>Ids in generated messages.</summary>
 internal static class Ids

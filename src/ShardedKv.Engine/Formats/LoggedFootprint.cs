@@ -1,8 +1,9 @@
+using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.RangeDeletes;
 using ShardedKv.Engine.Transactions;
 
-namespace ShardedKv.Core.Requests;
+namespace ShardedKv.Engine.Formats;
 
 /// <summary>The parts and the footprint of a request that is in a log, read from its bytes.</summary>
 /// <remarks>A command may have keys that no <see cref="KvRequest"/> can hold, and every replica must still treat it

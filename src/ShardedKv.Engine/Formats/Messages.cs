@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Formats;
+namespace ShardedKv.Engine.Formats;
 
 /// <summary>Between the domain's records and the generated messages that several formats share.</summary>
 internal static class Messages

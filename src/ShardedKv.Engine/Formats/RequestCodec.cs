@@ -1,9 +1,11 @@
 using System.Text;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.RangeDeletes;
 using ShardedKv.Engine.Scans;

@@ -1,10 +1,12 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Transactions;
 
-namespace ShardedKv.Core.Requests;
+namespace ShardedKv.Engine.Formats;
 
 /// <summary>A request as slices of its bytes, without an object: what the apply path works on. The key's bounds are not yet
 /// judged.</summary>
@@ -110,7 +112,7 @@ internal readonly struct RequestView(
 
     public KvRequest ToRequest()
     {
-        if (!Keys.Key.TryOf(Key, out var key))
+        if (!Core.Keys.Key.TryOf(Key, out var key))
         {
             throw new CoreFormatException($"a request's key has an invalid length of {Key.Length} bytes");
         }

@@ -1,6 +1,7 @@
 using Google.Protobuf;
 using Google.Protobuf.Reflection;
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Formats;
 

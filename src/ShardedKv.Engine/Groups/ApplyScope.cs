@@ -3,7 +3,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Batches;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>One entry's application: the batch that grows, over the store as the entry found it.</summary>
 internal sealed class ApplyScope : IDisposable

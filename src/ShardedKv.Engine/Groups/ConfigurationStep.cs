@@ -1,9 +1,10 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>Takes a group from its configuration to the next one: the point at which what is lost freezes and what is gained
 /// begins to be this group's.</summary>

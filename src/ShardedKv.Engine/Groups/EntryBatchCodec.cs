@@ -1,5 +1,7 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Core.Groups;
 

@@ -1,12 +1,14 @@
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Recoveries;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Watches;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 internal enum GroupCommandKind
 {

@@ -1,8 +1,9 @@
-using ShardedKv.Core.Keys;
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Core.Groups;
 

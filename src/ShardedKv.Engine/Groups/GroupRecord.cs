@@ -1,13 +1,16 @@
 using Google.Protobuf;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>What a data group's store says of the group itself: its configuration with the limits that came with it, and its log
 /// time. Two rows, because the log time changes with every entry.</summary>

@@ -1,14 +1,16 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>What a data group's machine keeps in memory, and its rules change, while entries are applied. The applying thread's, but for the two
 /// views.</summary>
@@ -22,7 +24,7 @@ internal sealed class GroupState
     private long firstUnfinished = long.MaxValue;
 
     /// <summary>Loads what is small; session tables follow at their shards' first commands.</summary>
-    /// <exception cref="Formats.CoreFormatException">The store is another group's, or of another format.</exception>
+    /// <exception cref="Core.Formats.CoreFormatException">The store is another group's, or of another format.</exception>
     public GroupState(GroupId group, IStoreSnapshot snapshot)
     {
         Group = group;

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Groups;

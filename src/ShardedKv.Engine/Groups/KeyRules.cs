@@ -1,9 +1,12 @@
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Sessions;
+using ShardedKv.Engine.Store;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>What each operation on one key does, whether it comes alone, in a batch or in a transaction.</summary>
 internal static class KeyRules

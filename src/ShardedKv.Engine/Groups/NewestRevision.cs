@@ -1,7 +1,7 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>A shard's revision as the applying thread knows it, and whether some of its keys are locked, for readers on any thread: without it each read would look up the shard's record
 /// beside its row.</summary>

@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>A shard that the group serves.</summary>
 /// <param name="RecordKey">Of its record, in this generation.</param>

@@ -1,7 +1,8 @@
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>A store as an entry found it, with the small rows that the entry's commands have read: the hashes and the times of keys ask for most of them again, and a look into the
 /// store costs more than all else that is done with a row.</summary>

@@ -1,12 +1,11 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Transactions;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>Applies a client's write to its shard at most once. An answer is kept for retries only if it is final.
 /// </summary>

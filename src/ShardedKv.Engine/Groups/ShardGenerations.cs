@@ -1,10 +1,11 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>All generations of shards that a group has, by shard and number.</summary>
 internal sealed class ShardGenerations

@@ -1,13 +1,15 @@
 using Google.Protobuf;
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Groups;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>The record, in its group's store, of one generation of a shard (ShardRow of store.proto).</summary>
 /// <remarks>

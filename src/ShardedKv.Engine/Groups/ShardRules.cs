@@ -1,14 +1,14 @@
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Batches;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.RangeDeletes;
 using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace ShardedKv.Core.Requests;
+namespace ShardedKv.Engine.Groups;
 
 /// <summary>What a PutHash stores: each value depends on all before it, so that a chain of them shows a lost or repeated write.</summary>
 internal static class ValueHash

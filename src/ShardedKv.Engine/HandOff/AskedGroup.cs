@@ -1,4 +1,4 @@
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Which replica of another group is asked: the one that answered last, or else the next in turn.</summary>
 internal sealed class AskedGroup

@@ -1,6 +1,7 @@
+using ShardedKv.Core.HandOff;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>One thing that is tried until it succeeds: at most one try under way, and a pause that doubles after each that failed.</summary>
 /// <param name="group">The other group, which some of the tries ask.</param>

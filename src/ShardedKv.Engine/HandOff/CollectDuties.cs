@@ -1,11 +1,12 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>To whom a group owes the word that it has their shards. Rows of their own (CollectDutyRow of store.proto): a duty outlives the generation that
 /// it came with, which may be lost again meanwhile.</summary>

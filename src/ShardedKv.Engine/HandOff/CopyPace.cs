@@ -1,6 +1,7 @@
+using ShardedKv.Core.HandOff;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>How long the background copy of one shard rests between its pieces, for the sake of clients.</summary>
 /// <remarks>A copy that is too slow costs clients far more than a fast one: when its time is up, nobody can use the

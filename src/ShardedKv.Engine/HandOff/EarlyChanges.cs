@@ -1,8 +1,9 @@
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Rounds of changes between the pieces of a shard's rows. Each brings the rows that are copied so far up to
 /// date, so that the source can drop its log up to there.</summary>

@@ -3,9 +3,12 @@ using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Raft;
-using Kind = ShardedKv.Core.Formats.HandOffCommandMessage.Types.Kind;
+using Kind = ShardedKv.Engine.Formats.HandOffCommandMessage.Types.Kind;
 
 namespace ShardedKv.Core.HandOff;
 

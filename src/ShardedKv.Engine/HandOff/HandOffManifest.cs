@@ -4,6 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Backups;
+using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Core.HandOff;
 

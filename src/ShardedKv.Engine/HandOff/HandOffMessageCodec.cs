@@ -2,8 +2,11 @@ using Google.Protobuf;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
-using Kind = ShardedKv.Core.Formats.HandOffWireMessage.Types.Kind;
+using Kind = ShardedKv.Engine.Formats.HandOffWireMessage.Types.Kind;
 
 namespace ShardedKv.Core.HandOff;
 

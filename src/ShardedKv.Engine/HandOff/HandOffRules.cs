@@ -1,8 +1,10 @@
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Decides each command of a hand-off. Each is about the one generation that it names, never about what the group is at otherwise,
 /// so one that comes late or again does what is still to do, or nothing.</summary>

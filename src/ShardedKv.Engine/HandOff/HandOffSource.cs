@@ -1,12 +1,14 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Answers what a target asks of a shard that this group has, or had. The source keeps no state of a copy: each answer comes from one snapshot
 /// and a piece of the log, of any of its replicas. Only the one with the newest log should be asked, for the others may lack what the

@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>A bucket of bytes that fills with time, up to what one second brings. It is asked before a question whose answer's size nobody knows
 /// yet: the answer may overdraw it, and the next question waits for that.</summary>

@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Work that yields to others: each piece of it is followed by a rest of so many times its length. The slower the machine is for what else it
 /// does, the longer both are.</summary>

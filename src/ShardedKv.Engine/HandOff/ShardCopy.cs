@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>One shard on its way to this group: what to ask or propose next, and what an answer means. How far it has come is the replicated
 /// cursor, so that another leader goes on from there.</summary>

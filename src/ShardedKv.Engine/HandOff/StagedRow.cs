@@ -1,4 +1,5 @@
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Core.HandOff;
 

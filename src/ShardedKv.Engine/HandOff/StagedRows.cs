@@ -2,9 +2,11 @@ using System.Buffers;
 using System.Collections.Immutable;
 using Google.Protobuf;
 using ShardedKv.Core.Formats;
+using ShardedKv.Core.HandOff;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Formats;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Writes and reads a hand-off command or message together with its rows.</summary>
 /// <remarks>

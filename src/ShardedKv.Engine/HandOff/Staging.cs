@@ -1,8 +1,10 @@
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Brings copied rows into a generation that is not served yet. A part is taken when the copy is exactly where it was when the part was asked
 /// for. One entry brings or drops rows of a generation once: deleted ranges and writes of one batch have no order.</summary>

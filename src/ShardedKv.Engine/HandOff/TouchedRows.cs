@@ -1,11 +1,14 @@
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Which rows of a shard that is served some entries of its group's log may have changed; more is harmless, less would lose writes. Sessions
 /// that expire are not among them: those go from the oldest on, so the first that is left says which.</summary>

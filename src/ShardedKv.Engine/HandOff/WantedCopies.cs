@@ -1,8 +1,9 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.HandOff;
+namespace ShardedKv.Engine.HandOff;
 
 /// <summary>The shards that a group fetches: what the configurations give to it, and what is announced to it. Of a shard that is to come several times only the first time:
 /// until it was here and is gone again nobody has it for the next.</summary>

@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Store;
 
-namespace ShardedKv.Core.Integrity;
+namespace ShardedKv.Engine.Integrity;
 
 /// <summary>The hashes of rows that were written lately, where reading the row back would cost much: large rows, and
 /// the records and sessions that every entry rewrites. Taking a row out of a sum needs no more than this.</summary>

@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Integrity;
+namespace ShardedKv.Engine.Integrity;
 
 /// <summary>Whose store a node scrubs next, and when: one at a time, who waits longest first. Pure.</summary>
 /// <param name="interval">Between the beginnings of two passes over one store, at least.</param>

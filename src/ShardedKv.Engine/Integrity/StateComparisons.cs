@@ -1,7 +1,8 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Integrity;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Integrity;
+namespace ShardedKv.Engine.Integrity;
 
 /// <summary>A node's part of comparing states: which nodes are told what its replicas noted, when and how often, and what is made of their word. Pure. One caller.</summary>
 internal sealed class StateComparisons

@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using ShardedKv.Core.Formats;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Integrity;
+namespace ShardedKv.Engine.Integrity;
 
 /// <summary>A section's hash as it is stored: format byte 1, for the group's records the index of the newest entry (8 bytes, else 0), the
 /// hash (8 bytes), both big-endian.</summary>

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Reads that may be stale up to a bound. What is known: the store holds all that was committed at a time here.</summary>
 internal sealed class BoundedReads(EffectQueue effects)

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Decides when the log's front goes, and how much of it.</summary>
 internal static class Compaction

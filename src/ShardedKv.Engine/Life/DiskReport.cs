@@ -1,3 +1,5 @@
+using ShardedKv.Engine.Life;
+
 namespace ShardedKv.Core.Life;
 
 /// <summary>What a node says of the disk that its replicas write to.</summary>

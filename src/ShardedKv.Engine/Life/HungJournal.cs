@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Has a leader whose own journal hangs hand over. Its group commits without it, but it applies nothing that its journal lacks and proposes nothing
 /// more; and since heartbeats need no disk, nobody elects another.</summary>

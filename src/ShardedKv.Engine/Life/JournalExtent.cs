@@ -1,6 +1,7 @@
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Which events of the journal are needed no more. An event may go when it, and all before it, hold only entries at or before a
 /// start of the log that a later event names: that one holds hard state and membership, and the store the rest.</summary>

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>The journal writes that are out, oldest first, with what waits for each: messages, and the deletion of events that it makes
 /// needless.</summary>

@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Who leads, as the shell was last told.</summary>
 internal sealed class KnownLeader(ReplicaId self, Term term)

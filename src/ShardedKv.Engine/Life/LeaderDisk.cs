@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Has a group led where its leader can write: a replica whose disk holds the group up hands leadership over to a better one, and stands for election last.
 /// Leaderships go to better disks only, so they are not passed to and fro.</summary>

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>What a life is made of, and what its parts share.</summary>
 internal sealed class LifeParts

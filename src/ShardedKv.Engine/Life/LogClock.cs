@@ -1,7 +1,7 @@
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>A group's log time as this replica would carry it on: that of the newest entry in its log, and the time that has passed since it was written here.</summary>
 /// <remarks>

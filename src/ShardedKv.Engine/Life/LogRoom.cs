@@ -1,8 +1,10 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Fits a replica's limits to the memory that its node has left for the log.</summary>
 /// <remarks>The limits are local to a replica and change no outcome of a command.</remarks>

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>The payload bytes of the log's entries, as they are journalled; sums in O(1).</summary>
 internal sealed class LogSizes

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Changes of members from their ChangeMembers to their one answer. The replica takes one at a time, so few wait.</summary>
 internal sealed class PendingMemberships(EffectQueue effects)

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>The proposals of one life from Submit to their one answer: buffered, then in the log, then handed out to be applied.
 /// The bound counts them until their entry is applied.</summary>

@@ -1,6 +1,7 @@
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>A transfer of leadership from its TransferLeadership to its one answer. The replica takes one at a time.</summary>
 /// <param name="ticksMax">How long nobody need be heard to lead before it is given up.</param>

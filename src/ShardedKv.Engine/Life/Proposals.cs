@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Brings commands into the replica's log and their origins to what becomes of them.</summary>
 internal sealed class Proposals(Replica replica, LifeOptions options, LogClock clock, EffectQueue effects)

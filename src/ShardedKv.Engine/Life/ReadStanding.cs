@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Why a replica may answer reads without asking its group.</summary>
 /// <param name="Commit">Of a leader that has committed in its term; otherwise zero.</param>

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>The reads of one life until their one answer.</summary>
 internal sealed class Reads(Replica replica, LifeOptions options, EffectQueue effects)

@@ -1,6 +1,7 @@
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>Turns what the replica has ready into effects, in their order.</summary>
 internal sealed class ReadyCarrier(LifeParts parts)

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>The log that a journal's events add up to, while they are read in order.</summary>
 /// <remarks>When the journal's front was deleted, its first events may hold entries whose predecessors are gone. That is right as long as a

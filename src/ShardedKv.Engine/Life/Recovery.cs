@@ -1,3 +1,4 @@
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Life;

@@ -1,4 +1,4 @@
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>How much is left of a disk's reserve, the last <c>disk.free-bytes-min</c> of it. The numbers are sent
 /// between nodes.</summary>

@@ -1,6 +1,7 @@
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>A follower's snapshot on its way into the store: fetched and staged, then swapped in when nothing is being applied.</summary>
 /// <remarks>The log's new start is journalled after the swap. A crash between the two finds a store ahead of its journal, and the recovery resets the log to

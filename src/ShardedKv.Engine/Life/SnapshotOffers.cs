@@ -1,6 +1,7 @@
+using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>A leader's snapshots: made when the replica wants one, released when nobody is pointed to them any more.</summary>
 internal sealed class SnapshotOffers(Replica replica, EffectQueue effects)

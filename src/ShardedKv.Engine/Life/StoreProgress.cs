@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>How far the store is along the log: Durable, then Applied, then HandedOut. All rise only.</summary>
 internal sealed class StoreProgress(LogIndex applied)

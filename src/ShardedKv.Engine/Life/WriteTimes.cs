@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Life;
+namespace ShardedKv.Engine.Life;
 
 /// <summary>What a journal's writes took of late: the middle one of the last three, so that one that stood still with its process says nothing of the disk.</summary>
 /// <param name="hangs">One write that is out for this long says it alone.</param>

@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Formats;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>The cluster's users, roles and tokens, as the meta group replicates them.</summary>
 /// <remarks>

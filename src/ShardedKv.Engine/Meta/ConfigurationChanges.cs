@@ -3,9 +3,10 @@ using System.Runtime.InteropServices;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>A history of configurations, each written as what differs from the one before: all are kept for ever, and most of each is
 /// as it was.</summary>

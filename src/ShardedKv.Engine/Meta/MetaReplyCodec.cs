@@ -1,6 +1,8 @@
 using Google.Protobuf;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Core.Meta;
 

@@ -2,11 +2,12 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>Decides each command of the meta group. Returns the next state, which is the same object when nothing changes.</summary>
 internal static class MetaRules

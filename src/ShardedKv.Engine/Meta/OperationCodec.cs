@@ -2,9 +2,11 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>OperationMessage and its parts of meta.proto.</summary>
 internal static class OperationCodec

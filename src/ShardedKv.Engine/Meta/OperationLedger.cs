@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>The operations of g0's state, from one state to the next.</summary>
 internal static class OperationLedger

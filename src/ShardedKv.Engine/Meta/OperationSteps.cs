@@ -1,7 +1,8 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>Decides the commands by which operations come and go; a part of <see cref="MetaRules"/>.</summary>
 internal static class OperationSteps

@@ -1,7 +1,8 @@
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Formats;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>The backup that the cluster's data came from, or is still to come from.</summary>
 /// <param name="IsRestoring">The cluster was founded to restore a backup, and serves nothing until that is done. Only

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Meta;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>The shards that an operator has moved since the last join or leave. The balancer leaves them alone.
 /// </summary>

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>Decides the commands by which a group's placement changes; a part of <see cref="MetaRules"/>.</summary>
 internal static class PlacementSteps

@@ -1,8 +1,9 @@
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Meta;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Formats;
 
-namespace ShardedKv.Core.Meta;
+namespace ShardedKv.Engine.Meta;
 
 /// <summary>The last answers of the meta group by request id, in a ring: the oldest is forgotten for the newest.</summary>
 internal sealed class RememberedRequests

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Objects;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>When a node has the parts of deleted large values cleaned up, and at which pace.</summary>
 /// <param name="start">The node's start.</param>

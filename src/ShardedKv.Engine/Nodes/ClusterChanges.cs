@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>Decides what a node logs when other nodes go down or come back, and when groups change leaders.</summary>
 /// <remarks>

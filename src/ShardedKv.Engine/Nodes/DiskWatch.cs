@@ -1,6 +1,6 @@
-using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>Whether the data directory's disk has room for writes. Pure. Clients are to write elsewhere while there is some left, which keeps the groups
 /// alive: votes and hard states still find room.</summary>

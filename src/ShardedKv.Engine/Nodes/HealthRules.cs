@@ -3,7 +3,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>What a node says of its own health.</summary>
 internal static class HealthRules
@@ -49,8 +49,8 @@ internal static class HealthRules
     }
 
     /// <summary>Adds what a rollout needs to know before it stops the next node.</summary>
-    /// <param name="waitingFor">As <see cref="Controller.ClusterNode{TAsker}.WaitingFor"/>.</param>
-    /// <param name="fragility">As <see cref="Controller.ClusterNode{TAsker}.Fragility"/>.</param>
+    /// <param name="waitingFor">As <see cref="Engine.Controller.ClusterNode{TAsker}.WaitingFor"/>.</param>
+    /// <param name="fragility">As <see cref="Engine.Controller.ClusterNode{TAsker}.Fragility"/>.</param>
     public static NodeHealth ForRollouts(this NodeHealth health, string? waitingFor, string? fragility) =>
         health is not NodeHealth.Serving serving ? health
         : waitingFor is not null ? new NodeHealth.NotServing($"waiting for {waitingFor}")

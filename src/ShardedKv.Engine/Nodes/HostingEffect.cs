@@ -3,7 +3,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>What a <see cref="NodeReplicas{TActor}"/> has done. Closed.</summary>
 internal abstract record HostingEffect

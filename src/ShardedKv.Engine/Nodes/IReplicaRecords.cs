@@ -1,7 +1,7 @@
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>What a node's disk says of its replicas. Asked each time, since a write that the disk refused may have been done in part.</summary>
 internal interface IReplicaRecords

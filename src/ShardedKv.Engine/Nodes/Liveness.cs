@@ -2,7 +2,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>Decides whether a node needs a restart of its process: whether waiting cannot help, and a restart can.
 /// </summary>

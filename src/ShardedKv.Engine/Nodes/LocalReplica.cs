@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>A replica that this node hosts, as the node knows it. <see cref="NodeReplicas{TActor}"/> alone changes it.</summary>
 /// <param name="nodes">Of the group's replicas, this one included.</param>

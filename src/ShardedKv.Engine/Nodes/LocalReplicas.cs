@@ -3,7 +3,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>The replicas that a node hosts, at most one of a group; also those that have stopped since the node's start.</summary>
 internal sealed class LocalReplicas<TActor>

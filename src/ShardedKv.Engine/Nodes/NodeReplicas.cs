@@ -8,7 +8,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>Which replicas a node hosts, and what becomes of each: begun where g0 places it, begun again when its life has ended, removed when g0 places it no more. At most one of
 /// a group.</summary>

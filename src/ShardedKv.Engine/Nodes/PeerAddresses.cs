@@ -1,6 +1,6 @@
 using ShardedKv.Core.Configurations;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>The addresses from which a peer is accepted as the cluster member that it claims to be.</summary>
 /// <remarks>

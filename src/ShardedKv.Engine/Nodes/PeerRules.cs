@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>Whom a node speaks with: the nodes that g0 knows, whoever asks to join, and clients.</summary>
 internal static class PeerRules

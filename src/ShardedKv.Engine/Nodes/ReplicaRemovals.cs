@@ -1,7 +1,7 @@
 using ShardedKv.Core.Meta;
 using ShardedKv.Storage;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>Which replicas g0 places nowhere any more. Deleted by mistake, one is lost for good.</summary>
 internal static class ReplicaRemovals

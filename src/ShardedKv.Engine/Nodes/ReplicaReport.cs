@@ -4,7 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>What a replica says of itself, when it changes.</summary>
 /// <param name="HandOffs">Null for the meta group.</param>
@@ -23,7 +23,7 @@ internal sealed record ReplicaReport(
     /// <summary>The version of the placement that it brings its group's members to when it leads; 0: it knows none.</summary>
     public long PlacementVersion { get; init; }
 
-    /// <summary>As in <see cref="Replicas.CatchUp"/>.</summary>
+    /// <summary>As in <see cref="Engine.Replicas.CatchUp"/>.</summary>
     public bool IsLevel { get; init; }
 
     /// <summary>Whether the node must get a new report at once.</summary>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Nodes;

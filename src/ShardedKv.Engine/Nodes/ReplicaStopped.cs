@@ -1,7 +1,7 @@
 using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Nodes;
+namespace ShardedKv.Engine.Nodes;
 
 /// <summary>A replica's life has ended, and why.</summary>
 internal sealed record ReplicaStopped(GroupId Group, ReplicaId Replica, LifeEnd End, string Reason)

@@ -1,5 +1,3 @@
-using ShardedKv.Core.Nodes;
-
 namespace ShardedKv.Engine.Nodes;
 
 /// <summary>Decides what a node logs until it is first ready. All times count from the node's start.</summary>

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Life;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Whether a replica has come, since this life began, to what its group had committed. Before that its group has one replica less to lose than it seems, and whoever restarts
 /// nodes one after the other has to wait.</summary>

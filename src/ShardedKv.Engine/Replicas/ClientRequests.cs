@@ -4,7 +4,7 @@ using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>What clients ask of a replica, and what the group proposes itself: hands both to <see cref="ReplicaLife"/>, and gives its effects on with whom they are about.</summary>
 internal sealed class ClientRequests<TOrigin>

@@ -5,7 +5,7 @@ using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>A group's part in hand-offs, at the replica that leads it: fetches the shards that come (<see cref="HandOffCoordinator"/>) and answers for those that go
 /// (<see cref="ShardSource{TOrigin}"/>). All that lasts stands in the logs of the two groups.</summary>

@@ -4,7 +4,7 @@ using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Where a group's replicas are and how the disks there are, as the replica here was told; and what follows for clients that write.</summary>
 internal sealed class GroupNodes(ReplicaLife life)

@@ -11,12 +11,11 @@ using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Recoveries;
-using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>One member of one group on one node, and all that it decides: who may write, what its clients are told, how its group follows the cluster's configurations, members and
 /// moves of shards. Journal, log and votes are a matter of <see cref="ReplicaLife"/>.</summary>

@@ -1,6 +1,6 @@
 using ShardedKv.Core.HandOff;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>How a <see cref="GroupReplica{TOrigin}"/> behaves.</summary>
 internal sealed record GroupReplicaOptions

@@ -7,7 +7,7 @@ using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Has the shards fetched that come to a group, while the replica here leads it: gives a <see cref="HandOffDriver"/> what it needs to know, and finds whom its questions go to.</summary>
 /// <remarks>Pure: time comes in with each call, effects are taken with <see cref="TryNextEffect"/>. One caller at a time.</remarks>

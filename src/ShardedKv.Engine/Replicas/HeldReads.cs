@@ -6,7 +6,7 @@ using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Questions that the store has no answer to yet. They stay with who applies entries, and are read again as soon as there is news.</summary>
 /// <remarks>Who asks repeats a question after some seconds, in the place of the one before. One that is not repeated belongs to nobody any more.</remarks>

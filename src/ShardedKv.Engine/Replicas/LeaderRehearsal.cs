@@ -7,7 +7,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Has a replica of a group that exists nowhere elected, take writes and reads, and commit them.</summary>
 /// <remarks>.NET compiles a method when it runs for the first time. Without a rehearsal, a node that has just started would do that for some hundred methods when it first takes over a
@@ -40,7 +40,7 @@ internal static class LeaderRehearsal
         {
             replica.TimeIs(new MonotonicTime(round * (long)options.TickInterval.TotalMilliseconds));
             replica.Write(client, new byte[] { 1 });
-            replica.Read(client, RequestCodec.Encode(new Get(Keys.Key.FromText("rehearsal"))));
+            replica.Read(client, RequestCodec.Encode(new Get(Core.Keys.Key.FromText("rehearsal"))));
             replica.Tick(new LogTime(round));
             committed += CarryOut(replica, view);
         }

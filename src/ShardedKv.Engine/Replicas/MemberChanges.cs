@@ -3,7 +3,7 @@ using ShardedKv.Core.Life;
 using ShardedKv.Core.Members;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Changes a group's members and its leader, at the replica that leads it: towards the placement, as <see cref="MembershipReconciler"/> says, and as an operator wants.</summary>
 internal sealed class MemberChanges(ReplicaLife life, int lagMax)

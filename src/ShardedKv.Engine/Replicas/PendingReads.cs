@@ -5,7 +5,7 @@ using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>A replica's reads, of keys and of its state, until <see cref="ReplicaLife"/> has said of each whether it may be served.</summary>
 /// <param name="told">Where the reads of the state end, in their order.</param>

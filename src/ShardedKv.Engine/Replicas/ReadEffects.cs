@@ -4,7 +4,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>A client's read of a key, or of the keys of a shard.</summary>
 /// <param name="Request">A <see cref="Get"/> or a <see cref="Scan"/>.</param>

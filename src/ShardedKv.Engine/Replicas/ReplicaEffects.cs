@@ -6,7 +6,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Apply the entry and answer whoever waits for its commands; then tell HandOffApplied for each <see cref="HandOffReply"/> of an entry that has tags, and Applied after it.</summary>
 /// <param name="Tags">Tags[i] names command i of the entry's batch; empty when nobody here waits for this entry.</param>

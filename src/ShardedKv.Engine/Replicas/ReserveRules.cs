@@ -1,11 +1,13 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Life;
 using ShardedKv.Engine.Transactions;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Which writes a group still takes when its disks are full, and down to which level of their reserve.
 /// </summary>

@@ -2,7 +2,7 @@ using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Answers the groups that fetch shards from this one, while the replica here leads. Nothing is kept of a copy but which part of the log it needs.</summary>
 /// <remarks>Only the leader answers, though a frozen shard is the same at every replica: so one replica holds the log that the copy needs yet, and the order

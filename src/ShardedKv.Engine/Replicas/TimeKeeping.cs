@@ -2,7 +2,7 @@ using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Keeps a group's log time true to the time in which clients could reach the group.</summary>
 /// <param name="tickInterval">A running replica gets an input at least this often.</param>

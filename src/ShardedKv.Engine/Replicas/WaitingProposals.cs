@@ -3,7 +3,7 @@ using System.Runtime.InteropServices;
 using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Replicas;
+namespace ShardedKv.Engine.Replicas;
 
 /// <summary>Who waits for the proposals that a replica has under way, until the one outcome of each.</summary>
 internal sealed class WaitingProposals<TOrigin>

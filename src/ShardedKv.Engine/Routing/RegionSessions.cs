@@ -3,6 +3,8 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Raft;
 

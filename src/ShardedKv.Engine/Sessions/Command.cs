@@ -1,4 +1,5 @@
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Core.Requests;
 

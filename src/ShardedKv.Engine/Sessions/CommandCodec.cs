@@ -1,6 +1,6 @@
 using ShardedKv.Core.Formats;
-using ShardedKv.Core.Groups;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Core.Requests;
 

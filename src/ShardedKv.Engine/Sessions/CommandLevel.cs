@@ -2,8 +2,11 @@ using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
 
-namespace ShardedKv.Core.Sessions;
+namespace ShardedKv.Engine.Sessions;
 
 /// <summary>The feature level that a request or a command needs, and its field in a command's bytes.</summary>
 internal static class CommandLevel

@@ -1,7 +1,10 @@
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Store;
 
-namespace ShardedKv.Core.Requests;
+namespace ShardedKv.Engine.Sessions;
 
 /// <summary>A command as slices of its bytes, without an object: what the apply path works on.</summary>
 internal readonly struct CommandView(SessionKey session, long sequence, long lowWater, RequestDigest? digest, SessionId? name, RequestView request)

@@ -1,7 +1,8 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Core.Sessions;
+namespace ShardedKv.Engine.Sessions;
 
 /// <summary>A reply as a session keeps it: StoredReplyMessage of store.proto.</summary>
 /// <param name="Sequence">0 in a batch.</param>

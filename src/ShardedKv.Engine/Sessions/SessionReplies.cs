@@ -1,7 +1,7 @@
-using ShardedKv.Core.Formats;
-using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Core.Wire;
 
-namespace ShardedKv.Core.Sessions;
+namespace ShardedKv.Engine.Sessions;
 
 /// <summary>One session in one shard: its low-water mark and the replies above it (SessionRow of store.proto).</summary>
 /// <remarks>All of it is one row: a row for each reply would cost two more writes for each command.</remarks>

@@ -5,7 +5,7 @@ using ShardedKv.Core.Requests;
 namespace ShardedKv.Core.Sessions;
 
 /// <summary>Makes a write at most once. A session is known by its id and opening time together.</summary>
-/// <param name="OpenedAt">In the shard's time (<see cref="Groups.ShardGeneration.TimeAt"/>), as the shard itself told the opener; or <see cref="Unknown"/>.</param>
+/// <param name="OpenedAt">In the shard's time (<see cref="Engine.Groups.ShardGeneration.TimeAt"/>), as the shard itself told the opener; or <see cref="Unknown"/>.</param>
 /// <param name="Sequence">From 1; one number for one request, whatever shard it goes to. No order among those in flight.</param>
 /// <param name="LowWater">Every sequence at or below it is finished at the client and is never sent again; below Sequence.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]

@@ -1,10 +1,13 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Failover;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Transactions;
 
-namespace ShardedKv.Core.Sessions;
+namespace ShardedKv.Engine.Sessions;
 
 /// <summary>The sessions of one shard: makes writes at most once. Loaded whole from the store at the shard's first
 /// command; each session that an entry touches is written once, when the entry ends.</summary>
@@ -20,7 +23,7 @@ internal sealed class SessionTable(byte[] prefix)
 
     /// <summary>Value bytes in one session's kept replies, at which a new sequence is answered Busy; the last reply may pass it, by
     /// one value. A reply with a value is the previous one's of a PutHash or a refused condition's.</summary>
-    /// <remarks>A constant of <see cref="Groups.FeatureLevels.ConditionalWrites"/> and no limit of the cluster: the first level has fixed those.</remarks>
+    /// <remarks>A constant of <see cref="Core.Groups.FeatureLevels.ConditionalWrites"/> and no limit of the cluster: the first level has fixed those.</remarks>
     internal const int ReplyValueBytesMax = 1 << 20;
 
     /// <summary>The same for all requests with ids of their own together, since each of them stays for its whole lifetime.</summary>

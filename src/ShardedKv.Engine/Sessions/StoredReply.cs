@@ -1,12 +1,13 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Batches;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
 using ShardedKv.Engine.RangeDeletes;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Transactions;
 
-namespace ShardedKv.Core.Sessions;
+namespace ShardedKv.Engine.Sessions;
 
 /// <summary>What a shard keeps of a write's reply: only kinds that the command itself decided. Refusals of the stamp, WrongShard and
 /// Busy are judged again each time, for nothing was done.</summary>
@@ -66,6 +67,6 @@ internal readonly record struct StoredReply(ReplyKind Kind, long Number, ReadOnl
         ReplyKind.Counted => ReplyCodec.ReadCounted(Number, Value),
         ReplyKind.Replaced => new Replaced(new Revision(Number), Value),
         ReplyKind.ConditionFailed => new ConditionFailed(ReplyCodec.Present(Number, Value, LeftOut)),
-        _ => throw new Formats.CoreFormatException($"unknown stored reply kind {Kind}"),
+        _ => throw new Core.Formats.CoreFormatException($"unknown stored reply kind {Kind}"),
     };
 }

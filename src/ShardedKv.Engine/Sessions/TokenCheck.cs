@@ -1,4 +1,4 @@
-namespace ShardedKv.Core.Sessions;
+namespace ShardedKv.Engine.Sessions;
 
 /// <summary>What a router knows about the fencing token of a write. The numbers are in the log's format.</summary>
 internal enum TokenCheck

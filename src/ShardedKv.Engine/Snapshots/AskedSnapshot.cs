@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Snapshots;
+namespace ShardedKv.Engine.Snapshots;
 
 /// <summary>The snapshot that a replica makes because another one asks for it, whose own store is withdrawn. One at a time: a second one ends the first one's. Pure.</summary>
 internal sealed class AskedSnapshot

@@ -1,4 +1,4 @@
-namespace ShardedKv.Core.Snapshots;
+namespace ShardedKv.Engine.Snapshots;
 
 /// <summary>What a fetch needs done. Closed.</summary>
 internal abstract record FetchEffect

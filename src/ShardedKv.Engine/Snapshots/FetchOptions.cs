@@ -1,4 +1,4 @@
-namespace ShardedKv.Core.Snapshots;
+namespace ShardedKv.Engine.Snapshots;
 
 /// <summary>Bounds of one snapshot's fetch.</summary>
 internal sealed record FetchOptions

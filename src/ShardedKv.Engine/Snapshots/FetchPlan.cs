@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Snapshots;
+namespace ShardedKv.Engine.Snapshots;
 
 /// <summary>What to ask for next, and when to give up. Pure: the source keeps nothing of who fetches, so all of it is here, and after
 /// a lost link the same question goes on from the first missing chunk.</summary>

@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Snapshots;
+namespace ShardedKv.Engine.Snapshots;
 
 /// <summary>Questions about snapshots in the order in which they are answered. Those who ask take turns, a chunk each; what one of them asks is answered in the order
 /// of its asking, since a chunk that comes before the one it waits for is of no use to it and has to be asked for again. Pure.</summary>

@@ -1,4 +1,4 @@
-namespace ShardedKv.Core.Snapshots;
+namespace ShardedKv.Engine.Snapshots;
 
 /// <summary>Fetches one snapshot, chunk by chunk, from a replica that keeps nothing of who fetches (<see cref="FetchPlan"/>). Pure: who carries it out stages what comes, and tells
 /// at once whether it was sound.</summary>

@@ -1,6 +1,6 @@
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Snapshots;
+namespace ShardedKv.Engine.Snapshots;
 
 /// <summary>A question that waits, and what of it is left to answer.</summary>
 /// <param name="From">The replica that asks.</param>

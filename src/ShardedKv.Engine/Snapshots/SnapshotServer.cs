@@ -1,7 +1,7 @@
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Snapshots;
+namespace ShardedKv.Engine.Snapshots;
 
 /// <summary>Decides what is answered next to those who fetch a replica's snapshots. It keeps nothing of who fetches: each question names its chunks. Pure.</summary>
 /// <typeparam name="TOrigin">Takes the answer.</typeparam>

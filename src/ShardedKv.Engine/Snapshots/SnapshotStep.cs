@@ -1,4 +1,4 @@
-namespace ShardedKv.Core.Snapshots;
+namespace ShardedKv.Engine.Snapshots;
 
 /// <summary>What who fetches a snapshot asks, and what who holds it answers. Closed.</summary>
 internal abstract record SnapshotStep

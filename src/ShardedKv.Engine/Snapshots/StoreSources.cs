@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
-namespace ShardedKv.Core.Snapshots;
+namespace ShardedKv.Engine.Snapshots;
 
 /// <summary>Whom a replica whose store is withdrawn asks for another one: its group's other members, one after the other. Pure.</summary>
 /// <remarks>Any member's store will do, since stores hold committed entries only. One that lies before this log's start is found at the recovery, and another

@@ -1,4 +1,6 @@
-namespace ShardedKv.Core.Store;
+using ShardedKv.Core.Store;
+
+namespace ShardedKv.Engine.Store;
 
 /// <summary>Hears of a row that was asked for and exists.</summary>
 internal delegate void RowFound(byte[] key, ReadOnlySpan<byte> row);

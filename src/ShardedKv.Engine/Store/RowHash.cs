@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Numerics;
 using System.Runtime.CompilerServices;
 
-namespace ShardedKv.Core.Integrity;
+namespace ShardedKv.Engine.Store;
 
 /// <summary>64 bits of a row. They stand in stores and are compared between nodes, so a change here is a change of format. Against faults,
 /// not against an adversary: who can write rows of their own choice owns the store.</summary>

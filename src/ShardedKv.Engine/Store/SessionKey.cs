@@ -1,4 +1,6 @@
-namespace ShardedKv.Core.Sessions;
+using ShardedKv.Core.Sessions;
+
+namespace ShardedKv.Engine.Store;
 
 /// <summary>A session as a shard knows it. Ordered by opening time first, so that the oldest, which expire next, come first; the
 /// stored rows have the same order.</summary>

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Keys;
+using ShardedKv.Core.Store;
 
-namespace ShardedKv.Core.Store;
+namespace ShardedKv.Engine.Store;
 
 /// <summary>What a stored row adds to the size of its shard. Only users' keys count as rows. The bytes are those of
 /// the stored keys and values, and include the parts of large values.</summary>

@@ -5,6 +5,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Core.Store;
 

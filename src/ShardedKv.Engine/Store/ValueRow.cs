@@ -3,7 +3,7 @@ using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 
-namespace ShardedKv.Core.Store;
+namespace ShardedKv.Engine.Store;
 
 /// <summary>A value's row: format byte 1, revision (8 bytes, big-endian), the value. That of a key that expires has format byte 2 and, before the value, when: in
 /// its shard's time (8 bytes, big-endian).</summary>

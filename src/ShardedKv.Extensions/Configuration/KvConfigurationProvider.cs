@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Configuration;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv.Extensions.Configuration;
 

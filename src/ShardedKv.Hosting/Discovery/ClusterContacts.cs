@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Cluster;
-using ShardedKv.Actors.Gatherings;
 using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Hosting.Discovery;

@@ -1,7 +1,6 @@
 using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Discovery;
-using ShardedKv.Actors.Gatherings;
 using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Hosting.Discovery;

@@ -3,7 +3,7 @@ using System.Net.Sockets;
 using Microsoft.AspNetCore.Connections;
 using Microsoft.AspNetCore.Connections.Features;
 using ShardedKv.Engine.Admission;
-using ShardedKv.Node.Http.Framing;
+using ShardedKv.Node.Framing;
 
 namespace ShardedKv.Node.Admission;
 

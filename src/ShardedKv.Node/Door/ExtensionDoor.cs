@@ -6,11 +6,12 @@ using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Regions;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Status;
+using ShardedKv.Http.Json;
 using ShardedKv.Node.Metrics;
 
 namespace ShardedKv.Node.Door;

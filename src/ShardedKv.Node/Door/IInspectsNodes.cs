@@ -1,9 +1,10 @@
+using ShardedKv.Actors.Administration;
 using ShardedKv.Actors.Backups;
-using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Operations;
+using ShardedKv.Core.Status;
+using ShardedKv.Http.Json;
 
 namespace ShardedKv.Node.Door;
 

@@ -13,6 +13,8 @@ using ShardedKv.Actors.Security;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Security;
+using ShardedKv.Node.Security.Audit;
+using ShardedKv.Node.Security.Authorization;
 
 namespace ShardedKv.Node.Hosting;
 

@@ -9,11 +9,11 @@ using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Status;
 using ShardedKv.Node.Admission;
+using ShardedKv.Node.Certificates;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Http;
 using ShardedKv.Node.Settings;
 using ShardedKv.Node.Telemetry;
-using ShardedKv.Node.Tls;
 
 namespace ShardedKv.Node.Hosting;
 

@@ -5,6 +5,7 @@ using ShardedKv.Actors;
 using ShardedKv.Actors.Security;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Security;
+using ShardedKv.Node.Security.Audit;
 using ShardedKv.Node.Settings;
 using ShardedKv.Storage.Files;
 

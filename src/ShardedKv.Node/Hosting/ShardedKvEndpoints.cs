@@ -11,11 +11,13 @@ using ShardedKv.Actors;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Door;
 using ShardedKv.Node.Hosting;
 using ShardedKv.Node.Http;
-using ShardedKv.Node.Security;
+using ShardedKv.Node.Security.Authorization;
+using ShardedKv.Node.Server;
 
 namespace ShardedKv.Node;
 

@@ -1,7 +1,7 @@
 using System.Collections.Frozen;
 using System.Net;
 using Microsoft.AspNetCore.Http;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Problems;
 using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http;

@@ -2,7 +2,7 @@ using System.ComponentModel;
 using System.Runtime.CompilerServices;
 using System.Text.Json;
 using System.Text.Json.Serialization;
-using ShardedKv.Actors.Controller;
+using ShardedKv.Actors.Administration;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 

@@ -5,11 +5,12 @@ using System.Security.Cryptography.X509Certificates;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Http.Features;
 using Microsoft.Extensions.Primitives;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Admission;
 using ShardedKv.Node.Http.Problems;
-using ShardedKv.Node.Security;
+using ShardedKv.Node.Security.Identities;
 
 namespace ShardedKv.Node.Http;
 
@@ -127,7 +128,7 @@ internal sealed class Exchange(IFeatureCollection features, ClientLimits limits,
 
     /// <summary>A node's announced address, with the scheme and prefix that this request's client uses.</summary>
     public string AddressOf(string announced) =>
-        mount?.AddressOf(announced) ?? (IsTls ? Tls.HttpsAddress.Of(announced) : announced);
+        mount?.AddressOf(announced) ?? (IsTls ? Node.Certificates.HttpsAddress.Of(announced) : announced);
     /// <summary>Forgets what the connection's previous request has left.</summary>
     public void Reset()
     {

@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Net;
 using ShardedKv.Node.Admission;
-using ShardedKv.Node.Tls;
+using ShardedKv.Node.Certificates;
 
 namespace ShardedKv.Node.Http;
 
@@ -21,7 +21,7 @@ public sealed record HttpSettings(
     internal Security.AccessControl? Access { get; init; }
 
     /// <summary>Stands in front of the store if the application keeps a key ring in it; otherwise null.</summary>
-    internal Security.KeyRingGuard? KeyRing { get; init; }
+    internal Node.Security.Authorization.KeyRingGuard? KeyRing { get; init; }
 
     /// <summary>Names of this node itself, besides localhost and the machine's.</summary>
     internal ImmutableArray<string> OwnNames { get; init; } = [];

@@ -2,9 +2,9 @@ using System.Collections.Immutable;
 using System.Text.Json;
 using System.Text.Json.Serialization.Metadata;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Http.Json;
 using ShardedKv.Raft;
 using static ShardedKv.Core.Requests.QuotedText;
 

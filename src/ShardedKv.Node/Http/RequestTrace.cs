@@ -1,6 +1,6 @@
 using System.Diagnostics;
 using Microsoft.AspNetCore.Http;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http.Targets;
 
 namespace ShardedKv.Node.Http;

@@ -1,8 +1,10 @@
 using System.Text;
 using System.Text.Unicode;
 using Google.Protobuf;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 using ShardedKv.Persistence;
 using ShardedKv.Persistence.Access;
 using ShardedKv.Persistence.Formats;

@@ -1,7 +1,11 @@
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 using ShardedKv.Node.Http.Targets;
+using ShardedKv.Node.Security.Audit;
+using ShardedKv.Node.Security.Authorization;
+using ShardedKv.Node.Security.Identities;
 
 namespace ShardedKv.Node.Security;
 

@@ -5,10 +5,15 @@ using Microsoft.AspNetCore.Authorization;
 using Microsoft.AspNetCore.Authorization.Policy;
 using Microsoft.AspNetCore.Http;
 using Microsoft.Extensions.DependencyInjection;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 using ShardedKv.Node.Http.Targets;
+using ShardedKv.Node.Security.Audit;
+using ShardedKv.Node.Security.Authorization;
+using ShardedKv.Node.Security.Identities;
 
 namespace ShardedKv.Node.Security;
 

@@ -1,10 +1,16 @@
 using System.Diagnostics.Metrics;
 using ShardedKv.Actors;
 using ShardedKv.Actors.Metrics;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 using ShardedKv.Node.Http.Targets;
+using ShardedKv.Node.Security.Audit;
+using ShardedKv.Node.Security.Authentication;
+using ShardedKv.Node.Security.Authorization;
+using ShardedKv.Node.Security.Identities;
 
 namespace ShardedKv.Node.Security;
 

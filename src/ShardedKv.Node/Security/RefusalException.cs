@@ -1,4 +1,4 @@
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Problems;
 
 namespace ShardedKv.Node.Security;
 

@@ -3,8 +3,8 @@ using System.Net.Sockets;
 using Akka.Configuration;
 using Akka.Event;
 using ShardedKv.Actors.AkkaAdapter;
+using ShardedKv.Actors.Certificates;
 using ShardedKv.Actors.Discovery;
-using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Storage;
 

@@ -6,8 +6,8 @@ using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Discovery;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Node.Certificates;
 using ShardedKv.Node.Http;
-using ShardedKv.Node.Tls;
 
 namespace ShardedKv.Node.Settings;
 

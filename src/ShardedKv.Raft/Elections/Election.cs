@@ -1,4 +1,6 @@
-namespace ShardedKv.Raft;
+using ShardedKv.Raft.Leading;
+
+namespace ShardedKv.Raft.Elections;
 
 /// <summary>Becoming a leader, and helping others to. Raft §5.2; pre-vote, thesis §9.6.</summary>
 internal sealed class Election(ReplicaState state)

@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Elections;
 
 /// <summary>The randomized election timeout. Raft §5.2: drawn again each time, so that split votes are rare and end.</summary>
 internal sealed class ElectionClock

@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Elections;
 
 /// <summary>
 /// When this replica last heard a leader. For the shortest election timeout it then helps to elect no other: a replica that was away

@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Elections;
 
 /// <summary>How long this replica has neither led nor heard a leader. It never says more than the true time.</summary>
 /// <remarks>Every read that a leader has confirmed was acknowledged by one of its successor's voters. So the shortest

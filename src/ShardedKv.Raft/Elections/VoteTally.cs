@@ -1,4 +1,6 @@
-namespace ShardedKv.Raft;
+using ShardedKv.Raft.Quorums;
+
+namespace ShardedKv.Raft.Elections;
 
 /// <summary>The votes, or pre-votes, of one candidacy. A voter counts once, however often its answer arrives.</summary>
 internal sealed class VoteTally(Membership membership)

@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Elections;
 
 /// <summary>Decides votes. Raft §5.2 (one vote per term), §5.4.1 (the voter's log is not ahead).</summary>
 internal static class Voting

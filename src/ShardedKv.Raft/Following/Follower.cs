@@ -1,4 +1,7 @@
-namespace ShardedKv.Raft;
+using ShardedKv.Raft.Log;
+using ShardedKv.Raft.Snapshots;
+
+namespace ShardedKv.Raft.Following;
 
 /// <summary>What a replica does on its leader's word. Raft §5.3, §7.</summary>
 internal sealed class Follower(ReplicaState state, Installing installing)

@@ -1,4 +1,11 @@
-namespace ShardedKv.Raft;
+using ShardedKv.Raft.Leases;
+using ShardedKv.Raft.Quiescence;
+using ShardedKv.Raft.Reads;
+using ShardedKv.Raft.Replication;
+using ShardedKv.Raft.Snapshots;
+using ShardedKv.Raft.Transfer;
+
+namespace ShardedKv.Raft.Leading;
 
 /// <summary>What a replica knows and does only while it leads. Gone with the leadership.</summary>
 internal sealed class Leadership

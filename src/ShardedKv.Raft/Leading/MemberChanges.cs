@@ -1,4 +1,7 @@
-namespace ShardedKv.Raft;
+using ShardedKv.Raft.Memberships;
+using ShardedKv.Raft.Replication;
+
+namespace ShardedKv.Raft.Leading;
 
 /// <summary>A leader's changes of members: when one may begin, and what its commit brings about. Raft §6; thesis §4.</summary>
 internal sealed class MemberChanges(ReplicaState state, Leadership leadership)

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using ShardedKv.Raft.Replication;
+using ShardedKv.Raft.Transfer;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Leading;
 
 /// <summary>What a leader sends and when: heartbeats, entries, pointers to snapshots, the order to take over.</summary>
 /// <remarks>No message goes only to tell followers of a new commit index: the next append or heartbeat does. When writes pause, a follower's state lags by one

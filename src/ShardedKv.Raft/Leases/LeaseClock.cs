@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Leases;
 
 /// <summary>A leader's lease: it runs from the sending of a round that a quorum has answered. Off without options.</summary>
 internal sealed class LeaseClock(LeaseOptions? options)

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Log;
 
 /// <summary>What a follower does with entries. Raft §5.3, the receiver's rules of figure 2.</summary>
 internal static class Appending

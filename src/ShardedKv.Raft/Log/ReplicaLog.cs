@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Log;
 
 /// <summary>The entries after the log's start, in memory, without gap. Appending costs amortized O(1), a slice one copy.</summary>
 /// <remarks>

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Raft.Quorums;
 
 namespace ShardedKv.Raft;
 

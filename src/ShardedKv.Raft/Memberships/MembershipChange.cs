@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Memberships;
 
 /// <summary>The steps from one membership to another. Raft §6; thesis §4.3.</summary>
 /// <remarks>Voters change by way of the joint configuration only, one or many of them: one way to prove.</remarks>

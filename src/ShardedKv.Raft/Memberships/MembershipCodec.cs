@@ -1,6 +1,7 @@
 using System.Buffers;
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using ShardedKv.Raft.Messages;
 
 namespace ShardedKv.Raft;
 

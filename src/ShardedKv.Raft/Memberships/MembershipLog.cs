@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Memberships;
 
 /// <summary>The memberships along the log. The last one is in force, committed or not (Raft §6), so cutting the log undoes it.</summary>
 internal sealed class MembershipLog

@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Memberships;
 
 /// <summary>Removes all other members from a group that has lost its majority for good.</summary>
 internal static class TakingOver

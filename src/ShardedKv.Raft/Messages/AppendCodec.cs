@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Runtime.InteropServices;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Messages;
 
 /// <summary>The body of <see cref="AppendEntries"/>: read round, commit, previous, then the entries.</summary>
 internal static class AppendCodec

@@ -1,4 +1,7 @@
-namespace ShardedKv.Raft;
+using ShardedKv.Raft.Elections;
+using ShardedKv.Raft.Following;
+
+namespace ShardedKv.Raft.Messages;
 
 /// <summary>Brings a message to the part that it is for, after the rules that hold for all of them (Raft §5.1).</summary>
 internal sealed class Dispatcher(ReplicaState state, Election election, Follower follower)

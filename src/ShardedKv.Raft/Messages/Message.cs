@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Elections;
+
 namespace ShardedKv.Raft;
 
 /// <summary>What replicas of one group say to each other. A closed family; none needs to arrive, or only once, or in order.</summary>

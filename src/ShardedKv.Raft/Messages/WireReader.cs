@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Messages;
 
 /// <summary>Reads what <see cref="WireWriter"/> wrote; throws <see cref="MessageFormatException"/> on everything else.</summary>
 /// <remarks>

@@ -1,6 +1,6 @@
 using System.Buffers;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Messages;
 
 /// <summary>Varints of base 128, least significant group first, as protobuf has them; no negative numbers.</summary>
 internal static class WireWriter

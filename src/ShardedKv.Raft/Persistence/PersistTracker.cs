@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Persistence;
 
 /// <summary>What of this replica is durable, told by the completion of writes. Writes complete in the order they were issued.</summary>
 /// <remarks>

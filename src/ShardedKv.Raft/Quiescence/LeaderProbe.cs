@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Quiescence;
 
 /// <summary>
 /// A follower that woke of itself, or by anybody but its leader, asks its leader whether it lives: a leader that sleeps sends no heartbeat,

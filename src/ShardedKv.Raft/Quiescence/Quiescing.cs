@@ -1,4 +1,6 @@
-namespace ShardedKv.Raft;
+using ShardedKv.Raft.Replication;
+
+namespace ShardedKv.Raft.Quiescence;
 
 /// <summary>A leader's way to sleep: idle for long enough, it asks every member, and sleeps when all have agreed.</summary>
 /// <remarks>A member that is away keeps its group awake. Whatever ends the idleness ends the question, too: after a proposal followers would take an

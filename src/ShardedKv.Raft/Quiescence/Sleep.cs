@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Quiescence;
 
 /// <summary>
 /// A replica that sleeps sends nothing and lets no time pass. Any message, proposal or read wakes it, and so does the suspicion of the

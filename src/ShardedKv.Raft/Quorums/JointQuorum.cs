@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Quorums;
 
 /// <summary>Decisions under a membership: a majority of its voters and, while it is joint, one of the outgoing voters too (Raft §6).</summary>
 internal static class JointQuorum

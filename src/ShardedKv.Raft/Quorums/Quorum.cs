@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Quorums;
 
 /// <summary>Arithmetic of majorities. One function serves commit, read rounds and check-quorum.</summary>
 internal static class Quorum

@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Reads;
 
 /// <summary>
 /// The reads of a replica that does not lead, until its leader names their index (thesis §6.4, end). One request is out at a time;

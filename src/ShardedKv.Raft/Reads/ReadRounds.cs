@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Reads;
 
 /// <summary>
 /// ReadIndex, thesis §6.4: a read may be served at the commit index of its round's start once a majority has answered a

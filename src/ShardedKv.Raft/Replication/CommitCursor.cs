@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Replication;
 
 /// <summary>Three places in the log that only rise: committed, handed out to be applied, applied.</summary>
 internal sealed class CommitCursor(LogIndex applied, int handOutMax)

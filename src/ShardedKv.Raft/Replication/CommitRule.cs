@@ -1,4 +1,6 @@
-namespace ShardedKv.Raft;
+using ShardedKv.Raft.Log;
+
+namespace ShardedKv.Raft.Replication;
 
 /// <summary>When a leader may call an entry committed. Raft §5.3, and §5.4.2 with figure 8.</summary>
 internal static class CommitRule

@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using ShardedKv.Raft.Quorums;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Replication;
 
 /// <summary>The other members under the membership in force, and what quorums of it have reached.</summary>
 internal sealed class Followers(ReplicaId self, Membership membership)

@@ -1,6 +1,6 @@
 using System.Runtime.InteropServices;
 
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Replication;
 
 /// <summary>The appends one follower has not answered, oldest first: their last indexes and sizes, in a ring that grows to its bound.</summary>
 internal sealed class InFlight(int appendsMax, long bytesMax)

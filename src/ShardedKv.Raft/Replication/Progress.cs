@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Replication;
 
 /// <summary>What a leader knows of one follower's log, and what it may send it next. Pure: it sends nothing itself.</summary>
 /// <remarks>A probe carries entries. One without them would save bytes where logs conflict, and cost each new leader a round trip.</remarks>

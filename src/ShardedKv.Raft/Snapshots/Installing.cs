@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Snapshots;
 
 /// <summary>
 /// A follower's side of a snapshot (Raft §7). The caller is asked to install one at a time; until it answers, nothing is handed out to

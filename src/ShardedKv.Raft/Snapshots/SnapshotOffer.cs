@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Snapshots;
 
 /// <summary>The one snapshot that a leader points its followers to, and whether a newer one is wanted.</summary>
 internal sealed class SnapshotOffer(int retryTicks)

@@ -1,4 +1,4 @@
-namespace ShardedKv.Raft;
+namespace ShardedKv.Raft.Transfer;
 
 /// <summary>A transfer of leadership under way (thesis §3.10): the target is brought up to date, then told to campaign at once.</summary>
 internal sealed class Handover(ReplicaId target, long deadlineTick)

@@ -1,6 +1,6 @@
 using ShardedKv.Storage.Files;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Directories;
 
 /// <summary>Marks the data directory of a node that has never been ready. Without it, a new node that crashed and
 /// started again would pass for a restarted one, and let a rollout go on too early.</summary>

@@ -3,7 +3,6 @@ using ShardedKv.Core.Integrity;
 using ShardedKv.Storage.Directories;
 using ShardedKv.Storage.Files;
 using ShardedKv.Storage.RocksDb;
-using ShardedKv.Storage.Scrubs;
 using ShardedKv.Storage.Sqlite;
 using ShardedKv.Storage.Stores;
 

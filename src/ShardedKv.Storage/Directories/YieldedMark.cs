@@ -2,7 +2,7 @@ using System.Text;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Storage.Files;
 
-namespace ShardedKv.Storage;
+namespace ShardedKv.Storage.Directories;
 
 /// <summary>Marks the data directory of a cluster that was founded by accident, so that a restart does not make it
 /// serve again. The file has the ID of the cluster that goes on.</summary>

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using System.Text;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Storage.Files;
 

@@ -2,6 +2,7 @@ using System.Runtime.InteropServices;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Storage.Memory;
 

@@ -1,5 +1,5 @@
 using System.Text.RegularExpressions;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Storage.RocksDb;

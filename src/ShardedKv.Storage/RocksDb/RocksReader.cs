@@ -1,4 +1,5 @@
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Storage.Files;
 using static ShardedKv.Storage.RocksDb.RocksNative;
 

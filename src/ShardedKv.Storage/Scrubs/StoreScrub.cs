@@ -1,5 +1,6 @@
 using System.Diagnostics;
 using ShardedKv.Storage.Scrubs;
+using ShardedKv.Storage.Sqlite;
 using ShardedKv.Storage.Stores;
 
 namespace ShardedKv.Storage;

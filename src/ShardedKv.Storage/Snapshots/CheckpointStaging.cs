@@ -1,5 +1,5 @@
 using System.Security.Cryptography;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Files;
 using ShardedKv.Storage.RocksDb;

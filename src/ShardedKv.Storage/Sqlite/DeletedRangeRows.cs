@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
 using ShardedKv.Storage.Memory;
 
 namespace ShardedKv.Storage.Sqlite;

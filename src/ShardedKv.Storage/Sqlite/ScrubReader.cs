@@ -1,6 +1,4 @@
-using ShardedKv.Storage.Sqlite;
-
-namespace ShardedKv.Storage.Scrubs;
+namespace ShardedKv.Storage.Sqlite;
 
 /// <summary>Reads a store's rows from the file, a page at a time, each in a read transaction of its own: it pins no WAL. Its connection keeps
 /// next to no pages, so what it reads was read from the file and not from memory.</summary>

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Store;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Storage.Sqlite;
 

@@ -2,7 +2,7 @@ using System.Numerics;
 using ShardedKv.Raft;
 using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
-using ShardedKv.Storage.Scrubs;
+using ShardedKv.Storage.Sqlite;
 
 namespace ShardedKv.Storage.Stores;
 

@@ -1,5 +1,6 @@
 using System.Runtime.InteropServices;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
 

@@ -1,5 +1,4 @@
 using ShardedKv.Storage.Memory;
-using ShardedKv.Storage.Scrubs;
 using ShardedKv.Storage.Sqlite;
 
 namespace ShardedKv.Storage.Stores;

@@ -1,7 +1,7 @@
 using System.Diagnostics;
 using ShardedKv.Storage.Memory;
 using ShardedKv.Storage.RocksDb;
-using ShardedKv.Storage.Scrubs;
+using ShardedKv.Storage.Sqlite;
 
 namespace ShardedKv.Storage.Stores;
 

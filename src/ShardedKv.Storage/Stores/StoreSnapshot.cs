@@ -1,4 +1,5 @@
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Storage.Stores;

@@ -8,6 +8,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Raft;
+using ShardedKv.TestKit.Clusters;
 
 namespace ShardedKv.TestKit;
 

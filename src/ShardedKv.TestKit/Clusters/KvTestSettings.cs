@@ -1,7 +1,7 @@
 using Akka.Configuration;
 using ShardedKv.Actors;
 
-namespace ShardedKv.TestKit;
+namespace ShardedKv.TestKit.Clusters;
 
 /// <summary>The settings of a node in a <see cref="KvTestCluster"/>. What the options have goes before the defaults, and what makes it a node of this cluster before both.</summary>
 internal static class KvTestSettings

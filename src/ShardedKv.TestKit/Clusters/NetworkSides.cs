@@ -1,6 +1,6 @@
 using ShardedKv.Actors.Links;
 
-namespace ShardedKv.TestKit;
+namespace ShardedKv.TestKit.Clusters;
 
 /// <summary>Which nodes of a <see cref="KvTestCluster"/> reach each other: those on one side do.</summary>
 internal sealed class NetworkSides(LinkNetwork network, int nodes)

@@ -1,4 +1,4 @@
-namespace ShardedKv.TestKit;
+namespace ShardedKv.TestKit.Clusters;
 
 /// <summary>A folder among the system's temporary ones, for as long as it is held. One that a killed process left behind goes with a later test's start.</summary>
 internal sealed class TestFolder : IDisposable

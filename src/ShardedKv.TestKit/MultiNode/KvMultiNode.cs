@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Configuration;
 using ShardedKv.Actors;
+using ShardedKv.TestKit.Clusters;
 
 namespace ShardedKv.TestKit;
 

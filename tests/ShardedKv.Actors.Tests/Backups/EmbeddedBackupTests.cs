@@ -1,7 +1,8 @@
 using System.Text;
 using ShardedKv.Actors.Backups;
 using ShardedKv.Actors.Status;
-using ShardedKv.Backups;
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Targets;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Operations;

@@ -1,9 +1,10 @@
 using Akka.Event;
 using ShardedKv.Actors.Integrity;
-using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Integrity;

@@ -1,4 +1,4 @@
-using ShardedKv.Actors.Replicas;
+using ShardedKv.Actors.Journals;
 using ShardedKv.Core.Life;
 using ShardedKv.Storage;
 

@@ -3,7 +3,6 @@ using Akka.Actor;
 using Akka.Persistence;
 using Microsoft.Data.Sqlite;
 using ShardedKv.Actors.Journals;
-using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Life;
 using ShardedKv.Storage.Sqlite.Vfs;

@@ -1,6 +1,6 @@
 using System.Net.Security;
 using System.Security.Cryptography.X509Certificates;
-using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Certificates;
 using ShardedKv.Testing.Certificates;
 using ShardedKv.Testing.Processes;
 

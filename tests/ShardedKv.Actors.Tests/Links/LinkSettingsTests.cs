@@ -1,6 +1,5 @@
 using Akka.Actor;
 using Akka.Configuration;
-using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Tests.Links;

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Configuration;
+using ShardedKv.Actors.Certificates;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
 

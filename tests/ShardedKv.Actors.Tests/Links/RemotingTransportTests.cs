@@ -3,6 +3,8 @@ using System.Net.Sockets;
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport.DotNetty;
+using ShardedKv.Actors.AkkaAdapter;
+using ShardedKv.Actors.Certificates;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Links.Remoting;
 using ShardedKv.Testing.Certificates;

@@ -3,6 +3,7 @@ using System.Net.Sockets;
 using System.Threading.Channels;
 using Akka.Event;
 using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Tests.Links;
 

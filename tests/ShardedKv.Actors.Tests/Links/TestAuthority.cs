@@ -1,6 +1,6 @@
 using System.Security.Cryptography;
 using System.Security.Cryptography.X509Certificates;
-using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Certificates;
 
 namespace ShardedKv.Actors.Tests.Links;
 

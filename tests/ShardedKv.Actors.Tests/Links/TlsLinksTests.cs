@@ -1,6 +1,7 @@
 using System.Net.Security;
 using System.Net.Sockets;
 using System.Text;
+using ShardedKv.Actors.Certificates;
 using ShardedKv.Actors.Links;
 
 namespace ShardedKv.Actors.Tests.Links;

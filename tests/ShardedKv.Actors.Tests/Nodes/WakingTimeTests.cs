@@ -1,5 +1,5 @@
 using System.Globalization;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Time;
 
 namespace ShardedKv.Actors.Tests.Nodes;
 

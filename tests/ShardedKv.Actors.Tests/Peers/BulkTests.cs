@@ -1,9 +1,9 @@
-using ShardedKv.Actors.HandOff;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Peers.Wire;
-using ShardedKv.Actors.Snapshots;
-using ShardedKv.Core.Snapshots;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Peers;

@@ -1,4 +1,5 @@
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Settings;
 
 namespace ShardedKv.Actors.Tests.Peers;
 

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Routing;
 using ShardedKv.Raft;
 

@@ -3,6 +3,7 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Google.Protobuf;
 using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Routing;
 using ShardedKv.Raft;

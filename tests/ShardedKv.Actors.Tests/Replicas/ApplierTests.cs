@@ -1,13 +1,14 @@
 using System.Threading.Channels;
 using Akka.Actor;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Tests.Snapshots;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 

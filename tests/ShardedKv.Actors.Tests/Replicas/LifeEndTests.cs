@@ -1,5 +1,6 @@
 using Microsoft.Data.Sqlite;
 using Npgsql;
+using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Life;

@@ -1,5 +1,6 @@
 using System.Net.Sockets;
 using Microsoft.Data.Sqlite;
+using ShardedKv.Actors.Journals;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.Life;
 using ShardedKv.Raft;

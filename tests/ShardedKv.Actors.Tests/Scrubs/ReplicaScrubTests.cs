@@ -2,16 +2,15 @@ using System.Collections.Immutable;
 using System.Threading.Channels;
 using Akka.Actor;
 using Akka.TestKit;
-using ShardedKv.Actors.Nodes;
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Tests.Replicas;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Raft;
-using ShardedKv.Storage;
 
 namespace ShardedKv.Actors.Tests.Scrubs;
 

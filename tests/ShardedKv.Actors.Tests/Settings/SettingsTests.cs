@@ -1,8 +1,5 @@
 using Akka.Configuration;
-using ShardedKv.Actors.Peers;
-using ShardedKv.Actors.Scrubs;
 using ShardedKv.Actors.Settings;
-using ShardedKv.Actors.Snapshots;
 using ShardedKv.Core.Life;
 
 namespace ShardedKv.Actors.Tests.Settings;

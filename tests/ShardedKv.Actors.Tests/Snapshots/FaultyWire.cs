@@ -1,6 +1,7 @@
 using Akka.Actor;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Snapshots;
-using ShardedKv.Core.Snapshots;
+using ShardedKv.Engine.Snapshots;
 
 namespace ShardedKv.Actors.Tests.Snapshots;
 

@@ -1,9 +1,11 @@
 using System.Threading.Channels;
 using Akka.Actor;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Replicas;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Tests.Replicas;
-using ShardedKv.Core.Snapshots;
+using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 using ShardedKv.Storage.Snapshots;

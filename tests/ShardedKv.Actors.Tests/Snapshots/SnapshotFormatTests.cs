@@ -1,12 +1,14 @@
 using System.Threading.Channels;
 using Akka.Actor;
 using Google.Protobuf;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Actors.Replicas;
+using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Snapshots;
 using ShardedKv.Actors.Tests.Replicas;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Snapshots;
+using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 using ShardedKv.Storage.Snapshots;

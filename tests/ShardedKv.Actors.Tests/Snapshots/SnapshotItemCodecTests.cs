@@ -1,7 +1,7 @@
 using Google.Protobuf;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers.Wire;
-using ShardedKv.Actors.Snapshots;
-using ShardedKv.Core.Snapshots;
+using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Snapshots;

@@ -1,8 +1,10 @@
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 

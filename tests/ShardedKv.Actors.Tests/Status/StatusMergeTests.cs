@@ -1,7 +1,7 @@
 using System.Collections.Immutable;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;

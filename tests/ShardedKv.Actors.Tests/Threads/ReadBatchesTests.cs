@@ -1,8 +1,8 @@
 using ShardedKv.Actors.Replicas;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Tests.Threads;

@@ -1,3 +1,6 @@
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Restoring;
+using ShardedKv.Backups.Scheduling;
 using ShardedKv.Core.Keys;
 
 namespace ShardedKv.Backups.Tests.Model;

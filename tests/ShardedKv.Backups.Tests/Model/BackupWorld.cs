@@ -1,3 +1,6 @@
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Scheduling;
+
 namespace ShardedKv.Backups.Tests.Model;
 
 /// <summary>A cluster of three nodes with the real scheduler, its target, and the time.</summary>

@@ -1,8 +1,8 @@
 using System.Collections.Concurrent;
 using ShardedKv.Core.Backups;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Backups.Tests.Model;

@@ -1,3 +1,5 @@
+using ShardedKv.Backups.Points;
+
 namespace ShardedKv.Backups.Tests.Model;
 
 /// <param name="Earlier">How many points had been published when the attempt began.</param>

@@ -1,3 +1,5 @@
+using ShardedKv.Backups.Points;
+
 namespace ShardedKv.Backups.Tests.Model;
 
 /// <summary>The wall clock of a machine.</summary>

@@ -1,4 +1,7 @@
 using System.Collections.Concurrent;
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Scheduling;
+using ShardedKv.Backups.Writing;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Groups;
 using ShardedKv.Node.Http;

@@ -1,3 +1,6 @@
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Targets;
+
 namespace ShardedKv.Backups.Tests.Model;
 
 /// <summary>The files of a target, and what is wrong with it.</summary>

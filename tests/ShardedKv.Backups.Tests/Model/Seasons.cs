@@ -1,3 +1,5 @@
+using ShardedKv.Backups.Restoring;
+using ShardedKv.Backups.Scheduling;
 using ShardedKv.Core.Groups;
 
 namespace ShardedKv.Backups.Tests.Model;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.CompilerServices;
+using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Keys;
 

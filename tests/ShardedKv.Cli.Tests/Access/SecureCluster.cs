@@ -1,5 +1,5 @@
-using ShardedKv.Cli.Access;
-using ShardedKv.Cli.Credentials;
+using ShardedKv.Cli.Certificates;
+using ShardedKv.Cli.Security;
 using ShardedKv.Client;
 
 namespace ShardedKv.Cli.Tests.Access;

@@ -3,8 +3,9 @@ using Microsoft.Extensions.Diagnostics.HealthChecks;
 using ShardedKv.Cli.Certificates;
 using ShardedKv.Cli.Tests.Processes;
 using ShardedKv.Client;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Cli.Tests.Access;
 

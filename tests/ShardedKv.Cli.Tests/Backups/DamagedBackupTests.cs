@@ -1,4 +1,6 @@
 using ShardedKv.Backups;
+using ShardedKv.Backups.Restoring;
+using ShardedKv.Backups.Single;
 using ShardedKv.Cli.Backups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Operations;

@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 using System.Net;
-using ShardedKv.Backups;
+using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Servers;

@@ -1,6 +1,7 @@
-using ShardedKv.Backups;
+using ShardedKv.Backups.Restoring;
+using ShardedKv.Backups.Single;
+using ShardedKv.Backups.Writing;
 using ShardedKv.Cli.Backups;
-using ShardedKv.Cli.Verbs;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Operations;

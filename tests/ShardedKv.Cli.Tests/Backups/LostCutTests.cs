@@ -1,7 +1,7 @@
 using System.Net;
 using System.Net.Http.Headers;
 using System.Net.Http.Json;
-using ShardedKv.Backups;
+using ShardedKv.Backups.Single;
 using ShardedKv.Cli.Backups;
 using ShardedKv.Core.Operations;
 using ShardedKv.Testing.Servers;

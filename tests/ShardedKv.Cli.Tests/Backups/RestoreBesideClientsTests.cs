@@ -1,4 +1,4 @@
-using ShardedKv.Backups;
+using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Servers;
 

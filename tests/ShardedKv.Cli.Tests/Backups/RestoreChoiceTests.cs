@@ -1,4 +1,6 @@
 using ShardedKv.Backups;
+using ShardedKv.Backups.Points;
+using ShardedKv.Backups.Restoring;
 using ShardedKv.Core.Operations;
 using ShardedKv.Testing.Servers;
 

@@ -1,11 +1,12 @@
-using ShardedKv.Cli.Access;
 using ShardedKv.Cli.Backups;
+using ShardedKv.Cli.Security;
 using ShardedKv.Cli.Tests.Processes;
 using ShardedKv.Client;
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Hosting;
 using ShardedKv.Node.Settings;
 

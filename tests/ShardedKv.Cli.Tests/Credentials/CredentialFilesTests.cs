@@ -1,6 +1,6 @@
 using System.Text;
 using ShardedKv.Cli.Credentials;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 
 namespace ShardedKv.Cli.Tests.Credentials;
 

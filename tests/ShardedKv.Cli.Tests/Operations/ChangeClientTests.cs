@@ -3,12 +3,13 @@ using System.Net.Sockets;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Operations;
-using ShardedKv.Testing.Servers;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Node.Http;
 using ShardedKv.Raft;
+using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Operations;
 

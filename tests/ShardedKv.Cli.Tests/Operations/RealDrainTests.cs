@@ -98,7 +98,7 @@ public sealed class RealDrainTests
         cluster.UntilAsync(new KvTestCondition(what, async _ =>
         {
             var status = await (asked ?? cluster[0]).Extension.StatusAsync(TimeSpan.FromSeconds(1));
-            return holds(status) ? null : Cli.Verbs.StatusTable.Of(status);
+            return holds(status) ? null : Cli.Inspection.StatusTable.Of(status);
         }));
 
     /// <returns>The standard output, followed by the standard error.</returns>

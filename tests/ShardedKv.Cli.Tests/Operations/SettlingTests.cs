@@ -1,8 +1,9 @@
 using ShardedKv.Actors.Status;
 using ShardedKv.Cli.Operations;
 using ShardedKv.Cli.Progress;
-using ShardedKv.Testing.Servers;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client.Http;
+using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Operations;
 

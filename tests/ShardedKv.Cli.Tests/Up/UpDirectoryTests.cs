@@ -85,7 +85,7 @@ public sealed class UpDirectoryTests : IDisposable
     {
         using var directory = UpDirectory.Open(Settings());
 
-        Assert.Throws<ShardedKv.Cli.Verbs.UsageException>(() => NodePlan.For(Settings() with { RemotePort = 7002 }, directory));
+        Assert.Throws<ShardedKv.Cli.Terminal.UsageException>(() => NodePlan.For(Settings() with { RemotePort = 7002 }, directory));
     }
 
     private UpSettings Settings(int? nodes = null, int? shards = null) =>

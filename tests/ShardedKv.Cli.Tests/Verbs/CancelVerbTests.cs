@@ -1,5 +1,5 @@
 using ShardedKv.Cli.Operations;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;

@@ -1,9 +1,10 @@
 using ShardedKv.Actors.Status;
+using ShardedKv.Cli.Inspection;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Cli.Tests.Operations;
 using ShardedKv.Cli.Tests.Processes;
-using ShardedKv.Core.Bootstrap;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Testing.Servers;
-using ShardedKv.Cli.Verbs;
 
 namespace ShardedKv.Cli.Tests.Verbs;
 

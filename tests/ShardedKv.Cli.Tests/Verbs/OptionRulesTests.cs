@@ -1,5 +1,5 @@
+using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Tests.Processes;
-using ShardedKv.Cli.Verbs;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Verbs;

@@ -1,6 +1,6 @@
 using System.Text;
+using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Tests.Processes;
-using ShardedKv.Cli.Verbs;
 using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Servers;
 

@@ -1,6 +1,6 @@
 using ShardedKv.Actors.Status;
+using ShardedKv.Cli.Operations;
 using ShardedKv.Cli.Tests.Operations;
-using ShardedKv.Cli.Verbs;
 using ShardedKv.Testing.Servers;
 
 namespace ShardedKv.Cli.Tests.Verbs;

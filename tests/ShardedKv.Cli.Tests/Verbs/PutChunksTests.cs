@@ -1,5 +1,5 @@
 using System.Runtime.CompilerServices;
-using ShardedKv.Cli.Verbs;
+using ShardedKv.Cli.Keys;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 

@@ -1,7 +1,7 @@
 using System.Buffers;
 using System.Text;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Cli.Tests.Processes;
-using ShardedKv.Cli.Verbs;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Testing.Servers;

@@ -1,5 +1,5 @@
+using ShardedKv.Cli.Inspection;
 using ShardedKv.Cli.Tests.Operations;
-using ShardedKv.Cli.Verbs;
 
 namespace ShardedKv.Cli.Tests.Verbs;
 

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.TestKit;
+using ShardedKv.Core.Typed;
 using ShardedKv.Testing.Servers;
+using ShardedKv.TestKit;
 
 namespace ShardedKv.Client.Tests.Typed;
 

@@ -1,6 +1,6 @@
 using System.Buffers.Text;
 using System.Diagnostics;
-using ShardedKv.Cli;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;

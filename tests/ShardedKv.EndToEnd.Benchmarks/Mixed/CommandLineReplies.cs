@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 using System.Text.RegularExpressions;
-using ShardedKv.Cli;
+using ShardedKv.Cli.Terminal;
 using ShardedKv.Client;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Keys;

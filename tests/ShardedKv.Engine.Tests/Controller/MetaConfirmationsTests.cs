@@ -1,5 +1,5 @@
 using ShardedKv.Actors.Controller;
-using ShardedKv.Core.Controller;
+using ShardedKv.Engine.Controller;
 
 namespace ShardedKv.Engine.Tests.Controller;
 

@@ -1,8 +1,8 @@
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Controller;

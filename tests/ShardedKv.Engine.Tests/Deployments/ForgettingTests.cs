@@ -1,7 +1,7 @@
 using System.Runtime.CompilerServices;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Raft;

@@ -1,7 +1,6 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Failover;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Failover;

@@ -6,7 +6,9 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Backups;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
 

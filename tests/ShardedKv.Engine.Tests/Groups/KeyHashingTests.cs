@@ -1,13 +1,13 @@
 using System.Text;
 using ShardedKv.Core.Backups;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.HandOff;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Tests.Groups;
 

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Raft;
 

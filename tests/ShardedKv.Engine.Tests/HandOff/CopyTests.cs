@@ -4,6 +4,7 @@ using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Raft;
 

@@ -2,6 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Raft;
 

@@ -6,6 +6,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.Store;
 using ShardedKv.Raft;

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Integrity;
+using ShardedKv.Engine.Integrity;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Integrity;

@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Life;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 using static ShardedKv.Engine.Tests.Life.LifeUnderTest;
 

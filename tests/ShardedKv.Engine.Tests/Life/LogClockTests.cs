@@ -1,5 +1,5 @@
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Life;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Life;

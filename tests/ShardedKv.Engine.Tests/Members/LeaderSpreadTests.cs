@@ -5,6 +5,7 @@ using ShardedKv.Core.Controller;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;
 using Xunit.Abstractions;

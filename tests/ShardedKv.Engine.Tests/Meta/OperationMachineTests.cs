@@ -5,6 +5,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Tests.Controller;
 using ShardedKv.Engine.Tests.Store;
 using ShardedKv.Raft;

@@ -1,5 +1,5 @@
-using ShardedKv.Core.Nodes;
 using ShardedKv.Core.Objects;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Nodes;

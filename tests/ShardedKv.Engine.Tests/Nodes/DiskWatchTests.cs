@@ -1,5 +1,5 @@
-using ShardedKv.Core.Life;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Life;
+using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Engine.Tests.Nodes;
 

@@ -1,5 +1,5 @@
 using ShardedKv.Actors.Status;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Routing;
 
 namespace ShardedKv.Engine.Tests.Nodes;

@@ -1,6 +1,6 @@
-using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Bootstrap;
+using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Engine.Tests.Nodes;
 

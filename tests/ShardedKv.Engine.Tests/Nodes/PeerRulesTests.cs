@@ -1,5 +1,5 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Tests.Members;
 
 namespace ShardedKv.Engine.Tests.Nodes;

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 using static ShardedKv.Engine.Tests.Nodes.HostedNode;

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Nodes;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Engine.Tests.Nodes;

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Replicas;

@@ -1,8 +1,8 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Scans;
 using ShardedKv.Engine.Transactions;
 

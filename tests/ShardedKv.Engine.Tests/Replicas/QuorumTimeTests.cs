@@ -1,6 +1,6 @@
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Tests.Life;
 using ShardedKv.Raft;
 

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Tests.Members;
 using ShardedKv.Engine.Tests.Meta;
 using ShardedKv.Raft;

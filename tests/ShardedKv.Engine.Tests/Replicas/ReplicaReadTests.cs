@@ -1,8 +1,8 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Tests.Life;
 using ShardedKv.Raft;
 

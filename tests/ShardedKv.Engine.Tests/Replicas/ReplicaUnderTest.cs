@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Tests.Life;
 using ShardedKv.Raft;
 

@@ -1,6 +1,6 @@
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Replicas;

@@ -1,8 +1,8 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Tests.Routing;
 

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Snapshots;
+using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Snapshots;

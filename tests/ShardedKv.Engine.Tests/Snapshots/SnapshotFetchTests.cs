@@ -1,4 +1,4 @@
-using ShardedKv.Core.Snapshots;
+using ShardedKv.Engine.Snapshots;
 
 namespace ShardedKv.Engine.Tests.Snapshots;
 

@@ -7,8 +7,8 @@ using ShardedKv.Actors.Metrics;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Admission;
 using ShardedKv.Node.Admission;
+using ShardedKv.Node.Framing;
 using ShardedKv.Node.Http;
-using ShardedKv.Node.Http.Framing;
 using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Admission;

@@ -14,7 +14,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Node.Hosting;
-using ShardedKv.Node.Security;
+using ShardedKv.Node.Security.Identities;
 using ShardedKv.Node.Settings;
 using ShardedKv.Node.Tests.Security;
 using ShardedKv.Testing.Processes;

@@ -1,5 +1,6 @@
 using Akka.Actor;
-using ShardedKv.Actors.Nodes;
+using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Node.Tests.Discovery;

@@ -5,9 +5,9 @@ using Akka.Event;
 using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging.Abstractions;
-using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Certificates;
+using ShardedKv.Node.Certificates;
 using ShardedKv.Node.Http;
-using ShardedKv.Node.Tls;
 using ShardedKv.Testing.Certificates;
 using ShardedKv.Testing.Processes;
 

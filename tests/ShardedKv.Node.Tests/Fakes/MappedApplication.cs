@@ -4,7 +4,7 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
 using Microsoft.Extensions.DependencyInjection;
-using ShardedKv.Node.Http;
+using ShardedKv.Node.Server;
 
 namespace ShardedKv.Node.Tests.Fakes;
 

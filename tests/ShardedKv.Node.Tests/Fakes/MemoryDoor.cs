@@ -5,11 +5,12 @@ using ShardedKv.Actors.Controller;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Status;
+using ShardedKv.Http.Json;
 using ShardedKv.Node.Door;
 
 namespace ShardedKv.Node.Tests.Fakes;

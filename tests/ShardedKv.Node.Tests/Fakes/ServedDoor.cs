@@ -1,6 +1,7 @@
 using System.Net;
 using Microsoft.Extensions.Logging.Abstractions;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Server;
 
 namespace ShardedKv.Node.Tests.Fakes;
 

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Http;
 using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;

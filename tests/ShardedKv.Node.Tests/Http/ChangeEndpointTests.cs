@@ -2,9 +2,8 @@ using System.Text;
 using System.Text.Json;
 using ShardedKv.Actors.Controller;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Meta;
+using ShardedKv.Node.Endpoints;
 using ShardedKv.Node.Http;
-using ShardedKv.Node.Http.Endpoints;
 using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;

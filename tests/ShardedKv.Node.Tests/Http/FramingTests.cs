@@ -1,6 +1,6 @@
 using System.IO.Pipelines;
 using System.Text;
-using ShardedKv.Node.Http.Framing;
+using ShardedKv.Node.Framing;
 using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;

@@ -1,6 +1,6 @@
 using System.Text;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Node.Tests.Http;

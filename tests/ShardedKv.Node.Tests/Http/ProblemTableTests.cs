@@ -1,6 +1,7 @@
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Node.Tests.Http;
 

@@ -1,4 +1,4 @@
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http.Targets;
 
 namespace ShardedKv.Node.Tests.Http;

@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Problems;
 using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;

@@ -1,6 +1,6 @@
 using System.Buffers;
 using System.Text;
-using ShardedKv.Node.Http.Framing;
+using ShardedKv.Node.Framing;
 
 namespace ShardedKv.Node.Tests.Http;
 

@@ -1,6 +1,7 @@
 using System.Net;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Server;
 using ShardedKv.Node.Tests.Fakes;
 
 namespace ShardedKv.Node.Tests.Http;

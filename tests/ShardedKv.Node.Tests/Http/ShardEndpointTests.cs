@@ -9,8 +9,9 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Node.Backups;
+using ShardedKv.Node.Endpoints;
 using ShardedKv.Node.Http;
-using ShardedKv.Node.Http.Endpoints;
 using ShardedKv.Node.Tests.Fakes;
 using ShardedKv.Raft;
 

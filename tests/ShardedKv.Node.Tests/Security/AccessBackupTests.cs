@@ -1,5 +1,5 @@
 using System.Buffers.Text;
-using ShardedKv.Node.Security;
+using ShardedKv.Core.Security;
 
 namespace ShardedKv.Node.Tests.Security;
 

@@ -1,4 +1,7 @@
+using ShardedKv.Core.Security;
 using ShardedKv.Node.Security;
+using ShardedKv.Node.Security.Authentication;
+using ShardedKv.Node.Security.Identities;
 
 namespace ShardedKv.Node.Tests.Security;
 

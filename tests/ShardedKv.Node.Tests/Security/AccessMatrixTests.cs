@@ -1,7 +1,7 @@
 using System.Reflection;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Tests.Http.OpenApi;
 
 namespace ShardedKv.Node.Tests.Security;

@@ -1,6 +1,6 @@
 using System.Text;
 using ShardedKv.Core.Operations;
-using ShardedKv.Node.Security;
+using ShardedKv.Core.Security;
 
 namespace ShardedKv.Node.Tests.Security;
 

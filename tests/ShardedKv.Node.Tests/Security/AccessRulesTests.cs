@@ -1,6 +1,11 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
 using ShardedKv.Node.Security;
+using ShardedKv.Node.Security.Audit;
+using ShardedKv.Node.Security.Authentication;
+using ShardedKv.Node.Security.Authorization;
+using ShardedKv.Node.Security.Identities;
 using ShardedKv.Testing.Processes;
 
 namespace ShardedKv.Node.Tests.Security;

@@ -1,9 +1,9 @@
 using System.Security.Cryptography;
-using ShardedKv.Actors.Security;
+using ShardedKv.Actors.Administration;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Operations;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Security;
+using ShardedKv.Core.Security;
 using ShardedKv.Testing.Processes;
 using ShardedKv.TestKit;
 

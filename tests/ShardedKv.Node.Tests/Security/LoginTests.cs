@@ -1,6 +1,6 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using ShardedKv.Node.Security;
+using ShardedKv.Node.Security.Authentication;
 
 namespace ShardedKv.Node.Tests.Security;
 

@@ -1,5 +1,5 @@
 using System.Collections.Concurrent;
-using ShardedKv.Node.Security;
+using ShardedKv.Node.Security.Authentication;
 
 namespace ShardedKv.Node.Tests.Security;
 

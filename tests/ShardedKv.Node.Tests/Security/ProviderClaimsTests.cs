@@ -1,5 +1,6 @@
 using System.Text.Json;
-using ShardedKv.Node.Security;
+using ShardedKv.Core.Security;
+using ShardedKv.Node.Security.Authentication;
 
 namespace ShardedKv.Node.Tests.Security;
 

@@ -5,7 +5,9 @@ using Microsoft.AspNetCore.Hosting;
 using Microsoft.Extensions.Logging;
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
-using ShardedKv.Node.Security;
+using ShardedKv.Core.Security;
+using ShardedKv.Node.Security.Authentication;
+using ShardedKv.Node.Security.Identities;
 
 namespace ShardedKv.Node.Tests.Security;
 

@@ -1,5 +1,5 @@
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Security;
+using ShardedKv.Node.Security.Authorization;
 
 namespace ShardedKv.Node.Tests.Security;
 

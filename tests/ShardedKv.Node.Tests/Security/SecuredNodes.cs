@@ -1,8 +1,8 @@
 using System.Net.Http.Json;
 using System.Text.Json.Nodes;
 using ShardedKv.Client;
+using ShardedKv.Core.Security;
 using ShardedKv.Node.Hosting;
-using ShardedKv.Node.Security;
 using ShardedKv.Node.Settings;
 using ShardedKv.Node.Tests.Http.OpenApi;
 using ShardedKv.Testing.Processes;

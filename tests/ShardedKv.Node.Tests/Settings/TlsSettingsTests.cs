@@ -1,7 +1,6 @@
-using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Settings;
+using ShardedKv.Node.Certificates;
 using ShardedKv.Node.Settings;
-using ShardedKv.Node.Tls;
 using ShardedKv.Testing.Certificates;
 using ShardedKv.Testing.Processes;
 

@@ -4,8 +4,8 @@ using System.Net.Sockets;
 using System.Security.Cryptography;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Actors.Links;
+using ShardedKv.Node.Certificates;
 using ShardedKv.Node.Tests.Fakes;
-using ShardedKv.Node.Tls;
 using ShardedKv.Testing.Certificates;
 
 namespace ShardedKv.Node.Tests.Tls;

@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Elections;
+
 namespace ShardedKv.Raft.Tests.Elections;
 
 public sealed class VotingTests

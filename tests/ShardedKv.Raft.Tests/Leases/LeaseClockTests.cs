@@ -1,3 +1,6 @@
+using ShardedKv.Raft.Elections;
+using ShardedKv.Raft.Leases;
+
 namespace ShardedKv.Raft.Tests.Leases;
 
 public sealed class LeaseClockTests

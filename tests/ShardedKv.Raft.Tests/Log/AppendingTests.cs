@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Log;
+
 namespace ShardedKv.Raft.Tests;
 
 /// <summary>Raft §5.3, AppendEntries, receiver's rules 2 to 4; and figure 7's logs for the hints.</summary>

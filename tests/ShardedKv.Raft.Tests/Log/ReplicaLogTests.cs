@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Log;
+
 namespace ShardedKv.Raft.Tests;
 
 public sealed class ReplicaLogTests

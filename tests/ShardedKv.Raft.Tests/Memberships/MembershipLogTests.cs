@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Memberships;
+
 namespace ShardedKv.Raft.Tests.Memberships;
 
 public sealed class MembershipLogTests

@@ -1,3 +1,4 @@
+using ShardedKv.Raft.Memberships;
 using ShardedKv.Raft.Tests.Harness;
 
 namespace ShardedKv.Raft.Tests.Memberships;

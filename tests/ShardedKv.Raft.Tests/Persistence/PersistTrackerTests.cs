@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Persistence;
+
 namespace ShardedKv.Raft.Tests.Persistence;
 
 public sealed class PersistTrackerTests

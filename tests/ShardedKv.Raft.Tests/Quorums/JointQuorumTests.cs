@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Quorums;
+
 namespace ShardedKv.Raft.Tests.Quorums;
 
 /// <summary>Against the definition, over every membership of up to five replicas and every set of them.</summary>

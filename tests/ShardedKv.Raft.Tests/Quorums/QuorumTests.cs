@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Quorums;
+
 namespace ShardedKv.Raft.Tests.Quorums;
 
 public sealed class QuorumTests

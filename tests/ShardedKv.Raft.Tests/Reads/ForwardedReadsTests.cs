@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Reads;
+
 namespace ShardedKv.Raft.Tests.Reads;
 
 public sealed class ForwardedReadsTests

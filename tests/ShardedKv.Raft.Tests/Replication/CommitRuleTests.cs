@@ -1,3 +1,7 @@
+using ShardedKv.Raft.Log;
+using ShardedKv.Raft.Quorums;
+using ShardedKv.Raft.Replication;
+
 namespace ShardedKv.Raft.Tests.Replication;
 
 public sealed class CommitRuleTests

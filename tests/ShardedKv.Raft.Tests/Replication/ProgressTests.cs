@@ -1,3 +1,5 @@
+using ShardedKv.Raft.Replication;
+
 namespace ShardedKv.Raft.Tests.Replication;
 
 public sealed class ProgressTests

@@ -1,3 +1,4 @@
+using ShardedKv.Raft.Elections;
 using ShardedKv.Raft.Tests.Harness;
 
 namespace ShardedKv.Raft.Tests.Stories;

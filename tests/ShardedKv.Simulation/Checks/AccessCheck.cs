@@ -1,6 +1,6 @@
 using System.Text;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Simulation.Checks;
 

@@ -4,6 +4,7 @@ using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Disks;
 

@@ -1,5 +1,5 @@
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Simulation.Checks;

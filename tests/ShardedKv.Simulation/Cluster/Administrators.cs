@@ -1,5 +1,6 @@
 using System.Text;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Time;

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;
 

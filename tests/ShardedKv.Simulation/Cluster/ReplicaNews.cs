@@ -1,12 +1,12 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Controller;
+using ShardedKv.Engine.Nodes;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Simulation.Nodes;
 
 namespace ShardedKv.Simulation.Cluster;

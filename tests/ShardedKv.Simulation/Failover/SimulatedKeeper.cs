@@ -1,9 +1,8 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Replicas;
-using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Failover;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;

@@ -1,9 +1,9 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Failover;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Time;

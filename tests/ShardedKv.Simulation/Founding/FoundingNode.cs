@@ -1,5 +1,6 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Simulation.Founding;
 

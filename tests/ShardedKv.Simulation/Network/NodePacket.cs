@@ -1,6 +1,7 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
+using ShardedKv.Engine.Controller;
 
 namespace ShardedKv.Simulation.Network;
 

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Routing;
-using ShardedKv.Core.Snapshots;
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Simulation.Network;

@@ -1,5 +1,4 @@
-using ShardedKv.Core.Replicas;
-using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Network;
 

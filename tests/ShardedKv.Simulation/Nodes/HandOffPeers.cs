@@ -1,5 +1,5 @@
 using ShardedKv.Core.HandOff;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Time;

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
-using ShardedKv.Core.Replicas;
+using ShardedKv.Engine.Nodes;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Disks;

@@ -1,5 +1,4 @@
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Replicas;

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Disks;
 using ShardedKv.Storage;

@@ -4,7 +4,6 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Members;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;

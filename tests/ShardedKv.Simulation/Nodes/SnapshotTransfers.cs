@@ -1,4 +1,4 @@
-using ShardedKv.Core.Snapshots;
+using ShardedKv.Engine.Snapshots;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Disks;
 using ShardedKv.Simulation.Network;

@@ -4,6 +4,7 @@ using ShardedKv.Core.Controller;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Nodes;

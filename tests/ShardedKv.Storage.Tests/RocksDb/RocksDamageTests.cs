@@ -1,6 +1,6 @@
 using System.Text;
 using ShardedKv.Core.Failures;
-using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 using ShardedKv.Raft;
 using ShardedKv.Storage.RocksDb;
 using ShardedKv.Storage.Stores;

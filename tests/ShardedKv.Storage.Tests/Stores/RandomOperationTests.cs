@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using System.Text;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Storage.Tests.Stores;
 

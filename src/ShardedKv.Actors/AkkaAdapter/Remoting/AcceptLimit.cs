@@ -1,7 +1,8 @@
 using Akka.Event;
 using DotNetty.Transport.Channels;
+using ShardedKv.Actors.Links;
 
-namespace ShardedKv.Actors.Links.Remoting;
+namespace ShardedKv.Actors.AkkaAdapter;
 
 /// <summary>Puts the connections that Akka's own transport accepts through a <see cref="HandshakeGate"/>.</summary>
 internal sealed class AcceptLimit(HandshakeGate gate) : ChannelHandlerAdapter

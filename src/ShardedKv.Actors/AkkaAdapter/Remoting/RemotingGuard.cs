@@ -6,8 +6,9 @@ using Akka.Event;
 using Akka.Remote;
 using Akka.Remote.Transport;
 using DotNetty.Transport.Channels;
+using ShardedKv.Actors.Links.Remoting;
 
-namespace ShardedKv.Actors.Links.Remoting;
+namespace ShardedKv.Actors.AkkaAdapter;
 
 /// <summary>
 /// Keeps peers from stopping an application that runs Akka's own transport: neither a failed TLS handshake nor a flood

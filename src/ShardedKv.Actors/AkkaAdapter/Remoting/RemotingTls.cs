@@ -5,6 +5,7 @@ using Akka.Event;
 using Akka.IO;
 using Akka.Remote.Transport.DotNetty;
 using ShardedKv.Actors.AkkaAdapter;
+using ShardedKv.Actors.Certificates;
 using ShardedKv.Actors.Links.Remoting;
 using ShardedKv.Actors.Settings;
 

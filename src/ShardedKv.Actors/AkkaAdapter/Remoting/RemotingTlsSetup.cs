@@ -2,8 +2,11 @@ using System.Runtime.CompilerServices;
 using Akka.Actor;
 using Akka.Actor.Setup;
 using Akka.Remote.Transport.DotNetty;
+using ShardedKv.Actors.Certificates;
+using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Links.Remoting;
 
-namespace ShardedKv.Actors.Links.Remoting;
+namespace ShardedKv.Actors.AkkaAdapter;
 
 /// <summary>Hands the certificates of <see cref="RemotingTls"/> to <see cref="RemotingTransport"/>.</summary>
 internal sealed class RemotingTlsSetup(LinkTls handshakes, DotNettySslSetup forAkka) : Setup

@@ -2,6 +2,8 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport;
 using Akka.Remote.Transport.DotNetty;
+using ShardedKv.Actors.AkkaAdapter;
+using ShardedKv.Actors.Certificates;
 
 namespace ShardedKv.Actors.Links.Remoting;
 

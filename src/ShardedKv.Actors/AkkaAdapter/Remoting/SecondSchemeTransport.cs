@@ -1,9 +1,9 @@
 using Akka.Actor;
 using Akka.Configuration;
 using Akka.Remote.Transport;
-using ShardedKv.Actors.AkkaAdapter;
+using ShardedKv.Actors.Certificates;
 
-namespace ShardedKv.Actors.Links.Remoting;
+namespace ShardedKv.Actors.AkkaAdapter;
 
 /// <summary>Gives an actor system its second address while its port takes connections with and without TLS.</summary>
 /// <remarks>

@@ -5,8 +5,9 @@ using System.Threading.Channels;
 using Akka.Actor;
 using Akka.Remote.Transport;
 using Google.Protobuf;
+using ShardedKv.Actors.Links;
 
-namespace ShardedKv.Actors.Links.Remoting;
+namespace ShardedKv.Actors.AkkaAdapter;
 
 /// <summary>One connection of <see cref="SocketTransport"/>. A frame is a length of four bytes and a payload.</summary>
 internal sealed class SocketAssociation : AssociationHandle

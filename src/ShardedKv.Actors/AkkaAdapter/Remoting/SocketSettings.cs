@@ -2,7 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using Akka.Configuration;
 
-namespace ShardedKv.Actors.Links.Remoting;
+namespace ShardedKv.Actors.AkkaAdapter;
 
 /// <summary>The settings of <c>akka.remote.dot-netty.tcp</c>, with the meaning that Akka.Remote gives them.</summary>
 internal sealed class SocketSettings(Config config)

@@ -5,8 +5,10 @@ using Akka.Actor;
 using Akka.Configuration;
 using Akka.Event;
 using Akka.Remote.Transport;
+using ShardedKv.Actors.Certificates;
+using ShardedKv.Actors.Links;
 
-namespace ShardedKv.Actors.Links.Remoting;
+namespace ShardedKv.Actors.AkkaAdapter;
 
 /// <summary>Carries Akka.Remote over TCP, in the wire format of Akka's own transport, so both can be mixed.</summary>
 /// <remarks>

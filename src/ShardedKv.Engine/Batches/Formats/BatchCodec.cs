@@ -1,7 +1,8 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
-using ShardedKv.Raft;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Batches;
 

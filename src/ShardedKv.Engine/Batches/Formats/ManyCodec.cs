@@ -1,9 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
-using ShardedKv.Raft;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Batches;
 

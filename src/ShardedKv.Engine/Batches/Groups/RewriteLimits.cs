@@ -1,5 +1,7 @@
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
 
 namespace ShardedKv.Engine.Batches;
 

@@ -1,8 +1,8 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
-using ShardedKv.Core.Sessions;
-using ShardedKv.Raft;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Sessions;
 
 namespace ShardedKv.Engine.Batches;
 

@@ -4,6 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Cuts;

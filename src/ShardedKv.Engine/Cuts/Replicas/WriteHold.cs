@@ -1,6 +1,6 @@
 using ShardedKv.Core.Life;
-using ShardedKv.Core.Replicas;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Cuts;

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Controller;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Deployments;

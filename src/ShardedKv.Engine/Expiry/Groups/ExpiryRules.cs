@@ -1,11 +1,11 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Store;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Expiry;

@@ -3,7 +3,8 @@ using Google.Protobuf;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Raft;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Expiry;
 

@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Failover;

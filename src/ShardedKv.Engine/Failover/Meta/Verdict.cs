@@ -1,5 +1,5 @@
 using System.Globalization;
-using ShardedKv.Core.Formats;
+using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Failover;
 

@@ -1,6 +1,6 @@
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
-using ShardedKv.Core.Formats;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Failover;

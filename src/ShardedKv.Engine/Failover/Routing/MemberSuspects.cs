@@ -1,4 +1,4 @@
-using ShardedKv.Core.Formats;
+using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Failover;

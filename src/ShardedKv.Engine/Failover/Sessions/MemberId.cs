@@ -2,7 +2,7 @@ using System.Buffers.Binary;
 using System.Security.Cryptography;
 using System.Text;
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
+using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Failover;
 

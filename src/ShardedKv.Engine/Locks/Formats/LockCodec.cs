@@ -2,8 +2,8 @@ using System.Buffers.Binary;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Expiry;
-using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Locks;
 

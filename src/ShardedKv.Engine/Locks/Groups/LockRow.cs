@@ -2,8 +2,8 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
-using ShardedKv.Core.Store;
-using ShardedKv.Raft;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Locks;
 

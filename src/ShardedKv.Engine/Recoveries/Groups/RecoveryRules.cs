@@ -1,4 +1,5 @@
 using ShardedKv.Core.Groups;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;

@@ -3,8 +3,9 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
 using ShardedKv.Core.Store;
+using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
-using ShardedKv.Core.Nodes;
+using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 using ShardedKv.Storage;
 

@@ -2,8 +2,9 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Expiry;
-using ShardedKv.Raft;
+using ShardedKv.Engine.Formats;
 
 namespace ShardedKv.Engine.Scans;
 

@@ -4,6 +4,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
 using ShardedKv.Engine.Expiry;
+using ShardedKv.Engine.Store;
 
 namespace ShardedKv.Engine.Scans;
 

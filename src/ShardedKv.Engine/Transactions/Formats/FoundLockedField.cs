@@ -1,6 +1,5 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Sessions;
-using ShardedKv.Raft;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Transactions;
 

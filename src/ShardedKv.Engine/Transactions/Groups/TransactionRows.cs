@@ -1,10 +1,9 @@
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
-using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Core.Store;
-using ShardedKv.Raft;
+using ShardedKv.Core.Wire;
+using ShardedKv.Engine.Groups;
 
 namespace ShardedKv.Engine.Transactions;
 

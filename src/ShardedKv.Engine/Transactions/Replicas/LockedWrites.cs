@@ -3,6 +3,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Transactions;

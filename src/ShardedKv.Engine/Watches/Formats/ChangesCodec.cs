@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
-using ShardedKv.Raft;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Watches;
 

@@ -1,8 +1,8 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Wire;
 using ShardedKv.Engine.Scans;
-using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Watches;
 

@@ -1,7 +1,7 @@
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
-using ShardedKv.Raft;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Engine.Watches;
 

@@ -1,8 +1,7 @@
 using Google.Protobuf;
-using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Life;
-using ShardedKv.Raft;
+using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Groups;
 
 namespace ShardedKv.Engine.Watches;
 

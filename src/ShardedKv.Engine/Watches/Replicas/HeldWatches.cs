@@ -1,6 +1,5 @@
 using ShardedKv.Core.Groups;
-using ShardedKv.Core.Replicas;
-using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Watches;

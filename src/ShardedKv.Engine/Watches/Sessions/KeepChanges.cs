@@ -4,7 +4,6 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
-using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Watches;
 

@@ -1,7 +1,7 @@
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
+using ShardedKv.Http.Problems;
 using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Node.Http.Problems;

@@ -1,5 +1,6 @@
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 using static ShardedKv.Core.Requests.QuotedText;
 
 namespace ShardedKv.Node.Http.Problems;

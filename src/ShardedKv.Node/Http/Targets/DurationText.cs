@@ -1,5 +1,5 @@
 using System.Text;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Node.Http.Targets;
 

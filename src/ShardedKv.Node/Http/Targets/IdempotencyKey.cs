@@ -1,6 +1,7 @@
 using Microsoft.Extensions.Primitives;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Meta;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http.Targets;

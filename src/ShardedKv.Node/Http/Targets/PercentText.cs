@@ -1,5 +1,5 @@
 using System.Text;
-using ShardedKv.Node.Http.Framing;
+using ShardedKv.Node.Framing;
 
 namespace ShardedKv.Node.Http.Targets;
 

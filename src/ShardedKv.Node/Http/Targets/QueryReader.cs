@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http.Targets;

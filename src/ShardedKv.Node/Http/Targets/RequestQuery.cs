@@ -1,5 +1,5 @@
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
+using ShardedKv.Http.Routes;
 
 namespace ShardedKv.Node.Http.Targets;
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Microsoft.Extensions.Primitives;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Problems;
 using ShardedKv.Node.Http.Problems;
 
 namespace ShardedKv.Node.Http.Targets;

@@ -2,7 +2,7 @@ using System.Text;
 using System.Threading.Channels;
 using ShardedKv.Storage.Files;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Audit;
 
 /// <summary>Appends the audit log to a file in the background, and keeps a few older files beside it.</summary>
 internal sealed class AuditFile : IAsyncDisposable

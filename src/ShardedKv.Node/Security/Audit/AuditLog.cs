@@ -1,11 +1,13 @@
 using System.Text.Json.Nodes;
 using Microsoft.AspNetCore.Http;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 using ShardedKv.Node.Http.Targets;
+using ShardedKv.Node.Security.Authorization;
+using ShardedKv.Node.Security.Identities;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Audit;
 
 /// <summary>Records administration, logins and refused requests, as one line of JSON each. Any thread.</summary>
 /// <remarks>A line never has a value, a secret or a query, which can contain values. The JSON writer escapes all but

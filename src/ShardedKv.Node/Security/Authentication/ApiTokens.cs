@@ -1,6 +1,8 @@
-using ShardedKv.Core.Http;
+using ShardedKv.Core.Security;
+using ShardedKv.Http.Json;
+using ShardedKv.Node.Security.Identities;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authentication;
 
 /// <summary>Issues and checks API tokens, which have the form <c>skv_ID_SECRET</c>.</summary>
 internal static class ApiTokens

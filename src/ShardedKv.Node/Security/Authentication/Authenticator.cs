@@ -4,10 +4,11 @@ using System.Net.Sockets;
 using System.Runtime.CompilerServices;
 using System.Security.Cryptography.X509Certificates;
 using System.Text;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Problems;
 using ShardedKv.Node.Http;
+using ShardedKv.Node.Security.Identities;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authentication;
 
 /// <summary>Finds out who sends a request to a stand-alone node. Credentials that are not valid count as none.
 /// </summary>

@@ -1,4 +1,4 @@
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authentication;
 
 /// <summary>Runs password hashes one at a time, off the thread pool. The clients' addresses take turns.</summary>
 internal sealed class HashQueue(TimeProvider time)

@@ -1,9 +1,9 @@
 using Microsoft.AspNetCore.Http;
 using Microsoft.Net.Http.Headers;
-using ShardedKv.Core.Http;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authentication;
 
 /// <summary>The cookie that holds the console's token.</summary>
 /// <remarks>Three things stop requests from other sites: <c>SameSite=Strict</c>, the <see cref="BrowserGuard"/>, and a

@@ -1,7 +1,9 @@
 using Microsoft.IdentityModel.JsonWebTokens;
 using Microsoft.IdentityModel.Tokens;
+using ShardedKv.Core.Security;
+using ShardedKv.Node.Security.Identities;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authentication;
 
 /// <summary>Issues and checks the tokens of sessions: JWTs that are signed with the cluster's key.</summary>
 /// <remarks>A login stores nothing, so it works while the meta group has no leader.</remarks>

@@ -1,7 +1,7 @@
 using System.Security.Cryptography;
 using System.Text;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authentication;
 
 /// <summary>Checks passwords, remembers right ones, and slows down wrong ones. Any thread.</summary>
 /// <remarks>It counts by user name and client address together, so a stranger cannot lock a user out from elsewhere.

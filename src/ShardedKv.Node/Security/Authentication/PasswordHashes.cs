@@ -1,7 +1,7 @@
 using Microsoft.AspNetCore.Identity;
 using Microsoft.Extensions.Options;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authentication;
 
 /// <summary>ASP.NET Core Identity's salted PBKDF2 with HMAC-SHA512. Each call takes about a tenth of a second.
 /// </summary>

@@ -1,6 +1,7 @@
 using System.Text.Json;
+using ShardedKv.Core.Security;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authentication;
 
 /// <summary>Reads the claims of a provider's JWT.</summary>
 internal static class ProviderClaims

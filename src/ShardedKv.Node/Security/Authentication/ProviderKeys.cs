@@ -3,8 +3,9 @@ using Microsoft.IdentityModel.Protocols;
 using Microsoft.IdentityModel.Protocols.OpenIdConnect;
 using Microsoft.IdentityModel.Tokens;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authentication;
 
 /// <summary>This node's copy of the signing keys of one OpenID Connect provider. A failed fetch leaves it as it is.
 /// </summary>

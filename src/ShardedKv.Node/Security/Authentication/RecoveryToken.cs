@@ -1,6 +1,7 @@
 using System.Security.Cryptography;
+using ShardedKv.Node.Security.Identities;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authentication;
 
 /// <summary>The way back in when no administrator can log in: a token whose hash lies in a node's data directory.
 /// </summary>

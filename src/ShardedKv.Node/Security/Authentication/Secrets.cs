@@ -2,7 +2,7 @@ using System.Buffers.Text;
 using System.Security.Cryptography;
 using System.Text;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authentication;
 
 /// <summary>Random ids and secrets.</summary>
 internal static class Secrets

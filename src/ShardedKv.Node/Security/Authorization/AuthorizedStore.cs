@@ -1,6 +1,8 @@
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
+using ShardedKv.Node.Security.Identities;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authorization;
 
 /// <summary>The store as one caller may use it. Every request that an HTTP endpoint makes passes here, and is allowed
 /// or refused by its footprint.</summary>

@@ -2,7 +2,7 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authorization;
 
 /// <summary>The keys under some prefixes, and how ranges and replies look without them.</summary>
 internal sealed class HiddenKeys

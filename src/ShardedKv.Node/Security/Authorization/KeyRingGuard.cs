@@ -2,7 +2,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authorization;
 
 /// <summary>The store without the application's Data Protection key ring. Whoever can read the ring, or add a key to
 /// it, can sign in to the application as anybody.</summary>

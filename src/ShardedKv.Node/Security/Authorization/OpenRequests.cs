@@ -1,6 +1,6 @@
 using System.Collections.Concurrent;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authorization;
 
 /// <summary>Ends watches, lock waits and exports within a second after their callers lose the right to them.</summary>
 /// <remarks>The limit on connections bounds their number.</remarks>

@@ -1,8 +1,9 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Node.Security.Identities;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authorization;
 
 /// <summary>Asks the store who owns a large value or a fencing token, and remembers the answers. Any thread.</summary>
 internal sealed class Owners(IKvStore store)

@@ -1,8 +1,9 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authorization;
 
 /// <summary>Decides requests for the reserved keys of a large value by the rights on the key that owns it.</summary>
 /// <remarks>Only the requests that uploads and downloads make are allowed. In particular, nobody can change a record,

@@ -1,6 +1,6 @@
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authorization;
 
 /// <summary>Joins the replies to the parts of a count or of a range deletion.</summary>
 internal static class RangeSums

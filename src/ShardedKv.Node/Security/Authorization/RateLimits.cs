@@ -1,6 +1,7 @@
 using System.Threading.RateLimiting;
+using ShardedKv.Node.Security.Identities;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authorization;
 
 /// <summary>A token bucket for each user, which holds one second's worth. Those of idle users are dropped.</summary>
 internal sealed class RateLimits : IDisposable

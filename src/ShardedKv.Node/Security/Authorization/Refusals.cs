@@ -1,8 +1,10 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
+using ShardedKv.Node.Security.Identities;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authorization;
 
 /// <summary>The words of refusals. They repeat only what the caller has sent, and nothing that is stored.</summary>
 internal static class Refusals

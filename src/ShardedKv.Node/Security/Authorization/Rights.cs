@@ -1,8 +1,9 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authorization;
 
 /// <summary>The sum of what a caller's roles allow.</summary>
 /// <remarks>Only the empty prefix covers the store's <see cref="ReservedKeys"/>.</remarks>

@@ -1,10 +1,12 @@
 using Microsoft.AspNetCore.Http;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http.Targets;
+using ShardedKv.Node.Security.Identities;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Authorization;
 
 /// <summary>Decides a request by its route, before its body is read.</summary>
 internal static class RouteRules

@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Security;
+using ShardedKv.Node.Security.Authorization;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>One version of the <see cref="AccessState"/>, indexed to say what a credential is worth.</summary>
 internal sealed class AccessDirectory

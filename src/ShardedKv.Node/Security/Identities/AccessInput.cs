@@ -1,9 +1,10 @@
 using System.Globalization;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
+using ShardedKv.Http.Json;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>Checks the values in an administrator's request. Each method throws a <see cref="RefusalException"/> that
 /// says what is wrong.</summary>
@@ -49,7 +50,7 @@ internal static class AccessInput
             : list ?? [];
 
     public static Permissions Permissions(string[]? words) =>
-        Flags(words, Security.Permissions.All).Aggregate(Security.Permissions.None, (all, one) => all | one);
+        Flags(words, Core.Security.Permissions.All).Aggregate(Core.Security.Permissions.None, (all, one) => all | one);
 
     public static Grant Grant(GrantDocument document)
     {

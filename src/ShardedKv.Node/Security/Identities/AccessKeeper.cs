@@ -1,4 +1,6 @@
-namespace ShardedKv.Node.Security;
+using ShardedKv.Core.Security;
+
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>Applies this node's changes, one at a time, and deletes the tokens and logouts that have surely expired.
 /// </summary>

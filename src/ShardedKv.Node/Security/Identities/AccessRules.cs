@@ -1,6 +1,7 @@
 using System.Globalization;
+using ShardedKv.Core.Security;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>What must hold after every change of users, roles and tokens.</summary>
 internal static class AccessRules

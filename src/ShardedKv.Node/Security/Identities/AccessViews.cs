@@ -1,6 +1,7 @@
-using ShardedKv.Core.Http;
+using ShardedKv.Core.Security;
+using ShardedKv.Http.Json;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>Shows users, roles and tokens as the HTTP API has them, without their secrets.</summary>
 internal static class AccessViews

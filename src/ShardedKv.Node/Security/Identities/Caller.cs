@@ -1,6 +1,8 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Security;
+using ShardedKv.Node.Security.Authorization;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>Who sends a request, and what they may do.</summary>
 internal sealed record Caller(Rights Rights)

@@ -1,8 +1,9 @@
 using System.Security.Cryptography;
-using ShardedKv.Actors.Security;
-using ShardedKv.Core.Http;
+using ShardedKv.Actors.Administration;
+using ShardedKv.Core.Security;
+using ShardedKv.Http.Problems;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>This node's copy of the users and roles, and the way to change them in the meta group.</summary>
 /// <param name="deadline">How long a change waits for the meta group.</param>

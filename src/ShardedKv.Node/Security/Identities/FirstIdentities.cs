@@ -1,9 +1,10 @@
 using ShardedKv.Actors;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Problems;
+using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http.Targets;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>Holds requests back at a node that has just started, until it knows whether they need a login.</summary>
 /// <remarks>The node's saved copy lacks what has changed while it was down. It asks the meta group for the newest one,

@@ -1,6 +1,7 @@
-using ShardedKv.Core.Http;
+using ShardedKv.Core.Security;
+using ShardedKv.Http.Json;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>Decides changes to the OpenID Connect provider.</summary>
 internal static class ProviderChanges

@@ -1,9 +1,10 @@
 using System.Collections.Immutable;
 using System.Text;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
+using ShardedKv.Http.Json;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>Decides changes to roles. Each method returns the next state, or throws a <see cref="RefusalException"/>.
 /// </summary>

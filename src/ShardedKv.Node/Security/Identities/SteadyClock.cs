@@ -1,4 +1,4 @@
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>The time that the wall clock would show if it had not been set since this object was created.</summary>
 internal sealed class SteadyClock(TimeProvider time)

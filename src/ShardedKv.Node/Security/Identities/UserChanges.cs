@@ -1,7 +1,8 @@
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Security;
+using ShardedKv.Http.Json;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>Decides changes to users, their API tokens and their sessions. Each method returns the next state, or
 /// throws a <see cref="RefusalException"/>.</summary>

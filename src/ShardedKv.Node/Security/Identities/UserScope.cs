@@ -4,7 +4,7 @@ using System.Text;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 
-namespace ShardedKv.Node.Security;
+namespace ShardedKv.Node.Security.Identities;
 
 /// <summary>Gives each user separate idempotency keys, write numbers and lock holders.</summary>
 /// <remarks>The results are stored in shards, and all nodes must compute the same ones. Do not change them.</remarks>

@@ -1,6 +1,6 @@
 using System.Buffers.Binary;
 using System.Globalization;
-using ShardedKv.Core.Formats;
+using ShardedKv.Core.Wire;
 
 namespace ShardedKv.Storage.Logs.Format;
 

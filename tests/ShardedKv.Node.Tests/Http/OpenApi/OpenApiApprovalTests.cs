@@ -2,7 +2,7 @@ using System.Runtime.CompilerServices;
 using System.Text;
 using System.Text.Json.Nodes;
 using ShardedKv.Core.Requests;
-using ShardedKv.Node.Http.OpenApi;
+using ShardedKv.Node.OpenApi;
 
 namespace ShardedKv.Node.Tests.Http.OpenApi;
 

@@ -1,8 +1,7 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using Json.Schema;
-using ShardedKv.Node.Http;
-using ShardedKv.Node.Http.OpenApi;
+using ShardedKv.Node.OpenApi;
 
 namespace ShardedKv.Node.Tests.Http.OpenApi;
 

@@ -1,7 +1,7 @@
 using System.Text;
 using System.Text.Json.Nodes;
-using ShardedKv.Core.Http;
 using ShardedKv.Core.Requests;
+using ShardedKv.Http.Json;
 using ShardedKv.Node.Http;
 
 namespace ShardedKv.Node.Tests.Http.OpenApi;

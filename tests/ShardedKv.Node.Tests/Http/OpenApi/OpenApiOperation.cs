@@ -1,7 +1,6 @@
 using System.Collections.Immutable;
 using System.Text.Json.Nodes;
 using System.Text.RegularExpressions;
-using ShardedKv.Core.Http;
 
 namespace ShardedKv.Node.Tests.Http.OpenApi;
 

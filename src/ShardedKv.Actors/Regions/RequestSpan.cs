@@ -1,0 +1,51 @@
+using System.Diagnostics;
+using ShardedKv.Actors.Metrics;
+using ShardedKv.Actors.Traces;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Routing;
+
+namespace ShardedKv.Actors.Regions;
+
+/// <summary>The span of a request in the region: from its arrival to its answer, named by its kind.</summary>
+internal static class RequestSpan
+{
+    public static RegionClient Traced(this in RegionClient client, KvRequest request, string? parent) =>
+        Spans.AreWanted ? client with { Span = Spans.Begin(request.Type.Name, parent, KindOf(client.Door)) } : client;
+
+    /// <summary>A read on the caller's thread takes microseconds, so its span is made when it has succeeded.</summary>
+    public static void OfDirectRead(Get request, RequestDoor door, string? parent, KvReply reply, ShardAssignment place)
+    {
+        if (Spans.Begin(request.Type.Name, parent, KindOf(door)) is { } span)
+        {
+            span.SetTag("shardedkv.outcome", RequestWords.OutcomeOf(reply)).SetTag("shardedkv.shard", place.Shard.Value)
+                .SetTag("shardedkv.group", place.Group.ToString()).SetTag("shardedkv.attempts", 1).End();
+        }
+    }
+
+    /// <param name="way">Null: the request was refused before it went anywhere.</param>
+    public static void End(in RegionClient client, KvReply reply, PendingRequest<RegionClient>? way)
+    {
+        if (client.Span is not { } span)
+        {
+            return;
+        }
+
+        var outcome = RequestWords.OutcomeOf(reply);
+        span.SetTag("shardedkv.outcome", outcome);
+        if (way is { Attempts: > 0 })
+        {
+            span.SetTag("shardedkv.shard", way.Shard.Value).SetTag("shardedkv.group", way.Group.ToString()).SetTag("shardedkv.attempts", way.Attempts);
+        }
+
+        if (RequestWords.IsFailure(outcome))
+        {
+            span.SetStatus(ActivityStatusCode.Error, outcome);
+        }
+
+        span.End();
+    }
+
+    private static ActivityKind KindOf(RequestDoor door) =>
+        door == RequestDoor.Http ? ActivityKind.Internal : ActivityKind.Server;
+}

@@ -1,0 +1,40 @@
+using Akka.Actor;
+using Akka.Configuration;
+using ShardedKv.Actors.Peers;
+using ShardedKv.Actors.Regions;
+using ShardedKv.Actors.Serialization;
+using ShardedKv.Core.Life;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Actors;
+
+/// <summary>Gives an actor system the serializer that reference.conf binds, where its settings came without that: they are read once, as the system is made.</summary>
+internal static class SerializerBindings
+{
+    // As in reference.conf.
+    private static readonly Type[] _types =
+    [
+        typeof(PeerWire), typeof(ReplicaEvent), typeof(KvRequest), typeof(KvReply), typeof(RegionRequest),
+        typeof(TaggedRequest), typeof(TaggedReply),
+    ];
+
+    /// <summary>For an actor system that is yet to be made. Other nodes can send to it before its own node starts.
+    /// </summary>
+    public static Config Settings => $"akka.actor {{ {ShardedKvExtension.DefaultConfig().GetConfig("akka.actor").Root} }}";
+
+    public static void Complete(ExtendedActorSystem system)
+    {
+        var serialization = system.Serialization;
+        if (serialization.FindSerializerForType(typeof(PeerWire)) is ShardedKvSerializer)
+        {
+            return;
+        }
+
+        var serializer = new ShardedKvSerializer(system);
+        serialization.AddSerializer("sharded-kv", serializer);
+        foreach (var type in _types)
+        {
+            serialization.AddSerializationMap(type, serializer);
+        }
+    }
+}

@@ -1,0 +1,148 @@
+using System.Globalization;
+using ShardedKv.Actors.Status;
+using ShardedKv.Cli.Credentials;
+using ShardedKv.Cli.Operations;
+using ShardedKv.Cli.Options;
+using ShardedKv.Cli.Terminal;
+using ShardedKv.Client;
+using ShardedKv.Client.Http;
+using ShardedKv.Http.Routes;
+
+namespace ShardedKv.Cli.Inspection;
+
+/// <summary><c>skv health</c>: a verdict and an exit code for monitoring, and a line for each reason.</summary>
+internal static class HealthVerb
+{
+    private const int DeadMembersMax = 3;
+
+    private static NodeRequest Ready => NodeRequest.To(NodeRoutes.Ready);
+
+    public static Command Create()
+    {
+        var connection = new ConnectionOptions();
+        var timeout = SharedOptions.Timeout("How long to wait for the cluster's status, and then for each node.", "5s");
+        var command = new Command(
+            "health",
+            "Check the health of the cluster. Exit codes: "
+            + "0 all shards are served, all nodes are ready and all replicas are complete; 1 all shards are served, "
+            + "but a node or a replica is missing, a node is stopping, one more loss would stop a group, "
+            + "or a disk is full; 3 you may not monitor the cluster; "
+            + "4 a shard is not served, or no node responds.");
+        connection.AddTo(command);
+        command.Options.Add(timeout);
+        command.SetAction((arguments, cancellation) =>
+            RunAsync(connection.Read(arguments), DurationOption.Read("--timeout", arguments.GetValue(timeout)!), cancellation));
+        return command;
+    }
+
+    private static async Task<int> RunAsync(KvClientOptions options, TimeSpan patience, CancellationToken cancellation)
+    {
+        using var cluster = new ClusterHttp(options);
+        var reader = new StatusReader(cluster);
+        if (await reader.ReadAsync(patience, cancellation).ConfigureAwait(false) is not { } status)
+        {
+            if (reader.IsAccessDenied)
+            {
+                throw new UsageException(reader.Failure, ExitCode.Refused);
+            }
+
+            await Output.LineAsync("unavailable: no node answers").ConfigureAwait(false);
+            await ErrorOutput.LineAsync(reader.Failure).ConfigureAwait(false);
+            return (int)ExitCode.Unavailable;
+        }
+
+        // A drained node is of the cluster no more: that it is not ready is as it should be.
+        var nodes = status.Nodes.Where(node => !node.IsDrained).ToArray();
+        var answers = await Task.WhenAll(nodes.Select(node => AskAsync(cluster, node, patience, cancellation)))
+            .ConfigureAwait(false);
+
+        // The node that has just answered is not at the address that it announces, such as behind a port-forward. Then
+        // the other nodes' silence says nothing about them.
+        var isOutside = nodes.Zip(answers)
+            .Any(asked => asked is { First.Self: true, Second: NodeAnswer.Unreachable or NodeAnswer.Lost });
+        var faults = nodes.Zip(
+            answers, (node, answer) => FaultOf(node, isOutside && answer is not NodeAnswer.Answered ? null : answer));
+        var (code, text) = Verdict(status, [.. faults.OfType<string>()], nodes.Length);
+        await Output.TextAsync(text).ConfigureAwait(false);
+
+        // A node that has not found its cluster yet lists no nodes, not even itself.
+        if (nodes.Length == 0
+            && await cluster.Http.SendAsync(cluster.Nodes.First, Ready, patience, cancellation).ConfigureAwait(false)
+                is NodeAnswer.Answered { IsSuccess: false } waiting)
+        {
+            await Output.LineAsync(waiting.Words).ConfigureAwait(false);
+        }
+
+        return (int)code;
+    }
+
+    /// <param name="faults">A line for each node that is not ready.</param>
+    internal static (ExitCode Code, string Text) Verdict(ClusterStatus status, IReadOnlyList<string> faults, int nodes)
+    {
+        if (Outage.HasYielded(status))
+        {
+            string[] reasons = [$"unavailable: 0 of {nodes} nodes are ready", .. Outage.Lines(status), .. faults, ""];
+            return (ExitCode.Unavailable, string.Join(Environment.NewLine, reasons));
+        }
+
+        var leaderless = string.Join(", ", Serving.Leaderless(status));
+        var incomplete = string.Join(", ", Serving.Incomplete(status).Concat(
+            status.Recovery?.ShortGroups.Select(group => $"g{group} has too few replicas") ?? []));
+        var wiped = status.Recovery is { LostNodes.IsEmpty: false } ? "other node" : "node";
+        var full = Serving.FullDisks(status).ToArray();
+        var (code, word) = !Serving.IsWhole(status) ? (ExitCode.Unavailable, "unavailable")
+            : full.Length > 0 || faults.Count > 0 || leaderless.Length > 0 || incomplete.Length > 0
+                || status.Recovery is not null || status.RedundancyWarning is not null ? (ExitCode.Failed, "degraded")
+            : (ExitCode.Ok, "healthy");
+        string[] lines =
+        [
+            $"{word}: {Serving.Count(status)} of {status.Shards.Length} shards are served, {nodes - faults.Count} of {nodes} nodes are ready",
+            .. Outage.Lines(status),
+            .. leaderless.Length > 0 ? [$"without a leader: {leaderless}"] : Array.Empty<string>(),
+            .. incomplete.Length > 0
+                ? [$"do not wipe any {wiped} until the cluster is healthy: {incomplete}"]
+                : Array.Empty<string>(),
+            .. status.RedundancyWarning is { } warning
+                ? [$"do not stop another node: {warning}"]
+                : Array.Empty<string>(),
+            .. Outage.LacksMajority(status) && status.Recovery is not { IsUnfinished: true }
+                ? ["If their data is lost for good, see `skv recover --help`."]
+                : Array.Empty<string>(),
+            .. full,
+            .. faults,
+            .. StatusTable.Pending(status),
+            .. status.Nodes.Where(node => node.Detour is not null).Select(node => $"{node.Name} {node.Detour}"),
+            .. status.Nodes.Where(node => node.RefusesCopies)
+                .Select(node => $"warning: {node.Name}: a copy of a group did not fit on its disk; see its log"),
+            .. status.Nodes.Where(node => node.CertificateWarning is not null)
+                .Select(node => $"warning: {node.Name}: {node.CertificateWarning}"),
+            .. status.Nodes.Select(node => node.BackupWarning).OfType<string>().Take(1)
+                .Select(warning => $"warning: {warning}"),
+            .. status.Nodes.Where(node => node.SecurityWarning is not null)
+                .GroupBy(node => node.SecurityWarning, node => node.Name)
+                .Select(names => $"warning: {string.Join(", ", names)}: {names.Key}"),
+            .. (status.DeadMembers ?? []).Take(DeadMembersMax).Select(dead => string.Create(
+                CultureInfo.InvariantCulture,
+                $"note: {dead.Address} was declared dead at {dead.At.UtcDateTime:yyyy-MM-dd HH:mm:ss} UTC, because {dead.Reason}")),
+        ];
+        return (code, string.Join(Environment.NewLine, lines) + Environment.NewLine);
+    }
+
+    /// <returns>Null: it has no address that may be asked.</returns>
+    private static async Task<NodeAnswer?> AskAsync(
+        ClusterHttp cluster, NodeRow node, TimeSpan patience, CancellationToken cancellation) =>
+        node.HttpAddress is { } text && NodeAddress.TryParse(text, out var address) && cluster.Nodes.MayAsk(address)
+            ? await cluster.Http.SendAsync(address, Ready, patience, cancellation).ConfigureAwait(false)
+            : null;
+
+    /// <param name="answer">To the question whether it is ready; null if it cannot be asked from here.</param>
+    /// <returns>Null: it is ready, or cannot be asked and the others know of no fault.</returns>
+    private static string? FaultOf(NodeRow node, NodeAnswer? answer) => answer switch
+    {
+        NodeAnswer.Answered { IsSuccess: true } => null,
+        not null => $"{node.Name}: {answer.Words}",
+        _ when !node.Reachable => $"{node.Name}: not reached by the others",
+        _ when node.IsStopping => $"{node.Name}: it is stopping",
+        _ => node.Fault is { } fault ? $"{node.Name}: {fault}" : null,
+    };
+}

@@ -1,0 +1,47 @@
+using ShardedKv.Actors.Status;
+
+namespace ShardedKv.Cli.Inspection;
+
+/// <summary>What a client would meet, read from a status. A shard's own state says only where it lies; without a leader its group answers nobody.</summary>
+internal static class Serving
+{
+    /// <summary>A shard that is on its way between groups is served in a moment: requests wait for it.</summary>
+    public static bool IsServed(ClusterStatus status, ShardRow shard) =>
+        shard.State != "Unknown" && status.Groups.Any(group => group.Group == shard.Group && group.LeaderNode is not null);
+
+    public static int Count(ClusterStatus status) => status.Shards.Count(shard => IsServed(status, shard));
+
+    /// <summary>There is a cluster, and each of its shards is served.</summary>
+    public static bool IsWhole(ClusterStatus status) => status.Shards.Length > 0 && Count(status) == status.Shards.Length;
+
+    /// <summary>Groups with fewer whole copies than replicas: a node is away, or another is still being sent the data. Who has a replica that is only moved is not among them, since the old
+    /// one stays until the new one has everything. "g1 has 2 of 3 copies", in the order of their numbers.</summary>
+    public static IEnumerable<string> Incomplete(ClusterStatus status) =>
+        from @group in status.Groups
+        let wanted = @group.Replicas.Count(replica => !replica.IsLeaving)
+        let whole = @group.Replicas.Count(replica => replica.Role is "leader" or "follower" or "candidate"
+            // Without a leader, a new replica has received nothing and does not know that it is a learner.
+            && (replica.Applied is not null || @group.LeaderNode is not null))
+        where whole < wanted
+        select $"g{@group.Group} has {whole} of {wanted} copies";
+
+    /// <summary>Lines that name the nodes whose disks are full, and the groups that refuse writes because of them.
+    /// </summary>
+    public static IEnumerable<string> FullDisks(ClusterStatus status)
+    {
+        if (status.Groups.Where(group => group.RefusesWrites).Select(group => $"g{group.Group}").ToList() is [_, ..] groups)
+        {
+            yield return $"writes are refused by {string.Join(", ", groups)}: delete keys or add disk space; "
+                + "a disk with no room at all refuses deletes, too";
+        }
+
+        if (status.Nodes.Where(node => node is { IsDiskFull: true, IsDrained: false }).ToList() is [_, ..] nodes)
+        {
+            yield return $"the disk is full on {string.Join(", ", nodes.Select(node => node.Name))}";
+        }
+    }
+
+    /// <summary>In the order of their numbers.</summary>
+    public static IEnumerable<string> Leaderless(ClusterStatus status) =>
+        status.Groups.Where(group => group.LeaderNode is null).Select(group => $"g{group.Group}");
+}

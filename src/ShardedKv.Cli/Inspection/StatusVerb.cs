@@ -1,0 +1,92 @@
+using System.CommandLine;
+using System.Text.Json;
+using ShardedKv.Actors.Status;
+using ShardedKv.Cli.Terminal;
+using ShardedKv.Cli.Verbs;
+using ShardedKv.Http.Routes;
+using ShardedKv.Node.Http;
+
+namespace ShardedKv.Cli.Inspection;
+
+/// <summary><c>skv status</c>: nodes, groups and shards as one node sees them. <c>nodes</c>, <c>groups</c> and <c>shards</c> show a part of it.</summary>
+internal static class StatusVerb
+{
+    public static Command Create() => Create(
+        "status",
+        "Show the nodes, the groups with their leaders, and the shards. "
+        + "Exit code 4 if a shard is not served because its group has no leader or does not respond.",
+        (status, _) => (StatusTable.Of(status), Serving.IsWhole(status) ? ExitCode.Ok : ExitCode.Unavailable),
+        json: null);
+
+    public static Command Nodes() => WithWide(
+        "nodes",
+        "Show the nodes; --wide adds their versions and resources.",
+        "Also show each node's version, uptime, free disk space and memory, and how far its replicas lag.",
+        (status, isWide) =>
+            StatusTable.Nodes(status) + (isWide ? Environment.NewLine + StatusTable.Vitals(status) : ""));
+
+    public static Command Balance() => Part(
+        "balance",
+        "Show how load and data are spread, and what was moved and why. "
+        + "The settings under sharded-kv.balance control the balancer.",
+        (status, _) => BalanceTable.Of(status));
+
+    public static Command Groups() => Part(
+        "groups",
+        "Show the replica groups. "
+        + "For each group, lists its leader, configuration number and shards, and the progress of each replica. "
+        + "While a node's replica is rebuilt, the node is listed twice: as leaving, and as a learner.",
+        (status, _) => StatusTable.Groups(status));
+
+    public static Command Shards() => WithWide(
+        "shards",
+        "Show every shard with its group, state and size. Sizes can be half a minute old. "
+        + "A moving shard also shows the progress of its copy. "
+        + "Sizes are counted before compression, and include about 27 bytes for each key, the parts of large "
+        + "values, and expired keys that have not been removed yet.",
+        "Also show each shard's requests per second.",
+        StatusTable.Shards);
+
+    /// <summary>The further columns need an option, because scripts read the table as it is.</summary>
+    private static Command WithWide(
+        string name, string description, string more, Func<ClusterStatus, bool, string> table)
+    {
+        var wide = new Option<bool>("--wide", "-w") { Description = more };
+        var command = Part(name, description, (status, arguments) => table(status, arguments.GetValue(wide)));
+        command.Options.Add(wide);
+        return command;
+    }
+
+    /// <param name="name">Also the member of the report that --json prints.</param>
+    private static Command Part(string name, string description, Func<ClusterStatus, ParseResult, string> table) =>
+        Create(name, description, (status, arguments) => (table(Known(status, name), arguments), ExitCode.Ok), body =>
+        {
+            using var report = JsonDocument.Parse(body);
+            var part = report.RootElement.TryGetProperty(name, out var member) ? member.GetRawText() : "null";
+            return part + Environment.NewLine;
+        });
+
+    /// <summary>A node that has not joined yet reports no groups and shards, although there are some.</summary>
+    private static ClusterStatus Known(ClusterStatus status, string part) => part == "nodes" || !status.Shards.IsEmpty
+        ? status
+        : throw new UsageException(
+            $"The node does not know the cluster's {part} yet. Run 'skv health' to see why.", ExitCode.Unavailable);
+
+    private static Command Create(
+        string name,
+        string description,
+        Func<ClusterStatus, ParseResult, (string Text, ExitCode Code)> table,
+        Func<ReadOnlyMemory<byte>, string>? json)
+    {
+        var (verb, command) = (new ReportVerb(), new Command(name, description));
+        verb.AddTo(command);
+        command.SetAction((arguments, cancellation) =>
+            verb.RunAsync(
+                arguments,
+                ClusterRoutes.Status.Path,
+                body => table(StatusJson.Read(body.Span), arguments),
+                cancellation,
+                json));
+        return command;
+    }
+}

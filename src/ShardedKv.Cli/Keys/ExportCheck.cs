@@ -1,0 +1,46 @@
+using System.Text.Json;
+using ShardedKv.Cli.Terminal;
+using ShardedKv.Client;
+using ShardedKv.Client.Http;
+using ShardedKv.Core.Groups;
+using ShardedKv.Http.Routes;
+using ShardedKv.Node.Http;
+
+namespace ShardedKv.Cli.Keys;
+
+/// <summary>Warns when an export may lack expiry times, because a node of an earlier version can serve it.</summary>
+internal static class ExportCheck
+{
+    /// <summary>The check is only advice, so a cluster that does not answer must not hold up the export.</summary>
+    private static readonly TimeSpan TimeMax = TimeSpan.FromSeconds(2);
+
+    private static readonly NodeRequest Request = NodeRequest.To(ClusterRoutes.Configuration);
+
+    public static async Task WarnAsync(KvClientOptions connection, CancellationToken cancellation)
+    {
+        var level = await LevelAsync(connection, cancellation).ConfigureAwait(false);
+        if (level is >= FeatureLevels.Expiry and < FeatureLevels.ListedExpiry)
+        {
+            await ErrorOutput.WarnAsync(
+                "Until all nodes are upgraded, rows can lack expiresAfterMs, and their copies would never expire. "
+                + "'skv backup' keeps expiry times.").ConfigureAwait(false);
+        }
+    }
+
+    /// <returns>Null if no node tells the cluster's feature level in time.</returns>
+    private static async Task<int?> LevelAsync(KvClientOptions connection, CancellationToken cancellation)
+    {
+        using var cluster = new ClusterHttp(connection);
+        try
+        {
+            var answer = await cluster.SendAsync(Request, TimeMax, cancellation).ConfigureAwait(false);
+            return answer is NodeAnswer.Answered { IsSuccess: true } answered
+                ? ConfigurationJson.Read(answered.Body.Span).FeatureLevel
+                : null;
+        }
+        catch (JsonException)
+        {
+            return null;
+        }
+    }
+}

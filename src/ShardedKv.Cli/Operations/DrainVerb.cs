@@ -1,0 +1,32 @@
+using System.CommandLine;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
+
+namespace ShardedKv.Cli.Operations;
+
+/// <summary><c>skv drain</c>: nodes whose replicas and leaderships the others get, and which are then of the cluster no more.</summary>
+internal static class DrainVerb
+{
+    public static Command Create()
+    {
+        var verb = new ChangeVerb("the nodes hold no more replicas");
+        var nodes = new Argument<string[]>("nodes")
+        {
+            Description = "The nodes to drain, such as n4 n5.",
+            Arity = ArgumentArity.OneOrMore,
+        };
+        var command = new Command(
+            "drain",
+            "Move all data off nodes and remove them from the cluster, so that they can be stopped. "
+            + "The cluster keeps serving requests. Prints the number of the latest shard map. "
+            + "If fewer nodes remain than the meta group has replicas, that group shrinks and does not grow again. "
+            + "Returns at once for nodes that are already drained." + ChangeVerb.Codes)
+        {
+            nodes,
+        };
+        verb.AddTo(command);
+        command.SetAction((arguments, cancellation) => verb.RunAsync(
+            arguments, new Drain([.. arguments.GetValue(nodes)!.Select(node => new NodeName(node))]), cancellation));
+        return command;
+    }
+}

@@ -1,0 +1,44 @@
+using System.Buffers;
+using System.Globalization;
+using System.Text;
+using ShardedKv.Http.Json;
+using static System.FormattableString;
+
+namespace ShardedKv.Cli.Terminal;
+
+/// <summary>Figures and keys as the cells of a table. A figure that is unknown is a question mark.</summary>
+internal static class Cells
+{
+    public static string Size(long? bytes) => bytes switch
+    {
+        null => "?",
+        < 1 << 10 => Invariant($"{bytes.Value} B"),
+        < 1 << 20 => Invariant($"{bytes.Value / 1024.0:0.#} KiB"),
+        < 1 << 30 => Invariant($"{bytes.Value / (double)(1 << 20):0.#} MiB"),
+        _ => Invariant($"{bytes.Value / (double)(1 << 30):0.#} GiB"),
+    };
+
+    /// <summary>In its two largest units, such as 1h30m.</summary>
+    public static string Time(long? milliseconds) => (milliseconds / 1000) switch
+    {
+        null => "?",
+        0 => Invariant($"{milliseconds}ms"),
+        < 60 and var seconds => Invariant($"{seconds}s"),
+        < 3600 and var seconds => Invariant($"{seconds / 60}m{seconds % 60}s"),
+        < 86_400 and var seconds => Invariant($"{seconds / 3600}h{seconds / 60 % 60}m"),
+        var seconds => Invariant($"{seconds / 86_400}d{seconds / 3600 % 24}h"),
+    };
+
+    public static string Expiry(long? milliseconds) => milliseconds is null ? "never" : Time(milliseconds);
+
+    public static string Number(double? number) =>
+        number is { } known ? known.ToString(known < 10 ? "0.#" : "0", CultureInfo.InvariantCulture) : "?";
+
+    /// <summary>Escaped as <c>skv keys</c> does.</summary>
+    public static string Key(Utf8Text? text, Base64Bytes? base64)
+    {
+        var escaped = new ArrayBufferWriter<byte>();
+        PrintableText.Write(escaped, BytesJson.Join(text, base64).GetValueOrDefault().Span);
+        return Encoding.UTF8.GetString(escaped.WrittenSpan);
+    }
+}

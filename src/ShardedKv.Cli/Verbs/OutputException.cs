@@ -1,4 +1,0 @@
-namespace ShardedKv.Cli.Verbs;
-
-/// <summary>Standard output takes nothing: a full disk, as a rule.</summary>
-internal sealed class OutputException(string message) : Exception(message);

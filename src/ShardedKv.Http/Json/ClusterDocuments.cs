@@ -1,0 +1,93 @@
+using System.Text.Json.Serialization;
+using ShardedKv.Http.Routes;
+
+namespace ShardedKv.Http.Json;
+
+[Document("Join", "Either `groups`, or `count` and `replicas`.", IsClosed = true)]
+internal sealed class JoinDocument
+{
+    [Field("The nodes of each new group, with the preferred leader first.", LengthMin = 1)]
+    public string[][]? Groups { get; set; }
+
+    [Field("How many groups to make on nodes that the cluster chooses.", Minimum = 1)]
+    public int? Count { get; set; }
+
+    [Field("The number of replicas in each new group.", Minimum = 1)]
+    public int? Replicas { get; set; }
+}
+
+[Document("Leave", "The groups to remove.", IsClosed = true)]
+internal sealed class LeaveDocument
+{
+    [Field("Their numbers.", Minimum = 0)]
+    [JsonRequired]
+    public int[] Groups { get; set; } = [];
+}
+
+[Document("Move", "A shard and its destination group.", IsClosed = true)]
+internal sealed class MoveDocument
+{
+    [Field("The shard's number.", Minimum = 0)]
+    [JsonRequired]
+    public int Shard { get; set; }
+
+    [Field("The group's number.", Minimum = 0)]
+    [JsonRequired]
+    public int Group { get; set; }
+}
+
+[Document("Drain", "The nodes to drain.", IsClosed = true)]
+internal sealed class DrainDocument
+{
+    [Field("Their names.", LengthMin = 1)]
+    [JsonRequired]
+    public string[] Nodes { get; set; } = [];
+}
+
+[Document("Cancel", "The change to cancel.", IsClosed = true)]
+internal sealed class CancelDocument
+{
+    [Field("Its id.", Form = nameof(ValueForms.OperationId))]
+    [JsonRequired]
+    public string Operation { get; set; } = "";
+}
+
+[Document("Cut", "The state of all shards at one instant.")]
+internal sealed class CutDocument
+{
+    [Field("Every shard of the cluster.")]
+    [JsonRequired]
+    public CutShardDocument[] Shards { get; set; } = [];
+}
+
+[Document("CutShard", "One shard of a cut.")]
+internal sealed class CutShardDocument
+{
+    [Field("The shard's number.", Minimum = 0)]
+    [JsonRequired]
+    public int Shard { get; set; }
+
+    [Field("The value for the parameter `cut` of its export. Shards that are kept together have the same.")]
+    [JsonRequired]
+    public string Cut { get; set; } = "";
+}
+
+[Document("Origin", "The restore point that a cluster was restored from.")]
+internal sealed class OriginDocument
+{
+    [Field("The point's id.")]
+    [JsonRequired]
+    public string Point { get; set; } = "";
+
+    [Field("The name of the newest manifest of the point's cluster, and of each cluster that it descends from.")]
+    [JsonRequired]
+    public string[] Ancestors { get; set; } = [];
+}
+
+[Document("Restored", "The progress of a restore.")]
+internal sealed class RestoredDocument
+{
+    [Field("Rows of the message that are in the shard.", Minimum = 0)]
+    [JsonRequired]
+    public long Rows { get; set; }
+}

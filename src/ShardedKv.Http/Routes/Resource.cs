@@ -1,0 +1,37 @@
+namespace ShardedKv.Http.Routes;
+
+/// <summary>What a route serves. Admission, the audit log and clients treat the routes of one resource alike.</summary>
+internal enum Resource
+{
+    Kv,
+    Scan,
+    Watch,
+    Batch,
+    Calls,
+    GetMany,
+    PutMany,
+    Transaction,
+    DeleteRange,
+    Lock,
+    BreakLock,
+    Inspection,
+    Journal,
+    Status,
+    Live,
+    Ready,
+    Metrics,
+    OpenApi,
+    Configuration,
+    Cut,
+    RestorePoint,
+    Export,
+    Restore,
+    Origin,
+    Change,
+    Recovery,
+    Operations,
+    Query,
+    Console,
+    Addresses,
+    Auth,
+}

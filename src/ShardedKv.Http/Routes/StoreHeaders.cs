@@ -1,0 +1,19 @@
+namespace ShardedKv.Http.Routes;
+
+/// <summary>The names of the headers that the store uses and that ASP.NET Core has no property for.</summary>
+internal static class StoreHeaders
+{
+    public const string ContentDigest = "Content-Digest";
+    public const string ExpiresIn = "Expires-In";
+    public const string ExportRelayed = "Export-Relayed";
+    public const string IdempotencyKey = "Idempotency-Key";
+    public const string LastEventId = "Last-Event-ID";
+    public const string LockLabel = "Lock-Label";
+    public const string LockToken = "Lock-Token";
+    public const string Object = "Object";
+    public const string ReprDigest = "Repr-Digest";
+    public const string RequestedWith = "X-Requested-With";
+    public const string SessionToken = "Session-Token";
+    public const string WriteNumber = "Write-Number";
+    public const string XAccelBuffering = "X-Accel-Buffering";
+}

@@ -1,0 +1,84 @@
+using ShardedKv.Actors.Controller;
+using ShardedKv.Core.Meta;
+using ShardedKv.Core.Operations;
+using ShardedKv.Http.Problems;
+using ShardedKv.Node.Http;
+using ShardedKv.Node.Http.Problems;
+using ShardedKv.Node.Http.Targets;
+
+namespace ShardedKv.Node.Endpoints;
+
+/// <summary><c>POST /v1/controller/join</c>, <c>leave</c>, <c>move</c>, <c>drain</c> and <c>cancel</c>:
+/// 200 once it is in force, 202 when that takes longer than the caller waits.</summary>
+internal sealed class ChangeEndpoint(IClusterOperator cluster)
+{
+    public const int BodyBytesMax = 64 * 1024;
+
+    private static readonly TimeSpan WaitDefault = TimeSpan.FromSeconds(30);
+    private static readonly Problem TooLong = ControllerProblems.BodyTooLong(BodyBytesMax);
+
+    /// <param name="kind">The last segment of the path.</param>
+    public async Task HandleAsync(Exchange exchange, string kind, RequestQuery query)
+    {
+        if (IdempotencyKey.Read(exchange.IdempotencyKey, out var id) is { } fault)
+        {
+            await exchange.ProblemAsync(fault).ConfigureAwait(false);
+            return;
+        }
+
+        if (await RequestBody.ReadAsync(exchange, BodyBytesMax).ConfigureAwait(false) is not { } text)
+        {
+            await exchange.ProblemAsync(TooLong).ConfigureAwait(false);
+            return;
+        }
+
+        if (DigestHeader.Check(exchange, text) is { } wrong)
+        {
+            await exchange.ProblemAsync(wrong).ConfigureAwait(false);
+            return;
+        }
+
+        OperationBody body;
+        try
+        {
+            body = OperationBodyJson.Read(kind, text);
+        }
+        catch (FormatException failure)
+        {
+            await exchange.ProblemAsync(ControllerProblems.Malformed(failure.Message)).ConfigureAwait(false);
+            return;
+        }
+
+        exchange.AuditedChange = OperationBodyJson.Write(body);
+        id = id is { } named ? exchange.Caller.Scope?.Apply(named) ?? named : null;
+        await AnswerAsync(exchange, id ?? new RequestId(Guid.NewGuid()), body, query.Timeout ?? WaitDefault)
+            .ConfigureAwait(false);
+    }
+
+    private async Task AnswerAsync(Exchange exchange, RequestId id, OperationBody body, TimeSpan wait)
+    {
+        switch (await cluster.ChangeAsync(id, body, wait).ConfigureAwait(false))
+        {
+            case OperationAnswer.Done done:
+                await exchange.ContentAsync(OperationJson.Done(id, done.Number), "application/json").ConfigureAwait(false);
+                break;
+            case OperationAnswer.Pending pending:
+                // Relative, so that it stays under the prefix of an application or a proxy.
+                await exchange.AcceptedAsync(
+                    OperationJson.Pending(id, pending.WaitingFor), "application/json", $"operations/{id}")
+                    .ConfigureAwait(false);
+                break;
+            case OperationAnswer.Refused refused:
+                await exchange.ProblemAsync(ControllerProblems.Refused(refused.Reason)).ConfigureAwait(false);
+                break;
+            case OperationAnswer.OtherOperation:
+                await exchange.ProblemAsync(ControllerProblems.OtherBody).ConfigureAwait(false);
+                break;
+            case OperationAnswer.Unknown unknown:
+                await exchange.ProblemAsync(ControllerProblems.NotKnownTaken(id, unknown.Reason)).ConfigureAwait(false);
+                break;
+            default:
+                throw new InvalidOperationException("Unexpected kind of answer.");
+        }
+    }
+}
