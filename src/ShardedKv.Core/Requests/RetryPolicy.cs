@@ -13,6 +13,12 @@ internal sealed record RetryPolicy
     public static readonly RetryPolicy Patient =
         new() { PauseMax = TimeSpan.FromSeconds(1), AttemptMax = null, WaitsForSpace = true };
 
+    /// <summary>For starting a whole call again, after its own retries have failed.</summary>
+    public static readonly RetryPolicy Restart = new() { PauseMin = TimeSpan.FromMilliseconds(250) };
+
+    /// <summary>The random pause comes on top of this, or of a longer time that the store asks for.</summary>
+    public TimeSpan PauseMin { get; init; }
+
     /// <summary>The limit of the random pause starts here, and doubles up to <see cref="PauseMax"/>.</summary>
     public TimeSpan FirstPauseMax { get; init; } = TimeSpan.FromMilliseconds(4);
 
@@ -44,7 +50,7 @@ internal sealed record RetryPolicy
         }
 
         // A day is the longest deadline. A timer cannot wait for every time that a reply can name.
-        var asked = Math.Clamp((failure as Busy)?.RetryAfter.Ticks ?? 0, 0, TimeSpan.TicksPerDay);
+        var asked = Math.Clamp((failure as Busy)?.RetryAfter.Ticks ?? 0, PauseMin.Ticks, TimeSpan.TicksPerDay);
         var jitter = random * Math.Min(FirstPauseMax.Ticks * Math.Pow(2, attempt - 1), PauseMax.Ticks);
         var pause = TimeSpan.FromTicks(asked + (long)jitter);
         return left > pause + AttemptMin ? pause : null;

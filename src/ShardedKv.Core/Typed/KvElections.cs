@@ -35,7 +35,7 @@ public static class KvElections
     {
         ArgumentNullException.ThrowIfNull(candidate);
         ArgumentNullException.ThrowIfNull(lead);
-        var retries = new RetryLoop(RetryPolicy.Default);
+        var retries = new RetryLoop(RetryPolicy.Restart);
         while (true)
         {
             var held = await store.LockAsync(election, lasts ?? KvStoreLocks.Usual, cancellation).ConfigureAwait(false);

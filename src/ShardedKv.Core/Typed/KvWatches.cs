@@ -69,7 +69,7 @@ public static class KvWatches
 
     internal static async Task<T> ThroughOutagesAsync<T>(Func<Task<T>> attempt, CancellationToken cancellation)
     {
-        var retries = new RetryLoop(RetryPolicy.Default);
+        var retries = new RetryLoop(RetryPolicy.Restart);
         while (true)
         {
             try

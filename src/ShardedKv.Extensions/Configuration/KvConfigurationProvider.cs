@@ -9,7 +9,7 @@ namespace ShardedKv.Extensions.Configuration;
 internal sealed class KvConfigurationProvider(KvConfigurationSource source) : ConfigurationProvider, IDisposable
 {
     private static readonly TimeSpan OptionalWaitMax = TimeSpan.FromSeconds(1);
-    private static readonly RetryPolicy Reloads = RetryPolicy.Patient with { FirstPauseMax = TimeSpan.FromSeconds(1) };
+    private static readonly RetryPolicy Reloads = RetryPolicy.Restart with { PauseMin = TimeSpan.FromSeconds(1) };
 
     private readonly CancellationTokenSource _disposed = new();
     private int _hasStarted;

@@ -24,6 +24,13 @@ public sealed class RetryPolicyTests
         Assert.Equal(Ms(2002), Policy.PauseAfter(new Busy(Ms(2000)), 1, Minute, 0.5));
 
     [Fact]
+    public void A_restart_never_follows_at_once()
+    {
+        Assert.Equal(Ms(250), RetryPolicy.Restart.PauseAfter(null, 1, Minute, 0));
+        Assert.Equal(Ms(2000), RetryPolicy.Restart.PauseAfter(new Busy(Ms(2000)), 1, Minute, 0));
+    }
+
+    [Fact]
     public void It_gives_up_when_the_pause_leaves_no_time_for_an_attempt()
     {
         Assert.Equal(Ms(4), Policy.PauseAfter(Outage, 1, Ms(55), 1));
