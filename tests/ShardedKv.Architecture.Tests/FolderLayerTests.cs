@@ -3,7 +3,7 @@ namespace ShardedKv.Architecture.Tests;
 /// <summary>The folders of each project from the lowest to the highest. A folder may name only the types of its own row
 /// and of the rows before it. Folders in one row are one subject.</summary>
 /// <remarks>If a folder fits nowhere without a cycle, it holds two subjects, or a file that belongs elsewhere. Raft has
-/// no table, because its parts share one replica's state.</remarks>
+/// no table, because its parts share one replica's state, and Http has none, because it is one subject.</remarks>
 public sealed class FolderLayerTests
 {
     private static readonly Dictionary<string, string[][]> Layers = new(StringComparer.Ordinal)
@@ -12,10 +12,6 @@ public sealed class FolderLayerTests
         [
             ["Failures"], ["Wire"], ["Keys"], ["Configurations"], ["Requests"], ["Objects"], ["Typed"], ["Recoveries"],
             ["Status"], ["Operations"], ["Security"],
-        ],
-        ["ShardedKv.Http"] =
-        [
-            ["Problems", "Json", "Routes"], ["Calls"],
         ],
         ["ShardedKv.Engine"] =
         [

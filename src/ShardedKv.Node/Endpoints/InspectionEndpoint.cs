@@ -60,10 +60,10 @@ internal sealed class InspectionEndpoint(IStoreDoor door, HttpSettings settings)
             return;
         }
 
-        var known = await door.KnownRecordAsync().ConfigureAwait(false);
-        await (known is { Configurations.IsEmpty: false }
-            ? SendAsync(exchange, InspectionJson.InfoOf(key, reply as Found, known), Types.KeyInfoDocument)
-            : exchange.ProblemAsync(NoConfiguration)).ConfigureAwait(false);
+        var info = await door.KnownRecordAsync().ConfigureAwait(false) is { Configurations.IsEmpty: false } known
+            ? InspectionJson.InfoOf(key, reply as Found, known)
+            : null;
+        await AnswerAsync(exchange, info, Types.KeyInfoDocument, () => NoConfiguration).ConfigureAwait(false);
     }
 
     public async Task HotKeysAsync(Exchange exchange, RequestQuery query)
@@ -101,22 +101,29 @@ internal sealed class InspectionEndpoint(IStoreDoor door, HttpSettings settings)
         {
             var document = await nodes.SettingsAsync(name is null ? null : new NodeName(name), exchange.Gone)
                 .ConfigureAwait(false);
-            await (document is null
-                ? exchange.ProblemAsync(
-                    new Problem(ProblemTypes.Malformed, $"The cluster has no node '{QuotedText.Excerpt(name!)}'."))
-                : SendAsync(exchange, document, Types.SettingsDocument)).ConfigureAwait(false);
+            await AnswerAsync(exchange, document, Types.SettingsDocument, NoSuchNode).ConfigureAwait(false);
         }
         catch (TimeoutException failure)
         {
             await exchange.ProblemAsync(ReplyProblems.NotServing($"The settings are unavailable: {failure.Message}."))
                 .ConfigureAwait(false);
         }
+
+        Problem NoSuchNode() => new(ProblemTypes.Malformed, $"The cluster has no node '{QuotedText.Excerpt(name!)}'.");
     }
 
-    public async Task BackupsAsync(Exchange exchange) => await (
-        door is IInspectsNodes nodes && await nodes.BackupsAsync(exchange.Gone).ConfigureAwait(false) is { } document
-            ? SendAsync(exchange, document, Types.BackupsDocument)
-            : exchange.ProblemAsync(NoConfiguration)).ConfigureAwait(false);
+    public async Task BackupsAsync(Exchange exchange)
+    {
+        var document =
+            door is IInspectsNodes nodes ? await nodes.BackupsAsync(exchange.Gone).ConfigureAwait(false) : null;
+        await AnswerAsync(exchange, document, Types.BackupsDocument, () => NoConfiguration).ConfigureAwait(false);
+    }
+
+    /// <summary>Sends the document, or the problem if there is no document.</summary>
+    internal static ValueTask<FlushResult> AnswerAsync<T>(
+        Exchange exchange, T? document, JsonTypeInfo<T> type, Func<Problem> problem)
+        where T : class =>
+        document is null ? exchange.ProblemAsync(problem()) : SendAsync(exchange, document, type);
 
     private static int RanksOf(RequestQuery query) =>
         (int?)query.NumberOf(QueryNames.Limit) ?? InspectionRoutes.UsualRanks;
@@ -128,11 +135,11 @@ internal sealed class InspectionEndpoint(IStoreDoor door, HttpSettings settings)
 
     private async Task ListAsync<T>(
         Exchange exchange, RequestQuery query, ScanView view, Func<Scanned, T> describe, JsonTypeInfo<T> type)
+        where T : class
     {
         var scan = ScanEndpoint.ScanOf(query) with { View = view };
         var reply = await StoreOf(exchange).AskAsync(scan, query.Timeout).ConfigureAwait(false);
-        await (reply is Scanned page
-            ? SendAsync(exchange, describe(page), type)
-            : exchange.ProblemAsync(ReplyProblems.Of(reply))).ConfigureAwait(false);
+        await AnswerAsync(exchange, reply is Scanned page ? describe(page) : null, type, () => ReplyProblems.Of(reply))
+            .ConfigureAwait(false);
     }
 }

@@ -48,8 +48,6 @@ internal sealed class JournalEndpoint(HttpSettings settings)
         var store = new MeteredStore(exchange.Store, exchange.Memory, settings.Deadline);
         var pages = new JournalPages(store, journal, query.Timeout ?? settings.Deadline, exchange.Gone);
         var (page, problem) = await read(pages).ConfigureAwait(false);
-        await (page is null
-            ? exchange.ProblemAsync(problem!)
-            : exchange.ContentAsync(ContractJson.Line(page, type), "application/json")).ConfigureAwait(false);
+        await InspectionEndpoint.AnswerAsync(exchange, page, type, () => problem!).ConfigureAwait(false);
     }
 }

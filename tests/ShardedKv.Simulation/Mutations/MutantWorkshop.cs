@@ -7,7 +7,7 @@ namespace ShardedKv.Simulation.Mutations;
 internal sealed class MutantWorkshop : IDisposable
 {
     private static readonly string[] Projects =
-        ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Engine", "ShardedKv.Storage", Backups];
+        ["ShardedKv.Raft", "ShardedKv.Core", "ShardedKv.Http", "ShardedKv.Engine", "ShardedKv.Storage", Backups];
 
     private const string Backups = "ShardedKv.Backups";
 
