@@ -16,9 +16,11 @@ internal static class AkkaVersions
     /// is compiled, before its first line runs.
     /// </summary>
     /// <exception cref="NotSupportedException">The application has another version.</exception>
-    public static void Require()
+    public static void Require() => Require(typeof(ActorSystem).Assembly);
+
+    /// <inheritdoc cref="Require()"/>
+    public static void Require(Assembly akka)
     {
-        var akka = typeof(ActorSystem).Assembly;
         var (first, end) = (Declared("AkkaVersion"), Declared("AkkaVersionEnd"));
 
         // The assembly of a prerelease has the version of its release. Only the text tells the two apart.

@@ -1,40 +1,40 @@
-using System.Buffers.Binary;
 using System.Reflection;
-using System.Reflection.Metadata;
-using System.Reflection.Metadata.Ecma335;
-using System.Reflection.PortableExecutable;
+using System.Reflection.Emit;
 using System.Runtime.Loader;
-using System.Text;
 using Akka.Actor;
 using Akka.Configuration;
+using ShardedKv.Actors.AkkaAdapter;
 using ShardedKv.Actors.Links;
 
 namespace ShardedKv.Actors.Tests.AkkaAdapter;
 
-/// <summary>Starts the store beside a copy of Akka.NET that is labelled with another version.</summary>
 public sealed class AkkaVersionTests
 {
-    [Fact]
-    public async Task A_node_a_client_and_the_TLS_setup_refuse_a_prerelease_of_the_next_version()
+    [Theory, InlineData("1.6.0-beta1"), InlineData("1.6.0"), InlineData("2.0.0"), InlineData("1.5.1")]
+    public void A_version_outside_the_range_is_refused_by_its_name(string version)
     {
-        var failures = await new OtherAkka("1.6.0-beta1").RunAsync();
+        var failure = Assert.Throws<NotSupportedException>(() => AkkaVersions.Require(AkkaOf(version)));
 
-        Assert.Equal(3, failures.Length);
-        Assert.All(failures, failure => Assert.Matches(
-            @"^NotSupportedException: This application uses Akka\.NET 1\.6\.0-beta1, but this version of ShardedKv "
-            + @"needs Akka\.NET 1\.5\.\d+ or a later 1\.5 release\. Use such a release for all Akka\.\* packages",
-            failure));
+        Assert.StartsWith($"This application uses Akka.NET {version}, but", failure.Message, StringComparison.Ordinal);
     }
 
     [Fact]
-    public async Task A_later_patch_release_gets_as_far_as_the_settings()
-    {
-        var failures = await new OtherAkka("1.5.999").RunAsync();
+    public void A_later_patch_release_is_accepted() =>
+        Assert.Null(Record.Exception(() => AkkaVersions.Require(AkkaOf("1.5.999"))));
 
-        Assert.Equal(["SettingsException", "SettingsException", ""], failures.Select(text => text.Split(':')[0]));
+    [Fact]
+    public async Task A_node_a_client_and_the_TLS_setup_check_the_version_before_their_settings()
+    {
+        Assert.Equal(["SettingsException", "SettingsException", "none"], await FailuresOfStartsAsync());
+        Assert.Equal(Enumerable.Repeat(nameof(NotSupportedException), 3), await new StoreForOlderAkka().RunAsync());
     }
 
-    /// <summary>Runs inside <see cref="OtherAkka"/>. The settings describe neither a node nor a client.</summary>
+    private static AssemblyBuilder AkkaOf(string version) => AssemblyBuilder.DefineDynamicAssembly(
+        new AssemblyName("Akka") { Version = Version.Parse($"{version.Split('-')[0]}.0") },
+        AssemblyBuilderAccess.RunAndCollect,
+        [new(typeof(AssemblyInformationalVersionAttribute).GetConstructor([typeof(string)])!, [$"{version}+abc"])]);
+
+    /// <summary>The settings describe neither a node nor a client.</summary>
     private static async Task<string[]> FailuresOfStartsAsync()
     {
         const string quiet = "akka { loglevel = OFF, stdout-loglevel = OFF }";
@@ -45,48 +45,31 @@ public sealed class AkkaVersionTests
             () => ShardedKvClientNode.Get(client),
             () => RemotingTls.SetupFor(Config.Empty),
         ];
-        string[] failures = [.. starts.Select(start => Record.Exception(start))
-            .Select(failure => failure is null ? "" : $"{failure.GetType().Name}: {failure.Message}")];
+        string[] failures = [.. starts.Select(start => Record.Exception(start)?.GetType().Name ?? "none")];
         await Task.WhenAll(node.Terminate(), client.Terminate());
         return failures;
     }
 
-    /// <summary>Loads Akka.NET, the store and these tests once more.</summary>
-    private sealed class OtherAkka(string version) : AssemblyLoadContext
+    /// <summary>Loads the store and these tests once more. That store's range of versions ends at 1.5.0.</summary>
+    private sealed class StoreForOlderAkka : AssemblyLoadContext
     {
         public Task<string[]> RunAsync() =>
-            (Task<string[]>)LoadFromAssemblyName(typeof(AkkaVersionTests).Assembly.GetName())
+            (Task<string[]>)LoadFromAssemblyPath(typeof(AkkaVersionTests).Assembly.Location)
                 .GetType(typeof(AkkaVersionTests).FullName!)!
                 .GetMethod(nameof(FailuresOfStartsAsync), BindingFlags.Static | BindingFlags.NonPublic)!
                 .Invoke(null, null)!;
 
         protected override Assembly? Load(AssemblyName assemblyName)
         {
-            var file = Path.Combine(AppContext.BaseDirectory, $"{assemblyName.Name}.dll");
-            return assemblyName.Name!.Split('.') switch
+            if (assemblyName.Name != "ShardedKv.Actors")
             {
-                ["Akka"] => LoadFromStream(new MemoryStream(Relabelled(File.ReadAllBytes(file)))),
-                ["Akka", ..] or ["ShardedKv", "Actors", ..] when File.Exists(file) => LoadFromAssemblyPath(file),
-                _ => null,
-            };
-        }
-
-        private byte[] Relabelled(byte[] image)
-        {
-            // The assembly's row has a hash algorithm of four bytes, and then the version's numbers with two each.
-            using var reader = new PEReader(new MemoryStream(image));
-            var numbers = reader.PEHeaders.MetadataStartOffset
-                + reader.GetMetadataReader().GetTableMetadataOffset(TableIndex.Assembly) + 4;
-            foreach (var (index, number) in version.Split('-')[0].Split('.').Index())
-            {
-                BinaryPrimitives.WriteUInt16LittleEndian(image.AsSpan(numbers + (2 * index)), ushort.Parse(number));
+                return null;
             }
 
-            var label = typeof(ActorSystem).Assembly.GetCustomAttribute<AssemblyInformationalVersionAttribute>()!
-                .InformationalVersion;
-            Encoding.UTF8.GetBytes($"{version}+".PadRight(label.Length, '0'))
-                .CopyTo(image, image.AsSpan().IndexOf(Encoding.UTF8.GetBytes(label)));
-            return image;
+            // In an attribute's bytes, each string follows its length.
+            var image = File.ReadAllBytes(typeof(ShardedKvExtension).Assembly.Location);
+            "AkkaVersionEnd\u00051.5.0"u8.CopyTo(image.AsSpan(image.AsSpan().IndexOf("AkkaVersionEnd\u0005"u8)));
+            return LoadFromStream(new MemoryStream(image));
         }
     }
 }
