@@ -74,14 +74,17 @@ internal static class RestCheck
     /// <summary>Two for each heartbeat and follower; clocks may run fast. None where groups sleep and are left alone.</summary>
     private static long PacketsMax(World world)
     {
-        if (world.Scenario is { Raft.QuiesceAfterTicks: > 0, SleepTickPercent: 0 })
-        {
-            return 0;
-        }
-
+        var groupsSleep = world.Scenario is { Raft.QuiesceAfterTicks: > 0, SleepTickPercent: 0 };
         var heartbeats = (Calm(world) / (world.Scenario.Tick * world.Scenario.Raft.HeartbeatTicks) * 1.2) + 2;
-        return world.Operator.Keepers.Sum(keeper => (long)(2 * (keeper.Placed.Length - 1) * heartbeats));
+        return world.Operator.Keepers.Where(keeper => !groupsSleep || StaysAwake(world, keeper.Group))
+            .Sum(keeper => (long)(2 * (keeper.Placed.Length - 1) * heartbeats));
     }
+
+    /// <summary>Real nodes keep the meta group awake, and every group in which something has yet to expire or that
+    /// remembers a transaction.</summary>
+    private static bool StaysAwake(World world, GroupId group) => world.Cluster is not null
+        && world.Nodes.Any(node => node.Find(group)
+            is { HoldsShards: false } or { Machine.FirstExpiry: not null } or { Machine.FirstUnfinished: not null });
 
     /// <summary>Of each group its newest: a node may yet remove a replica that is placed no more.</summary>
     private static long Terms(World world) =>
