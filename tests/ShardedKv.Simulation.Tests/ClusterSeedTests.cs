@@ -20,6 +20,7 @@ public sealed class ClusterSeedTests(ITestOutputHelper output)
     [InlineData(65, "a new node started its replica of g0 from the wrong first voters")]
     [InlineData(79, "an operation that g0 had refused never got a final answer once the cause had passed")]
     [InlineData(65200075, "the check of rest expected groups to sleep that real nodes keep awake")]
+    [InlineData(65200675, "a node that stood still can hand in an attempt after its retry was refused")]
     public void A_seed_that_found_something_is_clean(int seed, string found)
     {
         var result = SeedRun.Run((ulong)seed, worlds: WorldKind.Cluster);

@@ -3,6 +3,7 @@ using System.Text.Json;
 using ShardedKv.Cli.Terminal;
 using ShardedKv.Client.Http;
 using ShardedKv.Core.Meta;
+using ShardedKv.Http.Problems;
 using ShardedKv.Http.Routes;
 using ShardedKv.Node.Http;
 
@@ -27,7 +28,7 @@ internal sealed class ChangeClient(ClusterHttp cluster)
     /// <exception cref="ChangeFailedException">It was refused, or <paramref name="patience"/> has run out; says what is known.</exception>
     public async Task<OperationDocument> RunAsync(OperationBody body, string key, TimeSpan patience, CancellationToken cancellation)
     {
-        var known = Known.NotSent;
+        var (known, mayArriveLater) = (Known.NotSent, false);
         OperationDocument? explained = null;
         var route = ClusterRoutes.All.Single(route => route.Id == OperationBodyJson.KindOf(body));
         var request = (NodeRequest.To(route, OperationBodyJson.Write(body)) with { TakesTimeout = true })
@@ -72,7 +73,17 @@ internal sealed class ChangeClient(ClusterHttp cluster)
                     case NodeAnswer.Lost or NodeAnswer.Answered { Status: >= 500 }:
                         // What was taken stays so, whatever is heard later.
                         known = known > Known.Sent ? known : Known.Sent;
+                        mayArriveLater |= answer is not NodeAnswer.Answered { Status: 503 } busy
+                            || busy.Is(ProblemTypes.NotKnownTaken);
                         return new Verdict<OperationDocument>.Elsewhere(answer.Words);
+                    case NodeAnswer.Answered refusal
+                        when refusal.Is(ProblemTypes.Refused) && mayArriveLater && known != Known.Taken:
+                        // The meta group does not record a refused submission. A node that stood still can hand in
+                        // the earlier attempt when the reason has passed.
+                        throw new ChangeFailedException(
+                            ExitCode.OutcomeUnknown,
+                            $"{answer.Words} An earlier attempt may still be carried out if that reason passes. "
+                            + "Check with 'skv operations'.");
                     default:
                         throw new ChangeFailedException(ExitCode.Refused, answer.Words);
                 }

@@ -83,6 +83,24 @@ public class ChangeClientTests
         Assert.Single(node.Changes);
     }
 
+    [Fact]
+    public async Task A_refused_retry_does_not_answer_for_an_attempt_whose_outcome_is_unknown()
+    {
+        await using var first = await ControllerInProcess.StartAsync();
+        await using var second = await ControllerInProcess.StartAsync();
+        first.Change = _ => new OperationAnswer.Unknown("no leader");
+        second.Change = _ => new OperationAnswer.Refused("there is no group g2");
+
+        var failure = await Assert.ThrowsAsync<ChangeFailedException>(
+            () => RunAsync(Patience, first.Address, second.Address));
+
+        Assert.Equal(ExitCode.OutcomeUnknown, failure.Code);
+        Assert.Equal(
+            "Refused: There is no group g2. An earlier attempt may still be carried out if that reason passes. "
+            + "Check with 'skv operations'.",
+            failure.Message);
+    }
+
     /// <summary>Nothing was sent: 4. Sent, and nobody says more: 5. Taken: 5, in other words.</summary>
     [Fact]
     public async Task At_the_end_of_its_patience_it_says_what_is_known()

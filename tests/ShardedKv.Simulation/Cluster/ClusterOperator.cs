@@ -169,7 +169,9 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
         }
     }
 
-    private void Attempt(RequestId id, OperationBody body, Action<OperationAnswer>? ended)
+    /// <param name="mayArriveLater">An earlier attempt has an unknown outcome. Like skv, the operator then takes no
+    /// refusal as proof that the operation will never be carried out.</param>
+    private void Attempt(RequestId id, OperationBody body, Action<OperationAnswer>? ended, bool mayArriveLater = false)
     {
         if (!_open.Any(operation => operation.Id == id))
         {
@@ -177,13 +179,13 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
         }
 
         var nodes = world.Cluster!.Deployer?.Hosts.Running is [_, ..] running ? running : world.Nodes;
-        var (node, isAwaited) = (random.Pick(nodes), true);
+        var (node, isAwaited, isKnown) = (random.Pick(nodes), true, false);
         world.Trace.Line("operator", $"submits {id} at {node.Name}: {body}");
         node.Cluster?.Submit(id, body, Wait, Answered);
         world.Time.After(Wait + random.UpTo(Wait), () =>
         {
             isAwaited = false;
-            Attempt(id, body, ended);
+            Attempt(id, body, ended, mayArriveLater || !isKnown);
         });
 
         void Answered(OperationAnswer answer)
@@ -195,7 +197,8 @@ internal sealed class ClusterOperator(World world, ClusterProfile profile, Seede
             }
 
             world.Trace.Line("operator", $"is told of {id} by {node.Name}: {answer}");
-            if (world.Checks.AreOn)
+            isKnown = answer is not OperationAnswer.Unknown;
+            if (world.Checks.AreOn && !(mayArriveLater && answer is OperationAnswer.Refused))
             {
                 world.Checks.Meta.Operations.Answered(id, body, answer, world.Meta);
             }
