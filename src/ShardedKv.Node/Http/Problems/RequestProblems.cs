@@ -16,7 +16,7 @@ internal static class RequestProblems
     public static Problem EmptyKey { get; } = new(
         ProblemTypes.EmptyKey,
         "A key must have at least one byte: /v1/kv/{key} or /v1/kv?key64={base64url}. "
-        + "To list all keys, use GET /v1/kv.");
+        + "To list all keys, use GET /v1/kv. To delete all keys with a prefix, use POST /v1/delete-range.");
 
     public static Problem TwoKeys { get; } = new(
         ProblemTypes.TwoKeys, "Give the key in the path or as key64, not both.");
