@@ -118,9 +118,9 @@ public sealed class ShardedKvExtension : IExtension
             _ = _readiness.RunAsync(Logging.GetLogger(system, typeof(ReadinessWatch)));
             Store = new RegionStore(Partitions, system, settings.Region.Deadline, _readiness);
             _ = new ObjectCleaning(Store, condition, clock, Logging.GetLogger(system, typeof(ObjectCleaning))).RunAsync(Ended);
-            _ = new StartRestore(this, condition, calls, Logging.GetLogger(system, typeof(StartRestore))).RunAsync();
-            _backups = ScheduledBackups.Start(
-                this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups)));
+            _backups = Task.WhenAll(
+                new StartRestore(this, condition, calls, Logging.GetLogger(system, typeof(StartRestore))).RunAsync(),
+                ScheduledBackups.Start(this, condition, calls, Logging.GetLogger(system, typeof(ScheduledBackups))));
 
             LinkProbe? Probe() => opened is null ? null : new LinkProbe(opened.Links, settings, system, clock);
 
@@ -393,7 +393,7 @@ public sealed class ShardedKvExtension : IExtension
         _node.Tell(StopNode.Instance);
         await Ended.ConfigureAwait(false);
 
-        // An interrupted backup takes its files back, unless the target hangs.
+        // An interrupted backup or restore takes its files back, unless the target hangs.
         await _backups.WaitAsync(AskSlack).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
     }
 }

@@ -190,6 +190,7 @@ public sealed class RestoreOnStartTests : IAsyncLifetime, IDisposable
         var full = Start($"{On}, {Spread}, disk.free-bytes-min = 1000000GiB", 3, nodes: 3);
         await ReasonAsync(full.Store, @"\(restoring: [1-9]\d?% of 101 rows\)");
         await StopAsync();
+        Assert.Empty(Directory.GetFiles(Target, "hold.*", SearchOption.AllDirectories));
         File.Move(_folder.Sub("newer"), manifest);
 
         var store = Enumerable.Range(1, 3).Select(number => Start(Spread, number, nodes: 3)).ToList()[2].Store;

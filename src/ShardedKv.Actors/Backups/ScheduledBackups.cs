@@ -73,7 +73,8 @@ internal sealed class ScheduledBackups(
         var saved = new SavedSchedule(node.Settings.DataDirectory, settings.Policy);
         scheduler.Follow(saved.Read() ?? scheduler.Schedule);
         _address = repository.Address;
-        Serve(scheduler, new ShardUploads(node, repository, settings.Policy.BytesPerSecond, ended.Token));
+        var uploads = new ShardUploads(node, repository, settings.Policy.BytesPerSecond, ended.Token);
+        Serve(scheduler, uploads);
         var (leading, lookedAt) = (Task.CompletedTask, Stopwatch.GetTimestamp());
         while (await Task.WhenAny(node.Ended, Task.Delay(LookInterval)).ConfigureAwait(false) != node.Ended)
         {
@@ -95,6 +96,7 @@ internal sealed class ScheduledBackups(
         }
 
         await ended.CancelAsync().ConfigureAwait(false);
+        await uploads.Running.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await Task.WhenAll(leading, saved.Saving).ConfigureAwait(false);
     }
 

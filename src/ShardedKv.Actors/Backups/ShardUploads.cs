@@ -25,6 +25,9 @@ internal sealed class ShardUploads(
     private readonly Lock _gate = new();
     private Upload? _current;
 
+    /// <summary>The newest upload, which may have ended.</summary>
+    public Task Running => Volatile.Read(ref _current)?.Result ?? Task.CompletedTask;
+
     public async Task<byte[]> WriteAsync(ReadOnlyMemory<byte> body)
     {
         var call = BackupJson.Decode<ShardCall>(body);
