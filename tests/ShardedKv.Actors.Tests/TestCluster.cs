@@ -69,6 +69,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>It and the others hear nothing of each other. Not for a cluster with Akka.Remote.</summary>
     public void CutOff(int node) => Array.ForEach(_ports, port => _network.Cut(AddressAt(port), AddressAt(_ports[node])));
 
+    /// <summary>Breaks only the link between the two.</summary>
+    public void Cut(int one, int other) => _network.Cut(AddressAt(_ports[one]), AddressAt(_ports[other]));
+
     public void Heal(int node) => Array.ForEach(_ports, port => _network.Heal(AddressAt(port), AddressAt(_ports[node])));
 
     /// <summary>Another process under the name of a node that is stopped now, with a copy of its data directory as it is.</summary>
@@ -90,9 +93,12 @@ internal sealed class TestCluster : IAsyncDisposable
     }
 
     /// <summary>An actor system without a node, once it can ask.</summary>
-    public async Task<ShardedKvClientNode> ClientAsync()
+    /// <param name="cutFrom">The nodes that it cannot reach directly.</param>
+    public async Task<ShardedKvClientNode> ClientAsync(params int[] cutFrom)
     {
-        _others.Add(Create("", FreePorts(1)[0]));
+        var port = FreePorts(1)[0];
+        Array.ForEach(cutFrom, node => _network.Cut(AddressAt(port), AddressAt(_ports[node])));
+        _others.Add(Create("", port));
         var client = ShardedKvClientNode.Get(_others[^1]);
         await UntilAsync(async () => await client.HealthAsync() is NodeHealth.Serving);
         return client;

@@ -15,7 +15,7 @@ public sealed class FolderLayerTests
         ],
         ["ShardedKv.Engine"] =
         [
-            ["Store"], ["Integrity"], ["Formats"], ["Sessions"], ["Backups"], ["Groups", "HandOff"],
+            ["Network"], ["Store"], ["Integrity"], ["Formats"], ["Sessions"], ["Backups"], ["Groups", "HandOff"],
             ["Meta"], ["Bootstrap"], ["Snapshots"], ["Life"], ["Controller"], ["Members"], ["Replicas"],
             ["Admission", "Routing"], ["Nodes"],
         ],

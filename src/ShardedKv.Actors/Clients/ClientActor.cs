@@ -62,7 +62,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         var region = _region = regions.First;
         _fence = fence;
         _certificates = links.Certificates;
-        _peers = new PeerTable(clock);
+        _peers = new PeerTable(clock, settings.Node);
         _connections = new PeerConnections(Context, settings, clock, region, _peers, links, _log)
         {
             Failover = regions.Failover,
@@ -118,7 +118,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
                 ReportLoad();
                 break;
             case RegionRestarted:
-                _region.Tell(new PeerLinks(_peers.Links));
+                _region.Tell(new PeerLinks(_peers.Links, _peers.Network));
                 if (_meta is not null)
                 {
                     _region.Tell(_meta);

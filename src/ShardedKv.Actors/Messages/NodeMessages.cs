@@ -7,7 +7,9 @@ using ShardedKv.Raft;
 namespace ShardedKv.Actors.Messages;
 
 /// <summary>To the region: the links to the other nodes.</summary>
-internal sealed record PeerLinks(IReadOnlyDictionary<NodeName, IActorRef> Links) : IDeadLetterSuppression;
+/// <param name="Network">What the node knows of links; null if nothing is measured.</param>
+internal sealed record PeerLinks(IReadOnlyDictionary<NodeName, IActorRef> Links, SharedLinkMap? Network = null)
+    : IDeadLetterSuppression;
 
 /// <summary>To region and node actor: a group's leader as one of its replicas here knows it.</summary>
 internal sealed record LeaderIs(GroupId Group, NodeName Node) : IDeadLetterSuppression;

@@ -45,7 +45,7 @@ internal sealed class NodeParts : IDisposable
         var (settings, directory, clock, region) = (spec.Settings, spec.Directory, spec.Clock, spec.Region);
         Self = NodeIdentity.Of(settings, directory, context.System, spec.Door?.Links);
         var record = Self.Record();
-        Peers = new PeerTable(clock);
+        Peers = new PeerTable(clock, settings.Node);
         spec.Calls.SendThrough(Peers.LinkTo);
         Entry = new EntryWork(
             new ClusterEntry(
@@ -265,7 +265,7 @@ internal sealed class NodeParts : IDisposable
     /// <summary>For a region that has begun again.</summary>
     public void TellRegionAll()
     {
-        _spec.Region.Tell(new PeerLinks(Peers.Links));
+        _spec.Region.Tell(new PeerLinks(Peers.Links, Peers.Network));
         _spec.Region.Tell(Replicas.Hosted());
         Route();
         Availability.TellAgain();

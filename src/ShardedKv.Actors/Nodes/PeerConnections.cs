@@ -57,13 +57,15 @@ internal sealed class PeerConnections(
             LinkAddress = isClient || linkAddress.Length > 0 ? linkAddress : links?.AddressOf(address) ?? "",
             IsClient = isClient,
             Replies = settings.Memory.Replies,
+            Network = peers.Network,
+            LinkTo = peers.LinkTo,
             Reads = Reads,
             Failover = Failover,
             Reconnect = Reconnecting(remote),
         };
         var link = context.ActorOf(Props.Create(() => new PeerLink(options)).OnRequestThreads(), PeerLink.NameFor(node));
         peers.Add(node, link, address, isClient);
-        region.Tell(new PeerLinks(peers.Links));
+        region.Tell(new PeerLinks(peers.Links, peers.Network));
         link.Tell(hosted);
     }
 
@@ -251,7 +253,7 @@ internal sealed class PeerConnections(
         _ending.Add(link, node);
         context.Watch(link);
         context.Stop(link);
-        region.Tell(new PeerLinks(peers.Links));
+        region.Tell(new PeerLinks(peers.Links, peers.Network));
     }
 
     private Action Reconnecting(Address remote)

@@ -48,6 +48,18 @@ internal sealed class Delivery(PeerLinkOptions options, IActorRef link, IActorRe
             (isOfLease ? options.Failover : node)?.Tell(message);
         }
 
+        for (var i = 0; i < batch.Links.Count; i++)
+        {
+            if (batch.Links[i].Path.Count == 0)
+            {
+                link.Tell(new LinkItemArrived(batch.Links[i]));
+            }
+            else if (trust == PeerTrust.All)
+            {
+                LinkItems.Pass(options, batch.Links[i], node);
+            }
+        }
+
         if (trust != PeerTrust.All)
         {
             if (batch.Requests.Count > 0)

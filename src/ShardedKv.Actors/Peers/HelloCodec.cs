@@ -33,6 +33,7 @@ internal static class HelloCodec
         IsStopping = hello.Disk.IsStopping,
         IsClient = hello.Identity.IsClient,
         RestoresOnStart = hello.Identity.RestoresOnStart,
+        Relays = hello.Relays,
         ObjectedAt = hello.ObjectedAt ?? 0,
         Callee = hello.Callee?.Value ?? "",
         CalleeAddress = hello.CalleeAddress,
@@ -69,6 +70,7 @@ internal static class HelloCodec
             hello.Link,
             hello.KnownLink)
         {
+            Relays = hello.Relays,
             ObjectedAt = hello.ObjectedAt == 0 ? null : hello.ObjectedAt,
             Callee = hello.Callee.Length == 0 ? null : new NodeName(hello.Callee),
             CalleeAddress = hello.CalleeAddress,

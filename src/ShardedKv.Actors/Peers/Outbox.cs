@@ -19,6 +19,9 @@ namespace ShardedKv.Actors.Peers;
 /// <param name="replies">The node's account for large replies; null: one of its own.</param>
 internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = null)
 {
+    /// <summary>Bytes of other links' items that may wait for this peer.</summary>
+    public const int RelayedBytesMax = 32 * 1024 * 1024;
+
     // Keys, lengths and numbers around an item's bytes.
     private const int ItemOverhead = 32;
 
@@ -34,6 +37,8 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
     private readonly Queue<SendRaft> _urgent = new();
     private readonly BoundedQueue _waiting = new(settings.QueueBytesMax, ItemOverhead);
     private readonly BoundedQueue _bulk = new(settings.BulkQueueBytesMax, ItemOverhead);
+    private readonly BoundedQueue _relayed = new(RelayedBytesMax, ItemOverhead);
+    private bool _isRelayedFirst;
     private int _passedOver;
     private long _replyBytes;
 
@@ -87,6 +92,9 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
     public bool TryAdd(TermChecks checks) =>
         checks.Write() is var item && _waiting.TryAdd(item, item.CalculateSize(), isReserved: true);
 
+    /// <summary>Relayed. False: its queue is full and it is dropped.</summary>
+    public bool TryAdd(LinkItem relayed) => _relayed.TryAdd(relayed, relayed.CalculateSize());
+
     /// <summary>Bulk. False: its queue is full and it is dropped; who fetches asks again.</summary>
     public bool TryAdd(SendSnapshot snapshot)
     {
@@ -121,11 +129,10 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
             bytes += batch.Raft[^1].Message.Length + ItemOverhead;
         }
 
-        while (bytes < settings.BatchBytes && bytes < room && _waiting.TryTake(out var next, out var nextBytes))
-        {
-            Put(batch, next);
-            bytes += nextBytes;
-        }
+        // This node's own items and those that it relays take turns to go first, so that neither starves the other.
+        _isRelayedFirst = !_isRelayedFirst;
+        bytes = Add(_isRelayedFirst ? _relayed : _waiting, batch, bytes, room);
+        bytes = Add(_isRelayedFirst ? _waiting : _relayed, batch, bytes, room);
 
         bytes = AddBulk(batch, bytes, bulkRoom);
         return bytes == 0 ? null : (batch, bytes);
@@ -149,6 +156,7 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
         _urgent.Clear();
         _waiting.Clear();
         _bulk.Clear();
+        _relayed.Clear();
         return requests;
     }
 
@@ -217,6 +225,9 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
             case TermChecksItem checks:
                 batch.TermChecks.Add(checks);
                 break;
+            case LinkItem relayed:
+                batch.Links.Add(relayed);
+                break;
             case NodeItem node:
                 batch.Node.Add(node);
                 break;
@@ -229,6 +240,17 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
             default:
                 throw new InvalidOperationException($"a batch cannot contain a {waiting.GetType().Name}");
         }
+    }
+
+    private int Add(BoundedQueue queue, Batch batch, int bytes, long room)
+    {
+        while (bytes < settings.BatchBytes && bytes < room && queue.TryTake(out var next, out var nextBytes))
+        {
+            Put(batch, next);
+            bytes += nextBytes;
+        }
+
+        return bytes;
     }
 
     private int AddBulk(Batch batch, int bytes, long room)

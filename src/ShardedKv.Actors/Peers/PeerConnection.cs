@@ -17,12 +17,16 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
     // A hello has names and addresses.
     private const int HelloBytesMax = 16 * 1024;
 
+    // Probes and echoes that wait while the connection is busy. Further ones are dropped.
+    private const int UnsentItemsMax = 16;
+
     // From its making until a link lets it in.
     private static readonly TimeSpan GreetingMax = TimeSpan.FromSeconds(5);
 
     private readonly TaskCompletionSource<(IActorRef Link, Delivery Delivery)> _admission = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private IActorRef _greeter = ActorRefs.Nobody;
     private PeerWire.Hello? _unsaid;
+    private Batch? _unsent;
     private long _heardAt;
     private long _busySince;
     private volatile bool _isBusy;
@@ -93,6 +97,18 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
 
     public void Send(Batch batch, int bytes) => Write(LinkFrameKind.Batch, batch);
 
+    /// <summary>Sends a probe or an echo ahead of everything that waits in the outbox.</summary>
+    public void Send(LinkItem item)
+    {
+        _unsent ??= new Batch();
+        if (_unsent.Links.Count < UnsentItemsMax)
+        {
+            _unsent.Links.Add(item);
+        }
+
+        Resume();
+    }
+
     /// <summary>On <see cref="WayIsFree"/>, before anything else is sent.</summary>
     public void Resume()
     {
@@ -100,6 +116,12 @@ internal sealed class PeerConnection(LinkPipe pipe, bool isOwn, PeerSettings set
         {
             _unsaid = null;
             Say(hello);
+        }
+
+        if (!_isBusy && _unsent is { } batch)
+        {
+            _unsent = null;
+            Write(LinkFrameKind.Batch, batch);
         }
     }
 

@@ -7,6 +7,7 @@ using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Peers;
@@ -26,6 +27,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     private readonly RemotingWay _remoting;
     private readonly PeerWays _ways;
     private readonly PeerPost _post;
+    private readonly PeerRouting _routing;
     private readonly PeerSearch _search;
     private PeerLinkOptions _options;
     private RemotingQuarantine _quarantine;
@@ -45,6 +47,9 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         _remoting = new RemotingWay(options.Link, options.Settings, Self, options.Clock);
         _ways = new PeerWays(options, Self, _remoting);
         _post = new PeerPost(options, _ways, Self, _log);
+        var end = new LinkEnd(
+            OwnHello, Admit, Deliver, Lose, time => Timers.StartSingleTimer(Due.Route, Due.Route, time));
+        _routing = new PeerRouting(options, _ways, end, _log);
         _quarantine = new RemotingQuarantine(Context.System, options.PeerRoot, options.Region);
         _search = new PeerSearch(options.Settings.SearchAfter, options.Clock());
     }
@@ -53,7 +58,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
 
     private bool IsUp => _ways.Current is not null;
 
-    private long HeardAt => Math.Max(_heardAt, _ways.HeardAt);
+    private long HeardAt => Math.Max(Math.Max(_heardAt, _routing.HeardAt), _ways.HeardAt);
 
     /// <summary>The name of the link to <paramref name="peer"/> below its node actor.</summary>
     public static string NameFor(NodeName peer) => $"peer-{peer.Value}";
@@ -80,11 +85,17 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         finally
         {
             _ways.Close();
+            _routing.Reset();
         }
     }
 
     protected override void OnReceive(object message)
     {
+        if (message is PeerMessage { Kind: PeerMessageKind.Renewal })
+        {
+            _routing.Look(isUrgent: true);
+        }
+
         if (_post.TryTake(message, _who.Trust))
         {
             return;
@@ -93,7 +104,8 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         switch (message)
         {
             case PeerWire.Fragment fragment:
-                Receive(fragment);
+                _heardAt = _options.Clock();
+                Receive(fragment, static (link, piece) => link.Take(piece));
                 break;
             case PeerWire.Credit credit:
                 _remoting.Take(credit);
@@ -101,9 +113,26 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
                 break;
             case PeerWire.Hello hello:
                 Greet(hello);
+                _routing.Look();
                 break;
             case ConnectionSpeaks speaks:
                 Greet(speaks.Connection, speaks.Hello);
+                _routing.Look();
+                break;
+            case RelayHop hop:
+                if (_routing.CanRelay)
+                {
+                    _post.Relay(hop);
+                }
+
+                break;
+            case LinkItemArrived arrived:
+                Receive(arrived.Item, static (link, item) => link._routing.Take(item));
+                _post.Send();
+                break;
+            case Due.Route:
+                _routing.Look();
+                _post.Send();
                 break;
             case ConnectionOver over:
                 Take(over);
@@ -141,7 +170,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
             case DisassociatedEvent gone:
                 if (_remoting.LeadsTo(gone.RemoteAddress))
                 {
-                    Lose();
+                    LoseDirect();
                 }
 
                 break;
@@ -160,6 +189,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
 
     private PeerWire.Hello OwnHello() => _self.Hello(_peerLink, _quarantine.Uid) with
     {
+        Relays = _options.Links is not null,
         Callee = _options.Peer,
         CalleeAddress = _registeredAt.Length == 0 ? "" : _foundAt ?? _registeredAt,
     };
@@ -170,6 +200,10 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         if (_ways.Current is { } way)
         {
             way.Say(OwnHello());
+            if (way is RelayedWay)
+            {
+                _ways.Direct?.Say(OwnHello());
+            }
         }
         else if (!_options.IsClient && _search.IsDue(_ways.MayDial, _options.Clock()))
         {
@@ -261,7 +295,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         {
             if (_ways.HasOlder(connection))
             {
-                Lose();
+                LoseDirect();
                 Judge(hello);
             }
 
@@ -276,6 +310,38 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         }
 
         See(hello);
+    }
+
+    /// <summary>Takes a hello that came through relays.</summary>
+    private bool Admit(PeerWire.Hello hello)
+    {
+        // The peer's former end may still be heard through a slow relay after the new one has connected.
+        var isOther = hello.Link != _peerLink && IsUp;
+        if ((isOther && _options.Clock() - _ways.HeardAt < WayChoice.Grace.TotalMilliseconds)
+            || Judge(hello) != ClaimVerdict.IsNode)
+        {
+            return false;
+        }
+
+        if (isOther)
+        {
+            Lose();
+            Judge(hello);
+        }
+
+        _ways.Hear(hello.Identity.LinkAddress);
+        Meet(hello);
+        See(hello);
+        return true;
+    }
+
+    private void Deliver(ByteString batch, ulong peerLink)
+    {
+        if (peerLink == _peerLink && IsUp)
+        {
+            _routing.HeardAt = _options.Clock();
+            _delivery.HandOn(Batch.Parser.ParseFrom(batch));
+        }
     }
 
     /// <summary>Whether who says this is the node at the other end. Null: it cannot be.</summary>
@@ -311,17 +377,19 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         {
             _peerLink = hello.Link;
             _post.Reset();
+            _routing.Reset();
         }
     }
 
     private void See(PeerWire.Hello hello)
     {
+        _routing.Heard(hello, _who.Trust);
         _search.Heard(hello.Disk.IsStopping);
         Context.Parent.Tell(new PeerSeen(hello.Identity)
         {
             Disk = hello.Disk,
             Leads = _who.Trust == PeerTrust.All ? hello.Leads : [],
-            Detour = _ways.IsConnected ? null : _ways.Failure,
+            Detour = _ways.Current is RemotingWay ? _ways.Failure : null,
         });
     }
 
@@ -334,24 +402,29 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
 
         if (_ways.Has(over.Connection))
         {
-            Lose();
+            LoseDirect();
         }
 
         _ways.Ended(over.Connection);
         Timers.StartSingleTimer(Due.Dial, Due.Dial, _ways.RetryIn);
     }
 
-    private void Receive(PeerWire.Fragment fragment)
+    private void Take(PeerWire.Fragment fragment)
     {
-        _heardAt = _options.Clock();
+        if (_remoting.Take(fragment) is { } whole)
+        {
+            _delivery.HandOn(Batch.Parser.ParseFrom(new ReadOnlySequence<byte>(whole)));
+        }
+    }
+
+    private void Receive<T>(T received, Action<PeerLink, T> take)
+    {
         try
         {
-            if (_remoting.Take(fragment) is { } whole)
-            {
-                _delivery.HandOn(Batch.Parser.ParseFrom(new ReadOnlySequence<byte>(whole)));
-            }
+            take(this, received);
         }
-        catch (Exception broken) when (broken is PeerProtocolException or InvalidProtocolBufferException or MessageFormatException)
+        catch (Exception broken) when (broken
+            is PeerProtocolException or InvalidProtocolBufferException or MessageFormatException or ArgumentException)
         {
             _log.Error(broken, "Node {0} sent a malformed batch; restarting the link", _options.Peer);
             Lose();
@@ -362,17 +435,36 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     {
         var silence = _options.Settings.SilenceMax.TotalMilliseconds;
         var isStuck = !_remoting.LookAround() || _ways.BusyFor > silence;
-        if (IsUp && (isStuck || _options.Clock() - HeardAt > silence))
+        if (_options.Clock() - HeardAt > silence)
         {
             Lose();
         }
+        else if (isStuck)
+        {
+            LoseDirect();
+        }
 
-        if (!IsUp)
+        _routing.Look();
+        _post.Send();
+        if (_ways.Direct is null)
         {
             _ways.Dial(OwnHello());
         }
 
         Hello();
+    }
+
+    /// <summary>The peer stays reachable if relays carry its traffic.</summary>
+    private void LoseDirect()
+    {
+        if (_ways.Relayed is null)
+        {
+            Lose();
+            return;
+        }
+
+        _ways.Close();
+        _routing.Look();
     }
 
     private void Lose()
@@ -383,6 +475,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         }
 
         _ways.Close();
+        _routing.Reset();
         _search.Lost(_options.Clock());
         _peerLink = 0;
         _who.Lost();
@@ -397,5 +490,6 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     {
         Hello,
         Dial,
+        Route,
     }
 }

@@ -1,6 +1,7 @@
 using Akka.Actor;
 using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Memory;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Configurations;
 
@@ -23,6 +24,12 @@ internal sealed record PeerLinkOptions(
 
     /// <summary>The node's account for large replies.</summary>
     public RepliesInTransit Replies { get; init; } = NodeMemory.Default().Replies;
+
+    /// <summary>The node's map, in which the link keeps its own state and its peer's report.</summary>
+    public SharedLinkMap Network { get; init; } = new(Self.Node);
+
+    /// <summary>The node's link to another peer, or null; from any thread.</summary>
+    public Func<NodeName, IActorRef?> LinkTo { get; init; } = _ => null;
 
     /// <summary>Null on a client node.</summary>
     public ISharedReads? Reads { get; init; }

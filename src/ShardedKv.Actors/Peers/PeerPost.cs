@@ -51,13 +51,16 @@ internal sealed class PeerPost(PeerLinkOptions options, PeerWays ways, IActorRef
                 Send();
                 return true;
             case WayIsFree:
-                (ways.Current as PeerConnection)?.Resume();
+                (ways.Direct as PeerConnection)?.Resume();
                 Send();
                 return true;
             default:
                 return false;
         }
     }
+
+    /// <summary>Passes on an item of another link.</summary>
+    public void Relay(RelayHop hop) => SendIf(!(hop.IsFromClient && options.IsClient) && _outbox.TryAdd(hop.Item));
 
     public void Send()
     {

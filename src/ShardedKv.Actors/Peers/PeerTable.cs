@@ -7,7 +7,7 @@ using ShardedKv.Core.Configurations;
 namespace ShardedKv.Actors.Peers;
 
 /// <summary>The other nodes that this node knows, each with its link, and the clients that ask here.</summary>
-internal sealed class PeerTable(NodeClock clock)
+internal sealed class PeerTable(NodeClock clock, NodeName self = default)
 {
     private const int NamedMax = 10;
 
@@ -18,6 +18,9 @@ internal sealed class PeerTable(NodeClock clock)
 
     // Replicas look into it from their own threads.
     private volatile ImmutableDictionary<NodeName, IActorRef> _links = ImmutableDictionary<NodeName, IActorRef>.Empty;
+
+    /// <summary>Who reaches whom, and how fast. From any thread.</summary>
+    public SharedLinkMap Network { get; } = new(self);
 
     /// <summary>Nodes whose link is up.</summary>
     public IReadOnlyList<NodeName> There => [.. Nodes.Where(p => p.Value.IsThere).Select(p => p.Key)];

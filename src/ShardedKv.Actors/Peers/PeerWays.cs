@@ -1,6 +1,7 @@
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Links;
+using ShardedKv.Actors.Peers.Wire;
 
 namespace ShardedKv.Actors.Peers;
 
@@ -9,7 +10,8 @@ internal sealed record DialFailed(string Reason) : IDeadLetterSuppression;
 
 /// <summary>
 /// The ways to a peer: a connection that this node made, one that the peer made, and Akka.Remote. Each end sends on its own connection, so that neither has to agree with the other which one
-/// stays; on the peer's where its own cannot be made; and through Akka.Remote where no connection comes about. For the link's actor alone.
+/// stays; on the peer's where its own cannot be made; and through Akka.Remote where no connection comes about.
+/// A relayed way replaces all of these while they do not work. For the link's actor alone.
 /// </summary>
 /// <param name="link">The link's actor.</param>
 internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, RemotingWay remoting)
@@ -32,7 +34,13 @@ internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, Remoting
     public string Address { get; private set; } = options.LinkAddress;
 
     /// <summary>Null: the peer cannot be spoken to.</summary>
-    public IPeerWay? Current => (IPeerWay?)_own ?? (IPeerWay?)_theirs ?? (remoting.Address is null ? null : remoting);
+    public IPeerWay? Current => Relayed ?? Direct;
+
+    /// <summary>Null unless other nodes carry the traffic.</summary>
+    public RelayedWay? Relayed { get; set; }
+
+    /// <summary>The way without relays; null if there is none.</summary>
+    public IPeerWay? Direct => (IPeerWay?)_own ?? (IPeerWay?)_theirs ?? (remoting.Address is null ? null : remoting);
 
     public bool IsConnected => _own is not null || _theirs is not null;
 
@@ -43,7 +51,7 @@ internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, Remoting
     public long HeardAt => Math.Max(_own?.HeardAt ?? 0, _theirs?.HeardAt ?? 0);
 
     /// <summary>How long the way has taken nothing; milliseconds.</summary>
-    public long BusyFor => Current is PeerConnection connection ? connection.BusyFor : 0;
+    public long BusyFor => Direct is PeerConnection connection ? connection.BusyFor : 0;
 
     public TimeSpan RetryIn => Current is null ? RetrySoon : RetryLater;
 
@@ -121,7 +129,19 @@ internal sealed class PeerWays(PeerLinkOptions options, IActorRef link, Remoting
         return true;
     }
 
-    /// <summary>Ends all ways to the peer.</summary>
+    public void SendDirectly(LinkItem item)
+    {
+        if (Direct is PeerConnection connection)
+        {
+            connection.Send(item);
+        }
+        else
+        {
+            Direct?.Send(new Batch { Links = { item } }, item.CalculateSize());
+        }
+    }
+
+    /// <summary>Ends all direct ways to the peer.</summary>
     public void Close()
     {
         _own?.Dispose();

@@ -40,6 +40,9 @@ internal abstract record PeerWire : IDeadLetterSuppression
         /// <summary>As in <see cref="ClusterCall"/>.</summary>
         public long? ObjectedAt { get; init; }
 
+        /// <summary>The sender answers probes and understands relayed messages.</summary>
+        public bool Relays { get; init; }
+
         /// <returns>Null unless the sender is a node of a cluster that goes on.</returns>
         public ClusterCall? AsCall() => Identity is { Cluster: { } cluster, IsClient: false, YieldedTo: null }
             ? new ClusterCall(Identity.Node, cluster, Callee)

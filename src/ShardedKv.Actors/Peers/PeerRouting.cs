@@ -1,0 +1,230 @@
+using Akka.Actor;
+using Akka.Event;
+using ShardedKv.Actors.Peers.Wire;
+using ShardedKv.Engine.Network;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Actors.Peers;
+
+/// <summary>Carries out a link's <see cref="WayChoice"/>: sends and answers probes, changes between the direct way and
+/// relays, and keeps the link's part of the node's <see cref="LinkMap"/>. For the link's actor alone.</summary>
+internal sealed class PeerRouting(PeerLinkOptions options, PeerWays ways, LinkEnd end, ILoggingAdapter log)
+{
+    private readonly WayChoice _choice = new(
+        options.Peer, options.Settings.HelloInterval, options.Settings.SilenceMax, new MonotonicTime(options.Clock()));
+
+    private PeerWire.Hello? _foundHello;
+    private bool _isUnderstood;
+    private bool _isTrusted;
+
+    // The versions of the reports that this end has of the peer's, and the peer of this end's; 0: none.
+    private long _reportHeld;
+    private long _reportTold;
+
+    /// <summary>When something last came through relays; monotonic milliseconds.</summary>
+    public long HeardAt { get; set; }
+
+    /// <summary>Whether items of other links may be passed to the peer.</summary>
+    public bool CanRelay => _isUnderstood && _isTrusted && ways.Relayed is null && ways.Direct is not null;
+
+    private MonotonicTime Now => new(options.Clock());
+
+    public void Heard(PeerWire.Hello hello, PeerTrust trust) =>
+        (_isUnderstood, _isTrusted) = (hello.Relays && options.Links is not null, trust == PeerTrust.All);
+
+    /// <summary>The link is down, or the peer's end is new.</summary>
+    public void Reset()
+    {
+        if (ways.Relayed is { } relayed)
+        {
+            log.Info("Messages to {0} no longer go through {1}: the link has ended", options.Peer, relayed.Route);
+        }
+
+        ways.Relayed = null;
+        _choice.Reset(Now);
+        (_isUnderstood, _reportHeld, _reportTold) = (false, 0, 0);
+        Publish(null);
+    }
+
+    /// <param name="isUrgent">As in <see cref="WayChoice.Look"/>.</param>
+    public void Look(bool isUrgent = false)
+    {
+        if (options.Links is null || (ways.Current is not null && !_isUnderstood))
+        {
+            Publish(ways.Current is null ? null : new LinkState(null, null, CanRelay: false));
+            return;
+        }
+
+        var now = Now;
+        MonotonicTime? heardAt = ways.Direct is null ? null : new MonotonicTime(ways.HeardAt);
+        var step = _choice.Look(options.Network.Now, now, heardAt, new MonotonicTime(HeardAt), isUrgent);
+        foreach (var route in step.Probes)
+        {
+            Probe(route, now);
+        }
+
+        if (step.SwitchTo is { } next)
+        {
+            Switch(next);
+        }
+        else if (step.ClosesDirect)
+        {
+            ways.Close();
+        }
+        else if (step.IsPeerLost && !options.IsClient)
+        {
+            // No node reports its clients, so the map cannot tell that one is lost.
+            end.Lose();
+        }
+
+        Publish(_choice.State);
+    }
+
+    public void Take(LinkItem item)
+    {
+        var route = LinkItems.RouteBack(item);
+        switch (item.Kind)
+        {
+            case LinkItemKind.Probe:
+                TakeReport(item.Report);
+                Send(route, new LinkItem { Kind = LinkItemKind.Echo, Stamp = item.Stamp, ReportHeld = _reportHeld });
+                break;
+            case LinkItemKind.Echo:
+                TakeEcho(item, route);
+                break;
+            case LinkItemKind.Traffic or LinkItemKind.Chosen when !route.IsDirect:
+                TakeTraffic(item, route);
+                break;
+            case LinkItemKind.Credit when ways.Relayed is { } way && way.Route == route:
+                way.Credit(item.Number);
+                break;
+        }
+    }
+
+    private void Probe(Route route, MonotonicTime now)
+    {
+        var map = options.Network.Now;
+        var isInUse = route == (_choice.Relayed ?? Route.Direct);
+        var hasNews = isInUse && map.Version != _reportTold && !options.Self.IsClient;
+        var report = hasNews ? LinkItems.Report(map) : null;
+        Send(route, new LinkItem { Kind = LinkItemKind.Probe, Stamp = now.Milliseconds, Report = report });
+    }
+
+    private void TakeReport(LinkReport? report)
+    {
+        if (report is not null && _isUnderstood && _isTrusted && !options.IsClient)
+        {
+            var links = LinkItems.Read(report);
+            options.Network.Change(map => map.WithReport(options.Peer, links));
+            _reportHeld = report.Version;
+        }
+    }
+
+    private void TakeEcho(LinkItem echo, Route route)
+    {
+        _reportTold = echo.ReportHeld;
+        if (_choice.Echoed(route, new MonotonicTime(echo.Stamp), Now) && echo.Hello is not null)
+        {
+            _foundHello = HelloCodec.Read(echo.Hello);
+
+            // A timer may be early by the clock that the choice goes by.
+            end.LookAfter(WayChoice.Grace * 1.1);
+        }
+
+        if (_isUnderstood)
+        {
+            Publish(_choice.State);
+        }
+    }
+
+    private void TakeTraffic(LinkItem item, Route route)
+    {
+        if (item.Hello is not null)
+        {
+            if (!end.Admit(HelloCodec.Read(item.Hello)))
+            {
+                return;
+            }
+
+            HeardAt = options.Clock();
+            if (item.Kind == LinkItemKind.Chosen || ways.Current is null)
+            {
+                Use(route);
+                Look();
+            }
+        }
+        else
+        {
+            end.Deliver(item.Batch, item.Link);
+        }
+
+        if (item.Number != 0)
+        {
+            LinkItems.Send(options, route, new LinkItem { Kind = LinkItemKind.Credit, Number = item.Number });
+        }
+    }
+
+    private void Switch(Route route)
+    {
+        if (route.IsDirect)
+        {
+            Use(route);
+        }
+        else if (_foundHello is { } hello && end.Admit(hello))
+        {
+            HeardAt = options.Clock();
+            Use(route);
+            Send(route, new LinkItem { Kind = LinkItemKind.Chosen });
+        }
+        else
+        {
+            _choice.Reject();
+        }
+    }
+
+    private void Use(Route route)
+    {
+        var before = ways.Current;
+        _choice.Use(route, Now);
+        if (route == (ways.Relayed?.Route ?? Route.Direct))
+        {
+            return;
+        }
+
+        ways.Relayed = route.IsDirect ? null : new RelayedWay(options, route);
+        if (route.IsDirect)
+        {
+            log.Info("The direct link to {0} works again, so its messages are no longer relayed", options.Peer);
+            return;
+        }
+
+        log.Info("The direct link to {0} does not work, so its messages now go through {1}", options.Peer, route);
+        if (before is not null)
+        {
+            // The requests on the old way are probably lost. The region sends them again without waiting.
+            options.Region.Tell(new PeerLost(options.Peer));
+        }
+    }
+
+    private void Send(Route route, LinkItem item)
+    {
+        if (route.IsDirect)
+        {
+            ways.SendDirectly(item);
+            return;
+        }
+
+        // The other end may not know this one yet.
+        item.Hello = HelloCodec.Write(end.OwnHello());
+        LinkItems.Send(options, route, item);
+    }
+
+    private void Publish(LinkState? state)
+    {
+        if (!options.IsClient)
+        {
+            var link = state is null || _isTrusted ? state : state with { CanRelay = false };
+            options.Network.Change(map => map.With(options.Peer, link));
+        }
+    }
+}

@@ -1,0 +1,39 @@
+using Google.Protobuf;
+using ShardedKv.Actors.Peers.Wire;
+using ShardedKv.Engine.Network;
+
+namespace ShardedKv.Actors.Peers;
+
+/// <summary>Carries a link's batches inside those of other links. For the link's actor alone.</summary>
+/// <remarks>A window between the two ends bounds what waits at the relays. A batch that a relay drops is not sent
+/// again: as after a full queue, whoever needs an answer asks again.</remarks>
+internal sealed class RelayedWay(PeerLinkOptions options, Route route) : IPeerWay
+{
+    private readonly CreditWindow _window = new(options.Settings);
+
+    public Route Route => route;
+
+    public bool IsBusy => false;
+
+    public long Room => _window.Room;
+
+    public long BulkRoom => _window.BulkRoom;
+
+    // Each hello asks for credit, so a lost answer cannot leave the window closed.
+    public void Say(PeerWire.Hello hello) => LinkItems.Send(
+        options,
+        route,
+        new LinkItem { Kind = LinkItemKind.Traffic, Hello = HelloCodec.Write(hello), Number = _window.Add(0) });
+
+    public void Send(Batch batch, int bytes)
+    {
+        var number = _window.Add(bytes);
+        var needsCredit = Room < options.Settings.WindowBytesMax / 2
+            || BulkRoom < options.Settings.BulkWindowBytesMax / 2;
+        var item = new LinkItem { Kind = LinkItemKind.Traffic, Batch = batch.ToByteString() };
+        item.Number = needsCredit ? number : 0;
+        LinkItems.Send(options, route, item);
+    }
+
+    public void Credit(ulong number) => _window.Credit(number);
+}

@@ -1,0 +1,21 @@
+using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
+
+namespace ShardedKv.Engine.Network;
+
+/// <summary>A way to a peer: the nodes that pass its messages on, nearest first.</summary>
+internal sealed record Route(ImmutableArray<NodeName> Relays)
+{
+    /// <summary>A peer that needs more relays than this counts as unreachable.</summary>
+    public const int RelaysMax = 4;
+
+    public static readonly Route Direct = new(ImmutableArray<NodeName>.Empty);
+
+    public bool IsDirect => Relays.IsEmpty;
+
+    public bool Equals(Route? other) => other is not null && Relays.SequenceEqual(other.Relays);
+
+    public override int GetHashCode() => Relays.Aggregate(0, HashCode.Combine);
+
+    public override string ToString() => IsDirect ? "direct" : string.Join(", then ", Relays);
+}

@@ -1,0 +1,158 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Network;
+
+/// <summary>Decides for one end of a link when to relay, through whom, and when to return to the direct way.</summary>
+/// <remarks>The way in use is probed. When an echo is overdue, routes through other nodes are probed too, and one is
+/// taken only if it answers while the way in use still does not. So a peer that is dead or slow changes nothing.
+/// </remarks>
+/// <param name="interval">How often <see cref="Look"/> is called at least.</param>
+/// <param name="silenceMax">How long a direct connection may be without an echo.</param>
+internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silenceMax, MonotonicTime start)
+{
+    /// <summary>How long the way in use may still answer after another route has. A peer that wakes from a pause
+    /// answers on all ways at about the same time.</summary>
+    public static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(200);
+
+    private const int RoutesProbedMax = 3;
+
+    // All in milliseconds. Nodes that start together get this long to connect directly.
+    private const long FirstDialTime = 2_000;
+    private const long UrgentProbeInterval = 100;
+
+    // How long the direct way has to answer before it is used again. It doubles if the way soon fails again.
+    private const long TrialMin = 3_000;
+    private const long TrialMax = 48_000;
+
+    private ProbedWay? _direct;
+    private ProbedWay? _relayed;
+    private (Route Route, long Stamp, long At)? _found;
+    private long _searchAt = start.Milliseconds + FirstDialTime;
+    private long _trial = TrialMin;
+    private long? _returnedAt;
+    private int _routesTried;
+    private bool _isSearching;
+
+    /// <summary>Null unless a relayed route is in use.</summary>
+    public Route? Relayed => _relayed?.Route;
+
+    /// <summary>For the <see cref="LinkMap"/>; null if there is no way.</summary>
+    public LinkState? State => (_relayed ?? _direct) is { } way
+        ? new LinkState(
+            _relayed?.Route.Relays[0],
+            way.RoundTrip is { } time ? TimeSpan.FromMilliseconds(time) : null,
+            CanRelay: _relayed is null && !_isSearching)
+        : null;
+
+    /// <param name="directHeardAt">When anything last arrived directly; null if there is no direct connection.</param>
+    /// <param name="relayHeardAt">When anything last arrived through relays.</param>
+    /// <param name="isUrgent">A lease depends on this link, so it is probed more often.</param>
+    public WayStep Look(
+        LinkMap map, MonotonicTime time, MonotonicTime? directHeardAt, MonotonicTime relayHeardAt, bool isUrgent)
+    {
+        var now = time.Milliseconds;
+        _direct = directHeardAt is null ? null : _direct ?? new ProbedWay(Route.Direct);
+        var isDirectOverdue = _direct?.Check(now, directHeardAt!.Value.Milliseconds) ?? true;
+        _isSearching = _relayed?.Check(now, relayHeardAt.Milliseconds) ?? isDirectOverdue;
+        _found = _isSearching ? _found : null;
+        if (_relayed is not null && _direct?.SoundSince is { } since && (_isSearching || now - since >= _trial))
+        {
+            return new WayStep([]) { SwitchTo = Route.Direct };
+        }
+
+        if (_found is { } found && now - found.At >= Grace.TotalMilliseconds)
+        {
+            return new WayStep([]) { SwitchTo = found.Route };
+        }
+
+        List<Route> probes = [];
+        var pause = isUrgent ? UrgentProbeInterval : (long)interval.TotalMilliseconds / 2;
+        ProbeIfDue(_direct, now, pause, probes);
+        ProbeIfDue(_relayed, now, pause, probes);
+        var isLost = false;
+        if (_isSearching && _found is null && now >= _searchAt)
+        {
+            var routes = map.RoutesTo(peer);
+            Search([.. routes.Where(route => route != Relayed)], now, probes);
+            isLost = routes.Count == 0 && _direct is null && Relayed is { } used && map.IsBroken(used, peer);
+        }
+
+        var isDirectDead = _relayed is not null && _direct?.WaitedFor(now) > silenceMax.TotalMilliseconds;
+        _direct = isDirectDead ? null : _direct;
+        return new WayStep(probes) { ClosesDirect = isDirectDead, IsPeerLost = isLost };
+    }
+
+    /// <returns>Whether to look again after <see cref="Grace"/>.</returns>
+    public bool Echoed(Route route, MonotonicTime stamp, MonotonicTime now)
+    {
+        var way = route.IsDirect ? _direct : route == Relayed ? _relayed : null;
+        way?.Echoed(stamp.Milliseconds, now.Milliseconds);
+        if (way is not null && way == (_relayed ?? _direct))
+        {
+            (_found, _isSearching, _routesTried) = (null, false, 0);
+        }
+        else if (!route.IsDirect && _isSearching && _found is null)
+        {
+            _found = (route, stamp.Milliseconds, now.Milliseconds);
+            return true;
+        }
+
+        return false;
+    }
+
+    /// <summary>This end or the peer's has chosen the route.</summary>
+    public void Use(Route route, MonotonicTime time)
+    {
+        var now = time.Milliseconds;
+        if (route.IsDirect)
+        {
+            (_relayed, _returnedAt) = (null, now);
+        }
+        else if (route != Relayed)
+        {
+            if (_relayed is null)
+            {
+                _trial = now - _returnedAt < TrialMax ? Math.Min(2 * _trial, TrialMax) : TrialMin;
+                _direct?.Doubt();
+            }
+
+            _relayed = new ProbedWay(route);
+            if (_found is { } found && found.Route == route)
+            {
+                _relayed.Echoed(found.Stamp, found.At);
+            }
+        }
+
+        (_found, _isSearching, _routesTried) = (null, false, 0);
+    }
+
+    /// <summary>It was not the peer that answered on the route that was found.</summary>
+    public void Reject() => _found = null;
+
+    /// <summary>The link is down, or the peer has restarted. Dialling gets a head start before relays are tried.
+    /// </summary>
+    public void Reset(MonotonicTime now)
+    {
+        (_direct, _relayed, _found, _isSearching, _routesTried) = (null, null, null, false, 0);
+        _searchAt = now.Milliseconds + ProbedWay.Patience;
+    }
+
+    private static void ProbeIfDue(ProbedWay? way, long now, long pause, List<Route> probes)
+    {
+        if (way is not null && (way.ProbedAt is not { } last || now - last >= pause))
+        {
+            way.Probed(now);
+            probes.Add(way.Route);
+        }
+    }
+
+    /// <summary>Probes the best routes first, and the others in turn if those do not answer.</summary>
+    private void Search(List<Route> routes, long now, List<Route> probes)
+    {
+        _routesTried = _routesTried < routes.Count ? _routesTried : 0;
+        probes.AddRange(routes.Skip(_routesTried).Take(RoutesProbedMax));
+        _routesTried += RoutesProbedMax;
+        _searchAt = now + ProbedWay.Patience;
+    }
+}

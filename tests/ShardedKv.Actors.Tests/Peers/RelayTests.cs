@@ -1,0 +1,58 @@
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Requests;
+
+namespace ShardedKv.Actors.Tests.Peers;
+
+/// <summary>Every group has one replica, so no election can make up for a broken link.</summary>
+public sealed class RelayTests
+{
+    private const string Settings = "replication-factor = 1, replace-after = off, peer.hello-interval = 200ms";
+
+    [Fact]
+    public async Task Both_ends_of_a_broken_link_and_a_client_are_served_also_after_a_restart()
+    {
+        await using var cluster = await TestCluster.StartAsync(3, settings: Settings);
+        await cluster.SettledAsync(0);
+
+        cluster.Cut(0, 1);
+        await WriteEverywhereAsync(cluster, 0);
+        await WriteEverywhereAsync(cluster, 1);
+
+        await cluster.StopAsync(1);
+        cluster.Start(1);
+        await WriteEverywhereAsync(cluster, 0);
+
+        // More than the window of a relayed way goes to each node.
+        var client = await cluster.ClientAsync(cutFrom: [0, 1]);
+        var value = new byte[1024 * 1024];
+        foreach (var key in Keys())
+        {
+            await TestCluster.UntilAsync(
+                async () => await client.Store.AskAsync(new Put(key, value), TestCluster.Patience) is Done);
+        }
+    }
+
+    [Fact]
+    public async Task The_ends_of_a_chain_of_four_nodes_reach_each_other()
+    {
+        await using var cluster = await TestCluster.StartAsync(4, groups: 4, settings: Settings);
+        await cluster.SettledAsync(0);
+
+        cluster.Cut(0, 2);
+        cluster.Cut(0, 3);
+        cluster.Cut(1, 3);
+
+        await WriteEverywhereAsync(cluster, 0);
+        await WriteEverywhereAsync(cluster, 3);
+    }
+
+    private static IEnumerable<Key> Keys() => Enumerable.Range(0, 32).Select(i => Key.FromText($"k{i}"));
+
+    private static async Task WriteEverywhereAsync(TestCluster cluster, int node)
+    {
+        foreach (var key in Keys())
+        {
+            Assert.IsType<Done>(await cluster.AskUntilDoneAsync(node, new Put(key, "v"u8.ToArray())));
+        }
+    }
+}
