@@ -8,7 +8,8 @@ namespace ShardedKv.Actors.Peers;
 
 /// <summary>Carries out a link's <see cref="WayChoice"/>: sends and answers probes, changes between the direct way and
 /// relays, and keeps the link's part of the node's <see cref="LinkMap"/>. For the link's actor alone.</summary>
-internal sealed class PeerRouting(PeerLinkOptions options, PeerWays ways, LinkEnd end, ILoggingAdapter log)
+internal sealed class PeerRouting(
+    PeerLinkOptions options, PeerWays ways, LinkEnd end, Action<TimeSpan> lookAfter, ILoggingAdapter log)
 {
     private readonly WayChoice _choice = new(
         options.Peer, options.Settings.HelloInterval, options.Settings.SilenceMax, new MonotonicTime(options.Clock()));
@@ -128,7 +129,7 @@ internal sealed class PeerRouting(PeerLinkOptions options, PeerWays ways, LinkEn
             _foundHello = HelloCodec.Read(echo.Hello);
 
             // A timer may be early by the clock that the choice goes by.
-            end.LookAfter(WayChoice.Grace * 1.1);
+            lookAfter(WayChoice.Grace * 1.1);
         }
 
         if (_isUnderstood)

@@ -1,3 +1,5 @@
+using Akka.Actor;
+using Akka.Event;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
@@ -44,6 +46,35 @@ public sealed class RelayTests
 
         await WriteEverywhereAsync(cluster, 0);
         await WriteEverywhereAsync(cluster, 3);
+    }
+
+    [Fact]
+    public async Task A_repaired_link_is_used_again_and_the_log_says_so()
+    {
+        const string quiet = "akka { loglevel = INFO, stdout-loglevel = OFF, loggers = [] }";
+        await using var cluster = await TestCluster.StartAsync(3, settings: Settings, akka: quiet);
+        await cluster.SettledAsync(0);
+        var returned = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        var listener = cluster.System(0).ActorOf(Props.Create(() => new Listener(returned)));
+        cluster.System(0).EventStream.Subscribe(listener, typeof(Info));
+        cluster.Cut(0, 1);
+        await WriteEverywhereAsync(cluster, 0);
+
+        cluster.Heal(0);
+
+        await TestCluster.UntilAsync(() => Task.FromResult(returned.Task.IsCompleted));
+        await WriteEverywhereAsync(cluster, 0);
+    }
+
+    private sealed class Listener(TaskCompletionSource returned) : UntypedActor
+    {
+        protected override void OnReceive(object message)
+        {
+            if ($"{((Info)message).Message}".StartsWith("The direct link to n2 works again", StringComparison.Ordinal))
+            {
+                returned.TrySetResult();
+            }
+        }
     }
 
     private static IEnumerable<Key> Keys() => Enumerable.Range(0, 32).Select(i => Key.FromText($"k{i}"));
