@@ -10,9 +10,11 @@ using ShardedKv.EndToEnd.Benchmarks.Gaps;
 using ShardedKv.EndToEnd.Benchmarks.Growth;
 using ShardedKv.EndToEnd.Benchmarks.Journals;
 using ShardedKv.EndToEnd.Benchmarks.Mixed;
+using ShardedKv.EndToEnd.Benchmarks.Networks;
 using ShardedKv.EndToEnd.Benchmarks.Peers;
 using ShardedKv.EndToEnd.Benchmarks.Rollouts;
 using ShardedKv.EndToEnd.Benchmarks.Shops;
+using ShardedKv.EndToEnd.Benchmarks.Soak;
 using ShardedKv.EndToEnd.Benchmarks.Starts;
 
 switch (args)
@@ -163,6 +165,16 @@ switch (args)
     case ["mixed", .. var rest] when BankOptions.Read(rest) is { } options:
         return await MixedRun.RunAsync(options, Console.Out);
 
+    case ["network", .. var rest] when NetworkOptions.Read(rest) is { } options:
+        return await NetworkRun.RunAsync(options, Console.Out);
+
+    case [PlainTcp.Command, var role, var address]:
+        await PlainTcp.RunAsync(role, address);
+        return 0;
+
+    case ["soak", .. var rest] when SoakOptions.Read(rest) is { } options:
+        return await SoakRun.RunAsync(options, Console.Out);
+
     case ["starts"]:
         {
             using var folder = new TestFolder(Environment.CurrentDirectory);
@@ -243,7 +255,7 @@ switch (args)
             IdleWatchersMeasurement.Usage, GrowthOptions.Usage, OrdersRun.Usage, RolloutOptions.Usage,
             ReplacementsRun.Usage, JournalComparison.Usage,
             CutsMeasurement.Usage, BackupsMeasurement.Usage, SecurityMeasurement.Usage, PeersOptions.Usage,
-            BalanceMeasurement.Usage, TopKeysMeasurement.Usage));
+            BalanceMeasurement.Usage, TopKeysMeasurement.Usage, NetworkOptions.Usage, SoakOptions.Usage));
         return 1;
 }
 

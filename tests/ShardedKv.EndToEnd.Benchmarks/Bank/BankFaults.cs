@@ -12,9 +12,16 @@ internal sealed class BankFaults(BankNode[] nodes, Outages outages, Random rando
     // Processes that have just started compile more than they serve.
     private const int WarmupMilliseconds = 10_000;
 
-    private static readonly TimeSpan BackMax = TimeSpan.FromSeconds(60);
-
     private readonly SortedDictionary<string, int> _done = new(StringComparer.Ordinal);
+
+    /// <summary>How long a node may take to be ready again after a fault.</summary>
+    public TimeSpan BackMax { get; init; } = TimeSpan.FromSeconds(60);
+
+    /// <summary>A node that is never killed, or null if any may be.</summary>
+    public BankNode? Survivor { get; init; }
+
+    /// <summary>Ends the wait for nodes to be ready again.</summary>
+    public CancellationToken Abandoned { get; init; }
 
     /// <summary>What is on.</summary>
     public string Now { get; private set; } = "no fault";
@@ -44,8 +51,9 @@ internal sealed class BankFaults(BankNode[] nodes, Outages outages, Random rando
         }
     }
 
-    public Task KillAsync(int milliseconds, CancellationToken end) =>
-        DoAsync("killed", Some(1), node => node.Signal(Signals.Kill), milliseconds, node => node.Start(), end);
+    public Task KillAsync(int milliseconds, CancellationToken end) => DoAsync(
+        "killed", Some(1, except: Survivor), node => node.Signal(Signals.Kill), milliseconds,
+        node => node.Start(), end);
 
     public Task SuspendAsync(int milliseconds, CancellationToken end) => DoAsync(
         "suspended", Some(1), node => node.Signal(Signals.Stop), milliseconds,
@@ -69,9 +77,22 @@ internal sealed class BankFaults(BankNode[] nodes, Outages outages, Random rando
             end);
     }
 
-    private BankNode[] Some(int count)
+    /// <summary>The packets between two nodes are silently dropped, in one direction or in both.</summary>
+    public Task BreakLinkAsync(bool bothWays, int milliseconds, CancellationToken end)
     {
-        var some = nodes.ToArray();
+        var ends = Some(2);
+        return DoAsync(
+            bothWays ? "link broken" : "link broken one way",
+            bothWays ? ends : ends[..1],
+            node => TestNetwork.DropFrom(ends.Single(other => other != node).Number, node.Number),
+            milliseconds,
+            node => TestNetwork.DropNothing(node.Number),
+            end);
+    }
+
+    private BankNode[] Some(int count, BankNode? except = null)
+    {
+        var some = nodes.Where(node => node != except).ToArray();
         random.Shuffle(some);
         return some[..count];
     }
@@ -101,7 +122,7 @@ internal sealed class BankFaults(BankNode[] nodes, Outages outages, Random rando
         {
             try
             {
-                await node.IsReadyAsync().WaitAsync(BackMax);
+                await node.IsReadyAsync(Abandoned).WaitAsync(BackMax, Abandoned);
             }
             catch (TimeoutException)
             {

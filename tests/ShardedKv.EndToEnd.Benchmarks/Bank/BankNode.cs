@@ -3,7 +3,7 @@ using ShardedKv.EndToEnd.Benchmarks.Gaps;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Bank;
 
-/// <summary>One of the five, with its clock and its log.</summary>
+/// <summary>A node of a <see cref="ClusterRun"/>, with its clock and its log.</summary>
 internal sealed class BankNode : IDisposable
 {
     public const int Count = 5;
@@ -15,16 +15,22 @@ internal sealed class BankNode : IDisposable
     private readonly StreamWriter _log;
 
     /// <param name="number">1 for the first.</param>
-    public BankNode(int number, string folder, Story story)
+    public BankNode(int number, string folder, Story story, ClusterShape shape)
     {
         Number = number;
-        _node = new NetworkNode(number, Count, folder, SkvProcess.Program, "sharded-kv { groups = 4, shards = 12 }");
+        _node = new NetworkNode(number, shape.Nodes, folder, SkvProcess.Program, shape.Settings(folder));
+        DataDirectory = Path.Combine(folder, $"n{number}", "data");
         _node.Crashed = code => story.DidNotHold($"{this} ended by itself with exit code {code}");
         LogFile = Path.Combine(folder, $"n{number}", "node.log");
         _log = new StreamWriter(LogFile, append: true) { AutoFlush = true };
         _node.Log = TextWriter.Synchronized(_log);
         _node.Environment["DOTNET_TieredPGO"] = "0";
-        if (FakedClock.Library is not null)
+        foreach (var (name, value) in shape.Environment)
+        {
+            _node.Environment[name] = value;
+        }
+
+        if (shape.FakesClocks && FakedClock.Library is not null)
         {
             _clock = new FakedClock(Path.Combine(folder, $"n{number}", "clock"), "+0");
             foreach (var (name, value) in _clock.Environment)
@@ -38,11 +44,15 @@ internal sealed class BankNode : IDisposable
 
     public string LogFile { get; }
 
+    public string DataDirectory { get; }
+
+    public int? ProcessId => _node.ProcessId;
+
     public Uri Address => _node.Address;
 
     public void Start() => _node.Start();
 
-    public Task IsReadyAsync() => _node.IsReadyAsync();
+    public Task IsReadyAsync(CancellationToken stop = default) => _node.IsReadyAsync(stop);
 
     public void Signal(int signal) => _node.Signal(signal);
 

@@ -5,18 +5,17 @@ using ShardedKv.EndToEnd.Benchmarks.Gaps;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Bank;
 
-/// <summary>Starts five nodes in their own network, runs a workload against them, stops them and reports the verdict.
+/// <summary>Starts nodes in their own network, runs a workload against them, stops them and reports the verdict.
 /// </summary>
 internal static class ClusterRun
 {
-    private static readonly TimeSpan StartMax = TimeSpan.FromMinutes(2);
-
     /// <summary>Runs clients and faults, and tells the story what went wrong. It leaves all nodes running.</summary>
     public delegate Task Workload(
         BankNode[] nodes, ClusterStatus status, string folder, Story story, CancellationToken stop);
 
     /// <returns>The exit code.</returns>
-    public static async Task<int> RunAsync(string name, BankOptions options, Workload workload, TextWriter output)
+    public static async Task<int> RunAsync(
+        string name, BankOptions options, Workload workload, TextWriter output, ClusterShape? shape = null)
     {
         using var stop = new CancellationTokenSource();
         using var interrupted = PosixSignalRegistration.Create(PosixSignal.SIGINT, Stop);
@@ -27,7 +26,7 @@ internal static class ClusterRun
         using (var log = new StreamWriter(Path.Combine(folder, $"{name}.log"), append: true) { AutoFlush = true })
         {
             var story = new Story(log, output);
-            await RunAsync(options, workload, folder, story, stop.Token);
+            await RunAsync(options, shape ?? new ClusterShape(), workload, folder, story, stop.Token);
             faults = story.Faults;
         }
 
@@ -53,17 +52,17 @@ internal static class ClusterRun
     }
 
     private static async Task RunAsync(
-        BankOptions options, Workload workload, string folder, Story story, CancellationToken stop)
+        BankOptions options, ClusterShape shape, Workload workload, string folder, Story story, CancellationToken stop)
     {
-        using var network = new TestNetwork(BankNode.Count);
+        using var network = new TestNetwork(shape.Nodes);
         BankNode[] nodes =
-            [.. Enumerable.Range(1, BankNode.Count).Select(number => new BankNode(number, folder, story))];
+            [.. Enumerable.Range(1, shape.Nodes).Select(number => new BankNode(number, folder, story, shape))];
         using var asked = new StatusClient(() => $"see {folder}");
         try
         {
             story.Say($"--seed {options.Seed}{(FakedClock.Library is null ? "; libfaketime is missing: clocks stay as they are" : "")}");
             Array.ForEach(nodes, node => node.Start());
-            await Task.WhenAll(nodes.Select(node => node.IsReadyAsync())).WaitAsync(StartMax, stop);
+            await Task.WhenAll(nodes.Select(node => node.IsReadyAsync(stop))).WaitAsync(shape.StartMax, stop);
             var status = await asked.WaitForAsync(
                 nodes[0].Address, "all groups have leaders", StatusClient.HasLeaders).WaitAsync(stop);
             await workload(nodes, status, folder, story, stop);
@@ -72,7 +71,7 @@ internal static class ClusterRun
         }
         catch (OperationCanceledException) when (stop.IsCancellationRequested)
         {
-            story.Say("stopped before the clients had begun");
+            story.Say("stopped before the end");
         }
         finally
         {

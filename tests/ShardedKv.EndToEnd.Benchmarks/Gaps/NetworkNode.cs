@@ -51,6 +51,9 @@ internal sealed class NetworkNode : IDisposable
         set => _process.Crashed = value;
     }
 
+    /// <inheritdoc cref="NetworkProcess.Id" />
+    public int? ProcessId => _process.Id;
+
     public void Start() => _process.Start();
 
     /// <summary>Starts it so that the others have what they need of the processor, as they would on machines of their own, until it is ready.</summary>
@@ -70,12 +73,12 @@ internal sealed class NetworkNode : IDisposable
     }
 
     /// <summary>Asks as a supervisor does, until the node says that it is ready.</summary>
-    public async Task IsReadyAsync()
+    public async Task IsReadyAsync(CancellationToken stop = default)
     {
         using var http = NodeHttp.Client(TimeSpan.FromSeconds(2));
         while (!await IsReadyAsync(http))
         {
-            await Task.Delay(TimeSpan.FromMilliseconds(50));
+            await Task.Delay(TimeSpan.FromMilliseconds(50), stop);
         }
     }
 

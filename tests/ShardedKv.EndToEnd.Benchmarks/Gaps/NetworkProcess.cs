@@ -23,6 +23,9 @@ internal sealed class NetworkProcess(int number, string program, string[] argume
     /// <summary>Called with the exit code when the program ends without having been killed or told to stop.</summary>
     public Action<int>? Crashed { get; set; }
 
+    /// <summary>The process's ID, or null if there is no process.</summary>
+    public int? Id { get; private set; }
+
     public void Start()
     {
         Dispose();
@@ -53,6 +56,7 @@ internal sealed class NetworkProcess(int number, string program, string[] argume
         };
         (_process, _isToldToEnd) = (process, false);
         process.Start();
+        Id = process.Id;
         process.BeginOutputReadLine();
         process.BeginErrorReadLine();
     }
@@ -61,7 +65,7 @@ internal sealed class NetworkProcess(int number, string program, string[] argume
     public void Signal(int signal)
     {
         _isToldToEnd |= signal is Signals.Kill or Signals.Terminate or Signals.Interrupt;
-        if (!_process!.HasExited)
+        if (_process is { HasExited: false })
         {
             Signals.Send(_process.Id, signal);
         }
@@ -92,7 +96,7 @@ internal sealed class NetworkProcess(int number, string program, string[] argume
     {
         if (_process is { } process)
         {
-            _isToldToEnd = true;
+            (_isToldToEnd, Id) = (true, null);
             process.Kill();
             process.WaitForExit();
             process.Dispose();

@@ -28,6 +28,7 @@ internal sealed class CountedClient(Api api, IWorkloadClient client, Tally tally
         var fault = tally.Fault;
         var reply = await client.SendAsync(request, deadline);
         tally.Add(api, fault, request, reply);
+        tally.Answered?.Invoke(request, deadline, reply);
         return reply;
     }
 }

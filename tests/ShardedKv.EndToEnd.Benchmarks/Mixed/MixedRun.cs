@@ -20,12 +20,6 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
         some kind succeeded; the data, the logs and the history of each failed round stay. Linux, as root.
         """;
 
-    /// <summary>Rounds that run at once, so that one goes on while another waits for its last replies.</summary>
-    private const int Lanes = 2;
-
-    /// <summary>The run ends early after so many rounds have failed.</summary>
-    private const int FailedRoundsMax = 10;
-
     private const int ReportMilliseconds = 10_000;
 
     /// <summary>Makes the keys of this run new, even in the data of an earlier one.</summary>
@@ -33,6 +27,24 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
 
     private int _rounds;
     private int _failed;
+
+    /// <summary>Rounds that run at once, so that one goes on while another waits for its last replies.</summary>
+    public int Lanes { get; init; } = 2;
+
+    /// <summary>The run ends early after so many rounds have failed.</summary>
+    public int FailedRoundsMax { get; init; } = 10;
+
+    /// <summary>Changes the options of the round with this number.</summary>
+    public Func<int, WorkloadOptions, WorkloadOptions> Adjust { get; init; } = (_, workload) => workload;
+
+    /// <summary>One in so many rounds of the first lane has skv among its clients.</summary>
+    public int CommandLineEvery { get; init; } = 1;
+
+    public int Rounds => _rounds;
+
+    /// <summary>Runs rounds until the end is requested, which it does itself if too many fail.</summary>
+    public Task RunLanesAsync(CancellationTokenSource end) =>
+        Task.WhenAll(Enumerable.Range(0, Lanes).Select(lane => Task.Run(() => RunLaneAsync(lane, end))));
 
     /// <returns>The exit code.</returns>
     public static Task<int> RunAsync(BankOptions options, TextWriter output) => ClusterRun.RunAsync(
@@ -57,8 +69,7 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
         var began = Stopwatch.GetTimestamp();
         var disturbing = DisturbAsync(faults, options, end, stop);
         var moving = moves.RunAsync(end.Token);
-        var asking =
-            Task.WhenAll(Enumerable.Range(0, Lanes).Select(lane => Task.Run(() => run.RunLaneAsync(lane, end))));
+        var asking = run.RunLanesAsync(end);
         while (await Pauses.PassAsync(ReportMilliseconds, end.Token))
         {
             story.Say($"{run._rounds} rounds, {tally.Sent} requests; {faults.Now}");
@@ -116,9 +127,10 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
         for (var number = lane; !end.IsCancellationRequested; number += Lanes)
         {
             // One skv at a time: each start of the program takes the processor for longer than many requests.
-            if (await RunRoundAsync(number, withCommandLine: lane == 0) is { } failure)
+            var withCommandLine = lane == 0 && ((number / Lanes) + 1) % CommandLineEvery == 0;
+            if (await RunRoundAsync(number, withCommandLine) is { } failure)
             {
-                var file = Path.Combine(folder, $"round-{number}.txt");
+                var file = Path.Combine(folder, $"round-{_name}-{number}.txt");
                 await File.WriteAllTextAsync(file, failure.Report);
                 story.DidNotHold($"round {number}: {failure.Sentence} See {file}");
                 if (Interlocked.Increment(ref _failed) >= FailedRoundsMax)
@@ -149,7 +161,7 @@ internal sealed class MixedRun(BankOptions options, ApiClients clients, string f
         var names = "Clients, from c1 on: " + string.Join(", ", members.Select(member => member.Api));
         try
         {
-            var judgement = await new Round(workload, new SystemClock(), members, observer).RunAsync();
+            var judgement = await new Round(Adjust(number, workload), new SystemClock(), members, observer).RunAsync();
             return judgement.Verdict == Verdict.Ok
                 ? null
                 : (judgement.Explanation.Split('\n')[0], $"{names}\n{judgement.Report()}");

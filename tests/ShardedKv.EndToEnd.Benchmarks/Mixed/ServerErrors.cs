@@ -28,9 +28,11 @@ internal sealed class ServerErrors : IDisposable
         _listener.Start();
     }
 
-    public void CheckLogs()
+    public void CheckLogs() => CheckLogs(_nodes);
+
+    public void CheckLogs(params IEnumerable<BankNode> nodes)
     {
-        foreach (var node in _nodes)
+        foreach (var node in nodes)
         {
             using var log =
                 new StreamReader(new FileStream(node.LogFile, FileMode.Open, FileAccess.Read, FileShare.ReadWrite));

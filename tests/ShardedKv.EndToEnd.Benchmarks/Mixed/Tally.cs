@@ -34,6 +34,9 @@ internal sealed class Tally(Func<string?> fault)
 
     public string Fault => fault() ?? "no fault";
 
+    /// <summary>Hears each request with its deadline and its reply.</summary>
+    public Action<KvRequest, TimeSpan, KvReply>? Answered { get; set; }
+
     public int Sent { get; private set; }
 
     /// <param name="during">The fault when the request was sent.</param>
