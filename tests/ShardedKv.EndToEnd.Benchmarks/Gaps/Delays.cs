@@ -33,7 +33,8 @@ internal sealed class Delays : IDisposable
             Equip(node);
             if (UsesNetem)
             {
-                Ip($"netns exec {Namespace(node)} tc qdisc replace dev {Device} root netem delay {delay}ms limit 99999");
+                var netem = $"netem delay {delay}ms limit 100000";
+                Ip($"netns exec {Namespace(node)} tc qdisc replace dev {Device} root {netem}");
             }
             else
             {

@@ -13,6 +13,8 @@ internal sealed class ClusterOperator(BankNode[] nodes, string folder, Story sto
     /// <summary>How long each action may take.</summary>
     public TimeSpan Patience { get; init; } = TimeSpan.FromSeconds(30);
 
+    public TimeSpan PollInterval { get; init; } = TimeSpan.FromMilliseconds(250);
+
     private string Timeout => $"--timeout={(int)Patience.TotalSeconds}s";
 
     public Task<ClusterStatus> StatusAsync() => WaitForAsync("all groups have leaders", StatusClient.HasLeaders);
@@ -25,7 +27,7 @@ internal sealed class ClusterOperator(BankNode[] nodes, string folder, Story sto
     /// <returns>Null if the status was not as wanted in time.</returns>
     public async Task<ClusterStatus?> TryWaitForAsync(Func<ClusterStatus, bool> wanted, TimeSpan limit)
     {
-        for (var since = Stopwatch.StartNew(); since.Elapsed < limit; await Task.Delay(250, stop))
+        for (var since = Stopwatch.StartNew(); since.Elapsed < limit; await Task.Delay(PollInterval, stop))
         {
             try
             {

@@ -94,7 +94,8 @@ internal sealed class BrokenLink(DistantCluster cluster, ClusterStatus status)
             var targets = kind is "listing" or "watch" ? [[.. status.Shards]] : groups;
             return (await Task.WhenAll(targets.Select(shards => ProbeAsync(node, kind, shards, since)))).Max();
         }));
-        var texts = Kinds.Zip(seconds, (kind, time) => double.IsFinite(time) ? $"{kind} {time:0.0} s" : $"{kind} never");
+        var texts =
+            Kinds.Zip(seconds, (kind, time) => $"{kind} {(double.IsFinite(time) ? $"{time:0.0} s" : "never")}");
         cluster.Story.Say($"{node} serves after: {string.Join(", ", texts)}");
         return seconds.Max();
     }

@@ -40,7 +40,8 @@ internal static class CopyRates
         var (since, copied) = (Stopwatch.StartNew(), 0L);
         using var http = NodeHttp.Client(TimeSpan.FromSeconds(30));
         using var body = new StringContent($$"""{"shard":{{shard.Shard}},"group":{{group}}}""");
-        using var answer = await http.PostAsync(new Uri(to.Address, "/v1/controller/move?timeout=2s"), body, cluster.Stop);
+        var address = new Uri(to.Address, "/v1/controller/move?timeout=2s");
+        using var answer = await http.PostAsync(address, body, cluster.Stop);
         answer.EnsureSuccessStatusCode();
         var done = await cluster.Operator.TryWaitForAsync(
             now =>
@@ -75,11 +76,11 @@ internal static class CopyRates
             await Task.Delay(20, cluster.Stop);
         }
 
-        cluster.Story.Say($"{node} started with an empty disk, and data came after {since.Elapsed.TotalSeconds:0.0} s.");
+        cluster.Story.Say($"{node} started with an empty disk. Data came after {since.Elapsed.TotalSeconds:0.0} s.");
         since.Restart();
         var done = await cluster.Operator.TryWaitForAsync(IsRebuilt, LimitOf(bytes, tcp));
         Judge(cluster, $"The rebuild of {node}", Math.Min(bytes, Received()), since.Elapsed, tcp);
-        cluster.Story.Say($"{node} has received {Received() / 1e6:0} MB{(done is null ? ", and is not rebuilt" : "")}.");
+        cluster.Story.Say($"{node} has received {Received() / 1e6:0} MB{(done is null ? " so far" : "")}.");
         await cluster.Delays.ClearAsync();
         await cluster.Operator.WaitForAsync($"{node} is rebuilt", IsRebuilt);
 

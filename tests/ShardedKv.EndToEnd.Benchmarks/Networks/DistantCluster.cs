@@ -17,11 +17,9 @@ internal sealed class DistantCluster(BankNode[] nodes, string folder, Story stor
     /// <summary>In milliseconds.</summary>
     public static readonly int[] RoundTrips = [2, 30, 150];
 
-    /// <summary>A client that went to the leader by itself would avoid the links that are measured.</summary>
     private readonly KvClient[] _clients =
     [
-        .. nodes.Select(node =>
-            new KvClient(new KvClientOptions([node.Address]) { SendsToLeaders = false, BatchesCalls = false })),
+        .. nodes.Select(node => new KvClient(new KvClientOptions([node.Address]) { Handler = new OneNode(node) })),
     ];
 
     public BankNode[] Nodes => nodes;
@@ -86,5 +84,17 @@ internal sealed class DistantCluster(BankNode[] nodes, string folder, Story stor
         Array.ForEach(_clients, client => client.Dispose());
         Operator.Dispose();
         Delays.Dispose();
+    }
+
+    /// <summary>Keeps a client at its node. One that went on to others would avoid the links that are measured.
+    /// </summary>
+    private sealed class OneNode(BankNode node) : DelegatingHandler(new SocketsHttpHandler { UseProxy = false })
+    {
+        protected override Task<HttpResponseMessage> SendAsync(
+            HttpRequestMessage request, CancellationToken cancellationToken)
+        {
+            request.RequestUri = new Uri(node.Address, request.RequestUri!.PathAndQuery);
+            return base.SendAsync(request, cancellationToken);
+        }
     }
 }

@@ -53,7 +53,8 @@ internal static class DistantWorkload
         {
             if (deadline == Deadline && reply is OutcomeUnknown or { MaySendAgain: true })
             {
-                story.DidNotHold($"a {request.GetType().Name} failed at {phase} without a fault: {reply}");
+                story.DidNotHold(
+                    $"a {request.GetType().Name} failed at {phase} without a fault: {reply}", $"{request}");
             }
         }
 

@@ -73,7 +73,8 @@ internal sealed class EtcdMembers(int count, CancellationToken stop) : IDisposab
             try
             {
                 using var body = new StringContent("{}");
-                using var answer = await http.PostAsync(new Uri($"{ClientUrl(node)}/v3/maintenance/status"), body, stop);
+                var address = new Uri($"{ClientUrl(node)}/v3/maintenance/status");
+                using var answer = await http.PostAsync(address, body, stop);
                 var status = JsonElement.Parse(await answer.Content.ReadAsStringAsync(stop));
                 if (status.TryGetProperty("leader", out var leader)
                     && leader.GetString() == status.GetProperty("header").GetProperty("member_id").GetString())

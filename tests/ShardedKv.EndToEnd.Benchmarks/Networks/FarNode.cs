@@ -33,7 +33,8 @@ internal static class FarNode
                 times.Add(reply is Done ? since.Elapsed.TotalMilliseconds : double.PositiveInfinity);
             }
 
-            Action<string> tell = Median(times) < RoundTrip ? cluster.Story.Say : line => cluster.Story.DidNotHold(line);
+            Action<string> tell =
+                Median(times) < RoundTrip ? cluster.Story.Say : line => cluster.Story.DidNotHold(line);
             tell($"the median put to g{shard.Group} at {near} takes {Median(times):0.0} ms");
         }
 

@@ -66,7 +66,8 @@ internal sealed class ResourceUsage(BankNode[] nodes, string target, TimeSpan ti
                 var middle = place == 0 ? middles[0] : middles.MaxBy(rows => Median(rows, of))?.AsEnumerable() ?? [];
                 var further = Math.Max(0, Median(last, row => row.Replicas) - Median(middle, row => row.Replicas));
                 var before = Median(middle, of);
-                Check($"{nodes[place]}, {name}", before, Median(last, of), (before * factor) + slack + (further * perReplica));
+                var limit = (before * factor) + slack + (further * perReplica);
+                Check($"{nodes[place]}, {name}", before, Median(last, of), limit);
             }
         }
 

@@ -4,7 +4,7 @@ using ShardedKv.EndToEnd.Benchmarks.Bank;
 namespace ShardedKv.EndToEnd.Benchmarks.Soak;
 
 /// <param name="Rate">The requests that all clients together draw in a second, at most.</param>
-/// <param name="Pause">The mean time between two steps.</param>
+/// <param name="Pause">The mean time between two steps. A fault lasts for up to 2 s more.</param>
 internal sealed record SoakOptions(BankOptions Run, int Rate, TimeSpan Pause)
 {
     public const string Usage = """

@@ -19,6 +19,7 @@ internal sealed class SoakSteps : IDisposable
     private readonly Story _story;
     private readonly ServerErrors _errors;
     private readonly Random _random;
+    private readonly int _pauseMilliseconds;
     private readonly CancellationToken _stop;
     private readonly ClusterOperator _operator;
     private readonly Delays _delays = new();
@@ -26,10 +27,16 @@ internal sealed class SoakSteps : IDisposable
     private readonly SortedDictionary<string, int> _succeeded = new(StringComparer.Ordinal);
 
     public SoakSteps(
-        BankNode[] nodes, string folder, Story story, ServerErrors errors, Random random, CancellationToken stop)
+        BankNode[] nodes, string folder, Story story, ServerErrors errors, SoakOptions options, CancellationToken stop)
     {
+        var random = new Random(options.Run.Seed);
+        _pauseMilliseconds = (int)options.Pause.TotalMilliseconds;
         (_nodes, _folder, _story, _errors, _random, _stop) = (nodes, folder, story, errors, random, stop);
-        _operator = new ClusterOperator(nodes, folder, story, stop) { Patience = SoakRun.Patience };
+        _operator = new ClusterOperator(nodes, folder, story, stop)
+        {
+            Patience = SoakRun.Patience,
+            PollInterval = TimeSpan.FromSeconds(1),
+        };
         var faults = new BankFaults(nodes, new Outages(), new Random(random.Next()), story)
         {
             BackMax = SoakRun.Patience,
@@ -49,7 +56,7 @@ internal sealed class SoakSteps : IDisposable
             ("restarts", RestartAllAsync),
             ("new host", ReplaceHostAsync),
             ("lost disk", LoseDiskAsync),
-            ("join, leave", ReplaceGroupAsync),
+            ("new group", ReplaceGroupAsync),
         ];
     }
 
@@ -58,19 +65,20 @@ internal sealed class SoakSteps : IDisposable
 
     public int Count { get; private set; }
 
-    public string Summary => "these succeeded: " + string.Join(", ", _succeeded.Select(row => $"{row.Value} {row.Key}"));
+    public string Summary =>
+        "these succeeded: " + string.Join(", ", _succeeded.Select(row => $"{row.Value} {row.Key}"));
 
     public IEnumerable<string> Omissions =>
         _steps.Where(step => !_succeeded.ContainsKey(step.Name)).Select(step => $"'{step.Name}' never succeeded");
 
-    public async Task RunAsync(TimeSpan pause, CancellationToken end)
+    public async Task RunAsync(CancellationToken end)
     {
         while (true)
         {
             _random.Shuffle(_steps);
             foreach (var (name, run) in _steps)
             {
-                if (!await Pauses.PassAsync((int)(pause.TotalMilliseconds * (0.5 + _random.NextDouble())), end))
+                if (!await Pauses.PassAsync((_pauseMilliseconds / 2) + _random.Next(_pauseMilliseconds), end))
                 {
                     return;
                 }
@@ -112,7 +120,7 @@ internal sealed class SoakSteps : IDisposable
     }
 
     private Task FaultAsync(Func<int, CancellationToken, Task> fault) => Task.WhenAll(
-        fault(_random.Next(2_000, 12_000), _stop),
+        fault(2_000 + _random.Next(_pauseMilliseconds), _stop),
         _random.Next(3) == 0
             ? TryAsync("backup", _operator.BackUpAsync)
             : TryAsync("move", () => _operator.MoveAnyAsync(_random)));
