@@ -15,8 +15,7 @@ internal static class SoakRun
     public static readonly TimeSpan Patience = TimeSpan.FromMinutes(4);
 
     /// <summary>Buffers and files are small, so that they reach their limits early in the run, even at a low rate.
-    /// The collector keeps little garbage, so that a process's memory follows what it really holds.
-    /// Code is compiled only once, because the nodes are restarted often and share the machine.</summary>
+    /// The collector keeps little garbage, so that a process's memory follows what it really holds.</summary>
     public static readonly ClusterShape Shape = new()
     {
         Settings = folder => $$"""
@@ -31,7 +30,7 @@ internal static class SoakRun
             """,
         Environment =
         [
-            ("DOTNET_GCgen0size", "800000"), ("DOTNET_GCConserveMemory", "5"), ("DOTNET_TieredCompilation", "0"),
+            ("DOTNET_GCgen0size", "800000"), ("DOTNET_GCConserveMemory", "5"),
             ("DOTNET_ThreadPool_UnfairSemaphoreSpinLimit", "0"),
         ],
         FakesClocks = false,
