@@ -18,6 +18,7 @@ internal static class OptionsConfig
         Add("node.name", options.NodeName);
         Add("node.data-directory", options.DataDirectory);
         Add("node.zone", options.Zone);
+        Add("preferred-leader-zone", options.PreferredLeaderZone);
         Add("node.temporary", options.Temporary is { } isTemporary ? isTemporary ? "on" : "off" : null);
         Add("groups", options.Groups?.ToString());
         Add("shards", options.Shards?.ToString());

@@ -23,6 +23,9 @@ internal static class OptionsSection
                 case "ZONE":
                     options.Zone = entry.Value;
                     break;
+                case "PREFERREDLEADERZONE":
+                    options.PreferredLeaderZone = entry.Value;
+                    break;
                 case "TEMPORARY":
                     options.Temporary = bool.TryParse(entry.Value, out var isTemporary)
                         ? isTemporary

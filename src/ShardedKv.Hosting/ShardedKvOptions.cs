@@ -33,6 +33,12 @@ public sealed class ShardedKvOptions
     public string? Zone { get; set; }
 
     /// <summary>
+    /// The <see cref="Zone"/> whose nodes lead the groups while they can. Give all nodes the same value. By default,
+    /// each group is led by a node that is near the majority of its replicas.
+    /// </summary>
+    public string? PreferredLeaderZone { get; set; }
+
+    /// <summary>
     /// True if this host and its disk never come back after a stop, like a container without a volume. The node then
     /// hands all its replicas to other nodes while it shuts down, and leaves the cluster. The default is false.
     /// </summary>

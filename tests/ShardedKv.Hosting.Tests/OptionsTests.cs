@@ -35,6 +35,14 @@ public sealed class OptionsTests
     }
 
     [Fact]
+    public void The_preferred_zone_for_leaders_goes_from_a_section_to_its_setting()
+    {
+        var options = OptionsSection.Read(Section(("PreferredLeaderZone", "east")));
+
+        Assert.Equal("east", OptionsConfig.Of(options).GetString("sharded-kv.preferred-leader-zone"));
+    }
+
+    [Fact]
     public void A_section_of_the_applications_configuration_is_read_whole()
     {
         var options = OptionsSection.Read(Section(

@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Messages;
@@ -37,6 +38,7 @@ internal sealed class ClusterWork
     private readonly LeaderMoves _moves;
     private readonly Action<MetaState, ReadOnlyMemory<byte>> _adopt;
     private readonly Func<IReadOnlySet<NodeName>> _stopping;
+    private string? _zoneWarning;
 
     /// <param name="find">What runs this node's replica of a group.</param>
     /// <param name="adopt">A state that another node told, with its bytes.</param>
@@ -70,8 +72,13 @@ internal sealed class ClusterWork
             self, DirectorSettingsOf(settings), settings.SpreadLeaders, () => new RequestId(Guid.NewGuid()), Random.Shared.NextInt64(long.MaxValue / 2), host);
     }
 
-    /// <inheritdoc cref="ClusterNode{TAsker}.BalanceState"/>
-    public string? BalanceState => _node.BalanceState;
+    /// <summary>What the balancer is doing, and what is wrong with the preferred zone; null unless g0 is led here.
+    /// </summary>
+    public string? BalanceState =>
+        _node.BalanceState is { } state && _zoneWarning is not null ? $"{state} {_zoneWarning}" : _node.BalanceState;
+
+    /// <inheritdoc cref="ClusterNode{TAsker}.SuccessorRanks"/>
+    public ImmutableDictionary<NodeName, int> SuccessorRanks => _node.SuccessorRanks;
 
     /// <inheritdoc cref="ClusterNode{TAsker}.MayHaveBeenReplaced"/>
     public bool MayHaveBeenReplaced => _node.MayHaveBeenReplaced;
@@ -116,8 +123,16 @@ internal sealed class ClusterWork
     public void Tick(LocalReplica<IActorRef>? local)
     {
         See(local);
+        _node.Links = _peers.Network.Now;
         _node.Tick();
         CarryOut(local);
+        var warning = _node.ZoneWarning;
+        if (warning is not null && warning != _zoneWarning)
+        {
+            _log.Warning("{0}", warning);
+        }
+
+        _zoneWarning = warning;
     }
 
     /// <summary>This node follows a newer state of g0.</summary>
@@ -228,6 +243,7 @@ internal sealed class ClusterWork
         ReplaceAfter = settings.ReplaceAfter,
         GrowsAfter = settings.IsTemporary ? TemporaryGrowsAfter : TimeSpan.Zero,
         Balance = settings.Balance,
+        PreferredLeaderZone = settings.PreferredLeaderZone,
     };
 
     private void See(LocalReplica<IActorRef>? local) => _node.See(new ClusterView(

@@ -24,6 +24,9 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <inheritdoc cref="Engine.Controller.NodeFacts.ReplicasWanted"/>
     public int ReplicasWanted { get; init; }
 
+    /// <summary>The zone in which its settings want leaders; null in reports of programs that do not say so.</summary>
+    public string? PreferredLeaderZone { get; init; }
+
     /// <summary>The other nodes that it speaks with. None in reports of programs that do not say so.</summary>
     public ImmutableArray<HeardRow> Heard
     {

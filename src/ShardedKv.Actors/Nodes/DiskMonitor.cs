@@ -31,6 +31,7 @@ internal sealed class DiskMonitor(
     private static readonly TimeSpan WriteTimeKept = TimeSpan.FromSeconds(30);
 
     private readonly DiskWatch _watch = new(settings.Node.Value, path, settings.DiskFreeBytesMin);
+    private ImmutableDictionary<NodeName, int> _ranks = ImmutableDictionary<NodeName, int>.Empty;
     private bool _isStopping;
 
     public NodeDisks Known { get; private set; } = new(ImmutableDictionary<NodeName, DiskReport>.Empty.Add(settings.Node, DiskReport.Fine));
@@ -86,11 +87,23 @@ internal sealed class DiskMonitor(
             && replicas.All.Any(replica => replica.LacksRoom(Known.Reports));
     }
 
+    /// <summary>Tells the replicas which nodes to hand over to first.</summary>
+    public void Rank(ImmutableDictionary<NodeName, int> successorRanks)
+    {
+        _ranks = successorRanks;
+        foreach (var (node, disk) in Known.Reports)
+        {
+            Hear(node, disk);
+        }
+    }
+
     /// <param name="disk">Null: the node cannot be heard.</param>
     public void Hear(NodeName node, DiskReport? disk)
     {
         var before = Known.Reports;
-        var reports = disk is { } report ? before.SetItem(node, report) : before.Remove(node);
+        var reports = disk is { } report
+            ? before.SetItem(node, report with { SuccessorRank = _ranks.GetValueOrDefault(node) })
+            : before.Remove(node);
         if (!ReferenceEquals(reports, before) || Known.SavesSpace != _watch.SavesSpace)
         {
             Known = new NodeDisks(reports) { SavesSpace = _watch.SavesSpace };

@@ -169,6 +169,7 @@ internal sealed class NodeParts : IDisposable
         Entry.Tick();
         Founding.Look();
         Cluster.Tick(MetaReplica);
+        Replicas.Disks.Rank(Cluster.SuccessorRanks);
         Direct();
         if (!_isRouting)
         {

@@ -21,6 +21,7 @@ internal sealed class NodeReporter(NodeSpec spec)
             JournalWriteMilliseconds = (long)disks.Own.WriteTime.TotalMilliseconds,
             FeatureLevel = FeatureLevels.Known,
             ReplicasWanted = spec.Settings.GroupsAuto ? spec.Settings.ReplicationFactor : 0,
+            PreferredLeaderZone = spec.Settings.PreferredLeaderZone,
             Heard = node.Peers.Heard,
             Fault = self.YieldedTo is null ? spec.Fence.Now.Fault : node.Entry.Entry.Copied,
             Detour = node.Peers.Detour,

@@ -27,6 +27,14 @@ internal static class SettingsRules
             throw new SettingsException(read.Path("bootstrap.nodes"), "names a node twice");
         }
 
+        if (settings.PreferredLeaderZone.Length > 0 && !settings.SpreadLeaders)
+        {
+            throw new SettingsException(
+                read.Path("preferred-leader-zone"),
+                $"cannot be combined with {read.Path("spread-leaders")} = off, which keeps leaders where they were "
+                + "elected; remove one of them");
+        }
+
         if (settings.ReplaceAfter < settings.Peer.SilenceMax)
         {
             throw new SettingsException(

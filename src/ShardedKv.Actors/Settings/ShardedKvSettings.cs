@@ -59,6 +59,9 @@ internal sealed record ShardedKvSettings
 
     public required bool SpreadLeaders { get; init; }
 
+    /// <summary>Empty if no zone is preferred.</summary>
+    public string PreferredLeaderZone { get; init; } = "";
+
     /// <summary>Null if balancing is off.</summary>
     internal BalanceSettings? Balance { get; init; }
 
@@ -153,6 +156,8 @@ internal sealed record ShardedKvSettings
             ReplicationFactor = read.Int("replication-factor", 1, 9),
             ReplaceAfter = read.Text("replace-after") == "off" ? null : read.Duration("replace-after"),
             SpreadLeaders = read.Switch("spread-leaders"),
+            PreferredLeaderZone =
+                SettingsReader.Zone(read.Path("preferred-leader-zone"), read.Text("preferred-leader-zone")),
             Balance = PartOptions.Balance(read),
             Limits = PartOptions.Limits(read),
             Journal = JournalKind.Read(config, read),

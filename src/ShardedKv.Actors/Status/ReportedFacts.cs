@@ -20,6 +20,7 @@ internal static class ReportedFacts
         },
         FeatureLevel = report.FeatureLevel,
         ReplicasWanted = report.ReplicasWanted,
+        PreferredLeaderZone = report.PreferredLeaderZone ?? "",
         Heard = [.. report.Heard.Select(heard => KeyValuePair.Create(new NodeName(heard.Node), heard.Address))],
         Replicas = [.. report.Replicas.Select(ReplicaRows.FactsOf)],
         ShardRates = [.. report.Loads().SelectMany(load => load.Shards)

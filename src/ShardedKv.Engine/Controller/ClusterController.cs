@@ -50,10 +50,16 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     /// <summary>What the balancer is doing, in a sentence.</summary>
     public string BalanceState => balance?.State ?? "Balancing is turned off (sharded-kv.balance.enabled).";
 
+    /// <summary>Its node keeps them up to date even while the meta group is led elsewhere.</summary>
+    public NodeDistances Distances { get; init; } = new();
+
     /// <summary>Something is under way that reports of the groups decide: they are asked for more often than the node's own tick.</summary>
     public static bool IsBusy(MetaState? meta) =>
         meta is not null && (meta.Planned is not null || !meta.Left.IsEmpty || meta.Operations.Any(operation => operation.IsPending)
             || meta.Placements.Values.Any(placement => placement.Replicas.Any(replica => replica.IsLeaving)));
+
+    /// <inheritdoc cref="PreferredZone.Warning"/>
+    public string? ZoneWarning(MetaState meta) => PreferredZone.Warning(meta, [.. reports.Of(there)]);
 
     public void Heard(NodeFacts report)
     {
@@ -163,6 +169,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
         SteadyFor = Since(steadySince)!.Value,
         ImpossibleDrains = drains.Impossible,
         FeatureLevels = reports.FeatureLevels(there),
+        Preference = spreadsLeaders ? new LeaderPreference(PreferredZone.Of(reports.Of(there)), Distances) : null,
     };
 
     private ControllerStep? Decide(MetaState? meta, BootstrapRecord bootstrap)

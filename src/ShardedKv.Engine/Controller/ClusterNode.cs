@@ -1,9 +1,11 @@
+using System.Collections.Immutable;
 using System.Diagnostics.CodeAnalysis;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
@@ -23,6 +25,7 @@ internal sealed class ClusterNode<TAsker>
     private readonly NodeName name;
     private readonly Arrival arrival;
     private readonly Departure departure;
+    private readonly LeaderPreference preference;
     private ClusterView view = new(default, [], [], [], null, null);
 
     /// <param name="settings">As for a <see cref="ClusterController"/>.</param>
@@ -38,6 +41,8 @@ internal sealed class ClusterNode<TAsker>
     {
         (name, host) = (self.Name, host ?? new HostTraits());
         controller = new ClusterController(self.Name, settings, spreadsLeaders);
+        preference = new LeaderPreference(settings.PreferredLeaderZone, Distances);
+        Links = new LinkMap(self.Name);
         proposals = new MetaProposals(effects, node => controller.IsElsewhere(node, view.There));
         follower = new MetaFollower(self, effects, proposals, newRequest);
         confirmations = new MetaConfirmations(effects, firstQuestion);
@@ -49,6 +54,21 @@ internal sealed class ClusterNode<TAsker>
 
     /// <summary>The newest state of g0 that the node follows; null: none.</summary>
     public MetaState? Meta { get; private set; }
+
+    /// <summary>What this node knows of the links between nodes. The caller sets it before <see cref="Tick"/>.
+    /// </summary>
+    public LinkMap Links { get; set; }
+
+    /// <summary>What has lasted of the round trips in <see cref="Links"/>.</summary>
+    public NodeDistances Distances => controller.Distances;
+
+    /// <inheritdoc cref="LeaderPreference.SuccessorRanks"/>
+    public ImmutableDictionary<NodeName, int> SuccessorRanks =>
+        Meta is null ? ImmutableDictionary<NodeName, int>.Empty : preference.SuccessorRanks(Meta, name);
+
+    /// <summary>What is wrong with the preferred zone for leaders; null unless g0 is led here.</summary>
+    public string? ZoneWarning =>
+        view.Local is { Leads: not null } && Meta is not null ? controller.ZoneWarning(Meta) : null;
 
     /// <summary>Somebody waits, or something is under way: <see cref="Direct"/> is to be called soon, before the node's own tick.</summary>
     public bool IsBusy => operations.IsWaitedFor || confirmations.IsWaitedFor || (view.Local is { Leads: not null } && ClusterController.IsBusy(Meta))
@@ -73,7 +93,11 @@ internal sealed class ClusterNode<TAsker>
     public void See(ClusterView now) => view = now;
 
     /// <summary>Once a second.</summary>
-    public void Tick() => follower.Tick(Meta, view);
+    public void Tick()
+    {
+        Distances.Look(view.Now, Meta?.Nodes.Keys ?? [], Links);
+        follower.Tick(Meta, view);
+    }
 
     /// <summary>The node follows a newer state of g0.</summary>
     public void Follow(MetaState meta)
@@ -125,10 +149,13 @@ internal sealed class ClusterNode<TAsker>
     /// <param name="to"><c>host:port</c> of the node's actor system.</param>
     public void MoveLeader(GroupId group, NodeName from, string to)
     {
-        if (Meta is not null && LeaderWish.Next(Meta, group, to) is { } move)
+        if (Meta is not null && LeaderWish.Next(Meta, group, to, FitOf) is { } move)
         {
             effects.Enqueue(new ClusterEffect.HandOver(move, from));
         }
+
+        LeaderFit FitOf(Placement placement, NodeName node) =>
+            preference.FitOf(Meta!, placement, node, rival => rival.Node == name || view.There.Contains(rival.Node));
     }
 
     /// <summary>Answers <see cref="ClusterEffect.Confirm"/>.</summary>

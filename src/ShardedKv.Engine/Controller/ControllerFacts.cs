@@ -4,6 +4,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Controller;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
@@ -73,6 +74,9 @@ public sealed record ControllerFacts
 
     /// <summary>Whether a node would get too much load if it led a group. Null if load does not count.</summary>
     internal Func<GroupId, NodeName, bool>? Overloads { get; init; }
+
+    /// <summary>Where groups are best led. Null if all nodes are equally good.</summary>
+    internal LeaderPreference? Preference { get; init; }
 
     /// <summary>This holder has had the epoch. When another has it now, this one is deposed and directs nothing more under its name: two that took
     /// the epoch from each other in turn would both get nothing done. Who is still meant to direct takes a new name.</summary>

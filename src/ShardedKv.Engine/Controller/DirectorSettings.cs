@@ -30,6 +30,10 @@ public sealed record DirectorSettings(
     /// </summary>
     internal TimeSpan GrowsAfter { get; init; }
 
+    /// <summary>This node's own setting; empty if it names no zone. The controller goes by all nodes' reports.
+    /// </summary>
+    internal string PreferredLeaderZone { get; init; } = "";
+
     /// <summary>Null if nothing is moved for the sake of load or size.</summary>
     internal BalanceSettings? Balance { get; init; }
 }

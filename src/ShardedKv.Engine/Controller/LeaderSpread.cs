@@ -5,7 +5,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Core.Controller;
 
-/// <summary>Spreads the leaders of the data groups over the nodes, one move at a time. A node that is drained is to lead none.</summary>
+/// <summary>Spreads the leaders of the data groups over the nodes that are well placed to lead them, one move at a
+/// time. A node that is drained is to lead none. A poorly placed leader is moved, even that of the meta group.
+/// </summary>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public static class LeaderSpread
 {
@@ -30,11 +32,21 @@ public static class LeaderSpread
 
         var from = links.Where(link => facts.Overloads?.Invoke(link.Group, link.To) != true)
             .ToLookup(link => link.From);
-        return Leaving(loads, led, links) ?? Chained(loads, led, from);
+        return Leaving(loads, led, links) ?? OfMetaGroup(state, settings, facts, loads) ?? Chained(loads, led, from);
     }
 
+    /// <summary>The next controller will not know which nodes have just come back, so this waits until none has.
+    /// By then all nodes have also reported their preferred zone.</summary>
+    private static LeaderMove? OfMetaGroup(
+        MetaState state, DirectorSettings settings, ControllerFacts facts, NodeLoads loads) =>
+        facts.SteadyFor >= settings.SettledAfter
+        && state.Placements.TryGetValue(MetaState.MetaGroup, out var placement)
+        && facts.Members.TryGetValue(MetaState.MetaGroup, out var fact) && placement.Find(fact.Leader) is { } leader
+            ? LinksOf(new PlacedGroup(placement, fact), leader, loads).FirstOrDefault(link => link.IsFromPoorFit)?.Move
+            : null;
+
     private static LeaderMove? Leaving(NodeLoads loads, Dictionary<NodeName, int> led, List<Link> links) => links
-        .Where(link => loads.IsDraining(link.From))
+        .Where(link => loads.IsDraining(link.From) || link.IsFromPoorFit)
         .OrderBy(link => link.Group)
         .ThenBy(link => link.Order(led))
         .FirstOrDefault()?.Move;
@@ -68,10 +80,15 @@ public static class LeaderSpread
         : group.Placement.Staying
             .Where(replica => replica != leader && loads.MayLead(group.Placement, replica))
             .Select(replica => new Link(
-                group.Placement.Group, leader.Node, replica.Node, replica.Replica, replica == group.Placement.Staying.First()));
+                group.Placement.Group, leader.Node, replica.Node, replica.Replica, replica == group.Placement.Staying.First())
+            {
+                IsFromPoorFit = loads.FitOf(group.Placement, leader) == LeaderFit.Poor,
+            });
 
     private sealed record Link(GroupId Group, NodeName From, NodeName To, ReplicaId Replica, bool IsPreferred)
     {
+        public bool IsFromPoorFit { get; init; }
+
         public LeaderMove Move => new(Group, Replica);
 
         public (int, bool, GroupId, NodeName) Order(Dictionary<NodeName, int> led) => (led.GetValueOrDefault(To), !IsPreferred, Group, To);

@@ -1,3 +1,4 @@
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
@@ -10,11 +11,15 @@ namespace ShardedKv.Engine.Controller;
 internal static class LeaderWish
 {
     /// <param name="address"><c>host:port</c> of the node, as the cluster has it.</param>
-    /// <returns>Null: no member of the group that stays is there, or it is no time to move a leader. The leader itself judges whether the other has caught up.</returns>
-    public static LeaderMove? Next(MetaState state, GroupId group, string address)
+    /// <param name="fit">How well a node is placed to lead the group; null if all are equally good.</param>
+    /// <returns>Null: no member of the group that stays is there, the node is not well placed, or it is no time
+    /// to move a leader. The leader itself judges whether the other has caught up.</returns>
+    public static LeaderMove? Next(
+        MetaState state, GroupId group, string address, Func<Placement, NodeName, LeaderFit>? fit = null)
     {
         if (state.FeatureLevel < FeatureLevels.Members || state.Planned is not null || !state.Placements.TryGetValue(group, out var placement)
-            || state.Nodes.Values.FirstOrDefault(node => node.Address == address) is not { } to || state.Draining().Contains(to.Name))
+            || state.Nodes.Values.FirstOrDefault(node => node.Address == address) is not { } to || state.Draining().Contains(to.Name)
+            || fit?.Invoke(placement, to.Name) is LeaderFit.Tolerable or LeaderFit.Poor)
         {
             return null;
         }

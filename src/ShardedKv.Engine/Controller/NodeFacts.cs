@@ -17,6 +17,9 @@ internal sealed record NodeFacts(NodeName Node)
     /// </summary>
     public int ReplicasWanted { get; init; }
 
+    /// <summary>The zone in which its settings want leaders; empty if they name none.</summary>
+    public string PreferredLeaderZone { get; init; } = "";
+
     /// <summary>The other nodes that it speaks with, and where each says that it is.</summary>
     public ImmutableArray<KeyValuePair<NodeName, string>> Heard { get; init; } = [];
 

@@ -67,7 +67,14 @@ internal sealed class NodeLoads
     public bool IsSettled(NodeName node) => !facts.GoneFor.ContainsKey(node) && (!facts.BackFor.TryGetValue(node, out var back) || back >= settings.SettledAfter);
 
     public bool MayLead(Placement placement, ReplicaPlacement replica) =>
-        IsUsable(replica) && IsSettled(replica.Node) && !HoldsUp(placement, replica);
+        IsUsable(replica) && IsSettled(replica.Node) && !HoldsUp(placement, replica)
+        && FitOf(placement, replica) == LeaderFit.Good;
+
+    /// <summary>A node that has only just come back is compared with too, so that no leader goes to a worse place for
+    /// those few seconds.</summary>
+    public LeaderFit FitOf(Placement placement, ReplicaPlacement replica) => facts.Preference?.FitOf(
+        state, placement, replica.Node, rival => IsUsable(rival) && IsRunning(rival.Node) && !HoldsUp(placement, rival))
+        ?? LeaderFit.Good;
 
     /// <summary>As its group's leader it would hand over at once, to one of those whose disks are much better.</summary>
     public bool HoldsUp(Placement placement, ReplicaPlacement replica)

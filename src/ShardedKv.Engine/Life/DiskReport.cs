@@ -20,6 +20,10 @@ public readonly record struct DiskReport(bool HasRoom, TimeSpan WriteTime)
     /// <summary>A copy of a group has lately not fit. Only the controller is told.</summary>
     internal bool RefusesCopies { get; init; }
 
+    /// <summary>Of the nodes that a leader could hand over to, it takes one with the lowest rank. Each node ranks the
+    /// others itself, so this is never sent.</summary>
+    internal int SuccessorRank { get; init; }
+
     /// <summary>Matters only while the disk has no room.</summary>
     internal ReserveLevel Reserve { get; init; }
 

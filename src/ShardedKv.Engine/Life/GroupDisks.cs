@@ -36,6 +36,9 @@ public sealed class GroupDisks(ImmutableDictionary<ReplicaId, DiskReport> report
     /// <summary>A majority writes much better than this replica: the group is better led by one of them. Where nodes share a disk, nobody is held up by another.</summary>
     public bool HoldsUp(ReplicaId replica, Membership members) => members.IsQuorum(other => IsBetter(other, replica));
 
+    /// <inheritdoc cref="DiskReport.SuccessorRank"/>
+    internal int SuccessorRank(ReplicaId replica) => reports.GetValueOrDefault(replica).SuccessorRank;
+
     /// <summary>Much better, and there.</summary>
     public bool IsBetter(ReplicaId replica, ReplicaId than) =>
         reports.TryGetValue(replica, out var report) && reports.TryGetValue(than, out var other) && other.IsWorseThan(report);

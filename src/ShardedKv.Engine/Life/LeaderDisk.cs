@@ -60,7 +60,8 @@ internal sealed class LeaderDisk(Replica replica, ReplicaOptions options)
     private ReplicaId? Successor(ReplicaStatus status) => status.Followers
         .Where(follower => status.Membership.Voters.Contains(follower.Replica) && disks.IsBetter(follower.Replica, status.Self)
             && status.LastLog.Index.Value - follower.Match.Value <= options.AppendEntriesMax)
-        .OrderByDescending(follower => follower.Match)
+        .OrderBy(follower => disks.SuccessorRank(follower.Replica))
+        .ThenByDescending(follower => follower.Match)
         .Select(follower => (ReplicaId?)follower.Replica)
         .FirstOrDefault();
 }

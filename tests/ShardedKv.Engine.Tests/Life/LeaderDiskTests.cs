@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
@@ -28,6 +29,18 @@ public sealed class LeaderDiskTests
         life.DisksAre(GroupDisksTests.Of("stopping 0 0"));
 
         Assert.Equal((1, Second), Orders(life, ticks: 10)[0]);
+    }
+
+    [Fact]
+    public void A_leader_whose_node_stops_hands_over_to_the_best_placed_replica()
+    {
+        var life = Leader();
+        life.DisksAre(new GroupDisks(ImmutableDictionary<ReplicaId, DiskReport>.Empty
+            .Add(Self, DiskReport.Fine with { IsStopping = true })
+            .Add(Second, DiskReport.Fine with { SuccessorRank = 1 })
+            .Add(Third, DiskReport.Fine)));
+
+        Assert.Equal((1, Third), Orders(life, ticks: 10)[0]);
     }
 
     /// <summary>Writes wait until the next leader has them all.</summary>

@@ -23,6 +23,10 @@ internal sealed record GroupWeight(
     /// <summary>All of its nodes have room for more data.</summary>
     public bool TakesShards { get; init; } = true;
 
+    /// <summary>The nodes that are not well placed to lead it. A node that is so for all of its groups does not lower
+    /// the average load, which would make all the others look overloaded.</summary>
+    public ImmutableArray<NodeName> PassedOver { get; init; } = [];
+
     public double Rate { get; } = Shards.Sum(shard => shard.Rate);
 
     public long Bytes { get; } = Shards.Sum(shard => shard.Bytes);
@@ -41,7 +45,11 @@ internal sealed class ClusterWeights
         {
             foreach (var node in group.Nodes)
             {
-                rates[node] = rates.GetValueOrDefault(node) + (node == group.Leader ? group.Rate : 0);
+                if (node == group.Leader || !group.PassedOver.Contains(node))
+                {
+                    rates[node] = rates.GetValueOrDefault(node) + (node == group.Leader ? group.Rate : 0);
+                }
+
                 bytes[node] = bytes.GetValueOrDefault(node) + group.Bytes;
             }
         }
@@ -83,6 +91,11 @@ internal sealed class ClusterWeights
                 [.. shards[placement.Group]])
             {
                 TakesShards = placement.Replicas.All(nodes.IsUsable),
+                PassedOver =
+                [
+                    .. placement.Replicas.Where(replica => nodes.FitOf(placement, replica) != LeaderFit.Good)
+                        .Select(replica => replica.Node),
+                ],
             });
         }
 
