@@ -80,7 +80,8 @@ public static class LeaderSpread
         : group.Placement.Staying
             .Where(replica => replica != leader && loads.MayLead(group.Placement, replica))
             .Select(replica => new Link(
-                group.Placement.Group, leader.Node, replica.Node, replica.Replica, replica == group.Placement.Staying.First())
+                group.Placement.Group, leader.Node, replica.Node, replica.Replica,
+                replica == group.Placement.Staying.First())
             {
                 IsFromPoorFit = loads.FitOf(group.Placement, leader) == LeaderFit.Poor,
             });

@@ -18,7 +18,8 @@ internal static class LeaderWish
         MetaState state, GroupId group, string address, Func<Placement, NodeName, LeaderFit>? fit = null)
     {
         if (state.FeatureLevel < FeatureLevels.Members || state.Planned is not null || !state.Placements.TryGetValue(group, out var placement)
-            || state.Nodes.Values.FirstOrDefault(node => node.Address == address) is not { } to || state.Draining().Contains(to.Name)
+            || state.Nodes.Values.FirstOrDefault(node => node.Address == address) is not { } to
+            || state.Draining().Contains(to.Name)
             || fit?.Invoke(placement, to.Name) is LeaderFit.Tolerable or LeaderFit.Poor)
         {
             return null;
