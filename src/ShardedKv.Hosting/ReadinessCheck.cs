@@ -21,13 +21,16 @@ internal sealed class ReadinessCheck : IAkkaHealthCheck
         {
             var system = context.ActorSystem;
             var health = system.HasExtension<ShardedKvClientNode>() ? ShardedKvClientNode.Get(system).HealthAsync() : ShardedKvExtension.Get(system).HealthAsync();
-            return await health.WaitAsync(cancellationToken).ConfigureAwait(false) switch
+            var answer = await health.WaitAsync(cancellationToken).ConfigureAwait(false);
+            var links = answer is NodeHealth.Serving { LinkWarning: { } broken } ? $"; {broken}" : "";
+            return answer switch
             {
                 NodeHealth.NotServing missing => Missing(context, missing.Reason),
-                NodeHealth.Serving { Warning: { } warning } => HealthCheckResult.Degraded($"serving, but {warning}"),
+                NodeHealth.Serving { Warning: { } warning } =>
+                    HealthCheckResult.Degraded($"serving, but {warning}{links}"),
                 _ when system.HasExtension<SystemMember>() && SystemMember.Get(system).LastVerdict is { } verdict =>
-                    HealthCheckResult.Healthy($"serving; a former member at {verdict}"),
-                _ => HealthCheckResult.Healthy("serving"),
+                    HealthCheckResult.Healthy($"serving; a former member at {verdict}{links}"),
+                _ => HealthCheckResult.Healthy($"serving{links}"),
             };
         }
         catch (AskTimeoutException)

@@ -27,7 +27,7 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
             foreach (var page in new[] { overview, keys, operations, locks, events })
             {
                 await Expect(page.Page.GetByRole(AriaRole.Alert))
-                    .ToContainTextAsync("2 of 3 nodes are down. Start n2 or n3.");
+                    .ToContainTextAsync("2 of 3 nodes are not reachable from n1. Start n2 or n3, or check");
             }
 
             await Expect(overview.Main).Not.ToContainTextAsync(WrongAdvice());

@@ -46,6 +46,8 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
     private readonly PeerTable _peers;
     private readonly PeerConnections _connections;
     private readonly PlacementFeed _placements;
+    private readonly NodeClock _clock;
+    private readonly NetworkHealth _network = new();
     private readonly MetaTurns _turns = new();
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private PeerIdentity _self;
@@ -57,6 +59,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         NodeClock clock, SharedFence fence, SharedPlacement placement, RequestInstruments requests)
     {
         _requests = requests;
+        _clock = clock;
         _unnamed = unnamed;
         _settings = settings;
         var region = _region = regions.First;
@@ -203,6 +206,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
         if (_meta is not null)
         {
             _connections.Follow(_meta, _self, _none, isDrained: false);
+            _network.Look(_meta, _peers.Network.Now, _clock.Now);
         }
     }
 
@@ -242,7 +246,7 @@ internal sealed class ClientActor : UntypedActor, IWithTimers
 
         return _meta is null || _meta.Configurations.IsEmpty
             ? new NodeHealth.NotServing("waiting for the store's nodes to form their cluster")
-            : new NodeHealth.Serving();
+            : _network.AddTo(new NodeHealth.Serving(), _peers.There);
     }
 
     /// <summary>The client to itself, by a timer: look for nodes that cannot be heard.</summary>

@@ -55,10 +55,11 @@ internal sealed class Availability(IActorRef region, SharedFence fence, ClusterE
         Func<NodeReport> own,
         Func<StatusCollector.Picture> picture)
     {
+        var fragility = rollout.Fragility ?? status.Network.Fragility;
         var known = _isLeaving
             ? new NodeHealth.NotServing(Stopping) { IsStopping = true }
             : HealthRules.Of(meta, isMember, entry.WaitingFor, replicas.Leaderless, replicas.Behind, entry.IsOver)
-                .ForRollouts(rollout.WaitingFor, rollout.Fragility);
+                .ForRollouts(rollout.WaitingFor, fragility);
         if (known is NodeHealth.NotServing missing && !_isLeaving && entry.IsOver is null
             && peers.Isolation is { } isolation)
         {
@@ -69,14 +70,16 @@ internal sealed class Availability(IActorRef region, SharedFence fence, ClusterE
         if (health is NodeHealth.Serving && !replicas.KnowsLeader)
         {
             status.Ask(
-                seen => asker.Tell(HealthRules.Of(seen).ForRollouts(null, rollout.Fragility).Behind(fence.Now)),
+                seen => Tell(HealthRules.Of(seen).ForRollouts(null, fragility).Behind(fence.Now)),
                 StatusWait,
                 own,
                 picture);
         }
         else
         {
-            asker.Tell(health);
+            Tell(health);
         }
+
+        void Tell(NodeHealth answer) => asker.Tell(status.Network.AddTo(answer, peers.There));
     }
 }

@@ -33,6 +33,12 @@ internal sealed class ClusterLog
             () => _isUp.Select(peer => new Measurement<int>(peer.Value ? 0 : 1, new("peer", peer.Key.Value), node)),
             "{node}",
             "1 if this node is not connected to the given peer, otherwise 0");
+        spec.Meter.Meter.CreateObservableGauge(
+            "shardedkv.peer.relayed",
+            () => _isUp.Keys.Select(peer =>
+                new Measurement<int>(IsRelayed(peer) ? 1 : 0, new("peer", peer.Value), node)),
+            "{node}",
+            "1 if this node reaches the given peer only through other nodes, otherwise 0");
     }
 
     public void Hear(PeerSeen seen) => _changes.Hear(seen.Peer.Node, seen.Disk.IsStopping);
@@ -62,6 +68,8 @@ internal sealed class ClusterLog
     private bool IsReached(NodeName? leader) => leader is { } node && (node == _spec.Settings.Node || IsUp(node));
 
     private bool IsUp(NodeName node) => _peers.LinkThatIsUp(node) is not null;
+
+    private bool IsRelayed(NodeName node) => _peers.Network.Now.Own.GetValueOrDefault(node) is { Via: not null };
 
     private void Write(IReadOnlyList<ClusterChanges.Line> lines)
     {

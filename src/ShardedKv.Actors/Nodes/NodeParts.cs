@@ -178,6 +178,7 @@ internal sealed class NodeParts : IDisposable
 
         Replicas.LookAround();
         LookAtNodes();
+        Status.Look(Meta, _spec.Clock.Now);
         Availability.Look();
         if (_pace.TakeTurn(_spec.Clock.Now, Replicas.Replicas.All.Count))
         {

@@ -6,6 +6,8 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Nodes;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Nodes;
 
@@ -15,7 +17,20 @@ namespace ShardedKv.Actors.Nodes;
 /// </summary>
 internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerScheduler timers, ILoggingAdapter log)
 {
+    private readonly FrozenShards _frozen = new();
     private StatusRound? _round;
+
+    public NetworkHealth Network { get; } = new();
+
+    /// <summary>Call on each tick, so that a status can tell lasting faults from passing ones.</summary>
+    public void Look(MetaState? meta, MonotonicTime now)
+    {
+        if (meta is { Configurations: [.., var newest] })
+        {
+            _frozen.Look(newest, now);
+            Network.Look(meta, peers.Network.Now, now);
+        }
+    }
 
     public void Ask(Action<ClusterStatus> asker, TimeSpan wait, Func<NodeReport> own, Func<Picture> picture)
     {
@@ -73,6 +88,11 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
         timers.Cancel(nameof(Due));
         var status = StatusMerge.Of(
             self, picture.Cluster, picture.Meta, [(self, picture.Address, picture.HttpAddress), .. peers.Addresses()], round.Reports);
+        status = _frozen.Mark(status) with
+        {
+            LinkWarnings = Network.Warnings is [_, ..] warnings ? warnings : null,
+            RedundancyWarning = status.RedundancyWarning ?? Network.Fragility,
+        };
         foreach (var asker in round.Askers)
         {
             asker(status);

@@ -39,7 +39,7 @@ internal static class HealthVerb
     {
         using var cluster = new ClusterHttp(options);
         var reader = new StatusReader(cluster);
-        if (await reader.ReadAsync(patience, cancellation).ConfigureAwait(false) is not { } status)
+        if (await reader.ReadAsync(patience, cancellation).ConfigureAwait(false) is not { } first)
         {
             if (reader.IsAccessDenied)
             {
@@ -52,17 +52,21 @@ internal static class HealthVerb
         }
 
         // A drained node is of the cluster no more: that it is not ready is as it should be.
-        var nodes = status.Nodes.Where(node => !node.IsDrained).ToArray();
-        var answers = await Task.WhenAll(nodes.Select(node => AskAsync(cluster, node, patience, cancellation)))
-            .ConfigureAwait(false);
+        var asked = first.Nodes.Where(node => !node.IsDrained).ToArray();
+        var asking = Task.WhenAll(asked.Select(node => AskAsync(cluster, node, patience, cancellation)));
+        var views = await OtherViews.AskAsync(cluster, first, patience, cancellation).ConfigureAwait(false);
+        var answers = asked.Zip(await asking.ConfigureAwait(false)).ToList();
 
         // The node that has just answered is not at the address that it announces, such as behind a port-forward. Then
         // the other nodes' silence says nothing about them.
-        var isOutside = nodes.Zip(answers)
-            .Any(asked => asked is { First.Self: true, Second: NodeAnswer.Unreachable or NodeAnswer.Lost });
-        var faults = nodes.Zip(
-            answers, (node, answer) => FaultOf(node, isOutside && answer is not NodeAnswer.Answered ? null : answer));
-        var (code, text) = Verdict(status, [.. faults.OfType<string>()], nodes.Length);
+        var isOutside = answers
+            .Exists(one => one is { First.Self: true, Second: NodeAnswer.Unreachable or NodeAnswer.Lost });
+        var heard = answers.Where(one => !isOutside || one.Second is NodeAnswer.Answered)
+            .ToLookup(one => one.First.Name, one => one.Second);
+        var status = views.Best;
+        var nodes = status.Nodes.Where(node => !node.IsDrained).ToArray();
+        var faults = nodes.Select(node => FaultOf(status, node, heard[node.Name].FirstOrDefault()));
+        var (code, text) = Verdict(status, [.. faults.OfType<string>()], nodes.Length, views.Running);
         await Output.TextAsync(text).ConfigureAwait(false);
 
         // A node that has not found its cluster yet lists no nodes, not even itself.
@@ -77,7 +81,9 @@ internal static class HealthVerb
     }
 
     /// <param name="faults">A line for each node that is not ready.</param>
-    internal static (ExitCode Code, string Text) Verdict(ClusterStatus status, IReadOnlyList<string> faults, int nodes)
+    /// <param name="running">As in <see cref="Outage.Lines"/>.</param>
+    internal static (ExitCode Code, string Text) Verdict(
+        ClusterStatus status, IReadOnlyList<string> faults, int nodes, IReadOnlyList<string>? running = null)
     {
         if (Outage.HasYielded(status))
         {
@@ -92,12 +98,14 @@ internal static class HealthVerb
         var full = Serving.FullDisks(status).ToArray();
         var (code, word) = !Serving.IsWhole(status) ? (ExitCode.Unavailable, "unavailable")
             : full.Length > 0 || faults.Count > 0 || leaderless.Length > 0 || incomplete.Length > 0
+                || Outage.Missing(status).Intersect(running ?? []).Any()
                 || status.Recovery is not null || status.RedundancyWarning is not null ? (ExitCode.Failed, "degraded")
             : (ExitCode.Ok, "healthy");
         string[] lines =
         [
             $"{word}: {Serving.Count(status)} of {status.Shards.Length} shards are served, {nodes - faults.Count} of {nodes} nodes are ready",
-            .. Outage.Lines(status),
+            .. Outage.Lines(status, running),
+            .. Serving.Frozen(status),
             .. leaderless.Length > 0 ? [$"without a leader: {leaderless}"] : Array.Empty<string>(),
             .. incomplete.Length > 0
                 ? [$"do not wipe any {wiped} until the cluster is healthy: {incomplete}"]
@@ -105,12 +113,10 @@ internal static class HealthVerb
             .. status.RedundancyWarning is { } warning
                 ? [$"do not stop another node: {warning}"]
                 : Array.Empty<string>(),
-            .. Outage.LacksMajority(status) && status.Recovery is not { IsUnfinished: true }
-                ? ["If their data is lost for good, see `skv recover --help`."]
-                : Array.Empty<string>(),
             .. full,
             .. faults,
             .. StatusTable.Pending(status),
+            .. StatusTable.Links(status),
             .. status.Nodes.Where(node => node.Detour is not null).Select(node => $"{node.Name} {node.Detour}"),
             .. status.Nodes.Where(node => node.RefusesCopies)
                 .Select(node => $"warning: {node.Name}: a copy of a group did not fit on its disk; see its log"),
@@ -131,17 +137,17 @@ internal static class HealthVerb
     /// <returns>Null: it has no address that may be asked.</returns>
     private static async Task<NodeAnswer?> AskAsync(
         ClusterHttp cluster, NodeRow node, TimeSpan patience, CancellationToken cancellation) =>
-        node.HttpAddress is { } text && NodeAddress.TryParse(text, out var address) && cluster.Nodes.MayAsk(address)
+        OtherViews.AddressOf(cluster, node) is { } address
             ? await cluster.Http.SendAsync(address, Ready, patience, cancellation).ConfigureAwait(false)
             : null;
 
     /// <param name="answer">To the question whether it is ready; null if it cannot be asked from here.</param>
     /// <returns>Null: it is ready, or cannot be asked and the others know of no fault.</returns>
-    private static string? FaultOf(NodeRow node, NodeAnswer? answer) => answer switch
+    private static string? FaultOf(ClusterStatus status, NodeRow node, NodeAnswer? answer) => answer switch
     {
         NodeAnswer.Answered { IsSuccess: true } => null,
         not null => $"{node.Name}: {answer.Words}",
-        _ when !node.Reachable => $"{node.Name}: not reached by the others",
+        _ when !node.Reachable => $"{node.Name}: {Outage.NotReachable(status)}",
         _ when node.IsStopping => $"{node.Name}: it is stopping",
         _ => node.Fault is { } fault ? $"{node.Name}: {fault}" : null,
     };

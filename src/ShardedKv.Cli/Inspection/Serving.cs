@@ -5,9 +5,16 @@ namespace ShardedKv.Cli.Inspection;
 /// <summary>What a client would meet, read from a status. A shard's own state says only where it lies; without a leader its group answers nobody.</summary>
 internal static class Serving
 {
-    /// <summary>A shard that is on its way between groups is served in a moment: requests wait for it.</summary>
+    /// <summary>A shard that is on its way between groups is served in a moment, unless it is frozen.</summary>
     public static bool IsServed(ClusterStatus status, ShardRow shard) =>
-        shard.State != "Unknown" && status.Groups.Any(group => group.Group == shard.Group && group.LeaderNode is not null);
+        shard is { State: not "Unknown", IsFrozen: false }
+        && status.Groups.Any(group => group.Group == shard.Group && group.LeaderNode is not null);
+
+    /// <summary>A line for each pair of groups between which shards are stuck.</summary>
+    public static IEnumerable<string> Frozen(ClusterStatus status) => status.Shards.Where(shard => shard.IsFrozen)
+        .GroupBy(shard => (shard.Copy?.From, To: shard.Group), shard => $"s{shard.Shard}")
+        .Select(move => $"not served until the move {(move.Key.From is { } old ? $"from g{old} " : "")}"
+            + $"to g{move.Key.To} ends: {string.Join(", ", move)}");
 
     public static int Count(ClusterStatus status) => status.Shards.Count(shard => IsServed(status, shard));
 

@@ -9,16 +9,17 @@ namespace ShardedKv.Cli.Inspection;
 /// <summary>The status report as tables for people.</summary>
 internal static class StatusTable
 {
-    public static string Of(ClusterStatus status)
+    /// <param name="running">As in <see cref="Outage.Lines"/>.</param>
+    public static string Of(ClusterStatus status, IReadOnlyList<string>? running = null)
     {
         var text = new StringBuilder();
         text.AppendLine($"cluster {status.Cluster?.ToString() ?? "not formed yet"}, configuration {status.ConfigurationNumber}{Underway(status)}");
-        foreach (var line in Outage.Lines(status).Concat(Pending(status)))
+        foreach (var line in Outage.Lines(status, running).Concat(Pending(status)).Concat(Links(status)))
         {
             text.AppendLine(line);
         }
 
-        text.AppendLine().Append(Nodes(status));
+        text.AppendLine().Append(Nodes(status, running));
         text.AppendLine().Append(Groups(status));
 
         // Shards without a leader are told by their groups.
@@ -32,7 +33,7 @@ internal static class StatusTable
                 : $"  g{group.Group} has no leader: its {shards} {(shards == 1 ? "shard is" : "shards are")} not served");
         }
 
-        foreach (var line in Serving.FullDisks(status))
+        foreach (var line in Serving.FullDisks(status).Concat(Serving.Frozen(status)))
         {
             text.AppendLine($"  {line}");
         }
@@ -54,7 +55,11 @@ internal static class StatusTable
     public static IEnumerable<string> Pending(ClusterStatus status) => (status.Operations ?? []).Select(operation =>
         MessageText.Cell($"pending: {operation.Description}; waiting for {operation.WaitingFor}"));
 
-    public static string Nodes(ClusterStatus status)
+    /// <summary>A line for each broken link between running nodes.</summary>
+    public static IEnumerable<string> Links(ClusterStatus status) =>
+        (status.LinkWarnings ?? []).Select(link => MessageText.Cell($"warning: {link}"));
+
+    public static string Nodes(ClusterStatus status, IReadOnlyList<string>? running = null)
     {
         var width = status.Nodes.Select(node => (node.HttpAddress?.Length ?? 0) + 1).Append(24).Max();
         var text = new StringBuilder().AppendLine($"{"NODE",-12}{"HTTP".PadRight(width)}{"REMOTING",-24}REACHABLE");
@@ -63,6 +68,9 @@ internal static class StatusTable
             var http = (node.HttpAddress ?? "-").PadRight(width);
             text.AppendLine($"{node.Name,-12}{http}{node.RemotingAddress ?? "-",-24}"
                 + $"{(node.Reachable ? "yes" : "no")}{(node.IsStopping ? ", stopping" : "")}{Going(node)}"
+                + (!node.Reachable && running?.Contains(node.Name) == true
+                    ? $", running but {Outage.NotReachable(status)}"
+                    : "")
                 + (node.IsDiskFull ? ", disk full" : "")
                 + $"{(node.Fault is { } fault ? $", {fault}" : "")}{(node.Detour is { } detour ? $", {detour}" : "")}{(node.Self ? ", answered this" : "")}");
         }

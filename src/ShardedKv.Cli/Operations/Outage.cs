@@ -3,11 +3,15 @@ using ShardedKv.Engine.Bootstrap;
 
 namespace ShardedKv.Cli.Operations;
 
-/// <summary>Says which nodes are down, and which of them to start. The console's judge.js says the same.</summary>
+/// <summary>Says which nodes are missing, and which of them to start. The console's judge.js says the same.</summary>
+/// <remarks>Silence does not prove that a node has stopped, and neither does a connection that a firewall may have
+/// refused. So no node is called down, and a recovery, which could split a living cluster, is never suggested.
+/// </remarks>
 internal static class Outage
 {
-    /// <returns>Such as "2 of 3 nodes are down. Start n2 or n3."; nothing if no node is down.</returns>
-    public static IEnumerable<string> Lines(ClusterStatus status)
+    /// <param name="running">The nodes that are known to run, because they have answered this machine.</param>
+    /// <returns>Nothing if the reporting node reaches all nodes.</returns>
+    public static IEnumerable<string> Lines(ClusterStatus status, IReadOnlyList<string>? running = null)
     {
         if (HasYielded(status))
         {
@@ -24,20 +28,44 @@ internal static class Outage
             return [$"A recovery has given up {Listed([.. lost], "and")}. Start each with an empty data directory."];
         }
 
-        var nodes = status.Nodes.Where(node => !node.IsDrained).ToArray();
-        var down = nodes.Where(node => !node.Reachable).Select(node => node.Name).ToArray();
-        if (down.Length == 0)
+        var missing = Missing(status);
+        string[] apart = [.. missing.Intersect(running ?? [])];
+        string[] silent = [.. missing.Except(apart)];
+        List<string> lines = silent.Length == 0 ? [] : [Advice(status, silent)];
+        if (apart.Length > 0)
         {
-            return [];
+            lines.Add($"{Listed(apart, "and")} {(apart.Length == 1 ? "is" : "are")} running, but "
+                + $"{NotReachable(status)}. Check the network between them.");
         }
+
+        return lines;
+    }
+
+    /// <summary>The cluster's nodes that the reporting node does not reach.</summary>
+    public static string[] Missing(ClusterStatus status) =>
+        [.. status.Nodes.Where(node => node is { Reachable: false, IsDrained: false }).Select(node => node.Name)];
+
+    /// <returns>The node that made the report; null if it has no cluster yet.</returns>
+    public static string? Reporter(ClusterStatus status) => status.Nodes.FirstOrDefault(node => node.Self)?.Name;
+
+    public static string NotReachable(ClusterStatus status) =>
+        $"not reachable from {Reporter(status) ?? "the node that answered"}";
+
+    /// <summary>Neither starting nodes nor a recovery helps such a cluster.</summary>
+    public static bool HasYielded(ClusterStatus status) =>
+        status.Nodes.Any(node => node.Self && YieldReason.Is(node.Fault));
+
+    private static string Advice(ClusterStatus status, string[] down)
+    {
+        var nodes = status.Nodes.Where(node => !node.IsDrained).ToArray();
 
         // Where a majority is lost, the nodes that would each bring it back alone.
         var enough = HasMajorities(status, down) ? [] : down.Where(one => HasMajorities(status, down.Except([one])));
         string[] replaced = HasMajorities(status, down)
-            ? [.. nodes.Where(node => node is { Reachable: false, IsBeingReplaced: true }).Select(node => node.Name)]
+            ? [.. nodes.Where(node => node.IsBeingReplaced).Select(node => node.Name).Intersect(down)]
             : [];
         string[] missed = [.. down.Except(replaced)];
-        var line = $"{down.Length} of {nodes.Length} nodes {(down.Length == 1 ? "is" : "are")} down.";
+        var line = $"{down.Length} of {nodes.Length} nodes {(down.Length == 1 ? "is" : "are")} {NotReachable(status)}.";
         if (replaced.Length > 0)
         {
             line += $" The cluster is replacing {Listed(replaced, "and")}.";
@@ -45,19 +73,12 @@ internal static class Outage
 
         if (missed.Length > 0)
         {
-            line += $" Start {(enough.Any() ? Listed([.. enough], "or") : Listed(missed, "and"))}.";
+            line += $" Start {(enough.Any() ? Listed([.. enough], "or") : Listed(missed, "and"))}, "
+                + $"or check the network if {(missed.Length == 1 ? "it is" : "they are")} running.";
         }
 
-        return [line];
+        return line;
     }
-
-    /// <summary>Neither starting nodes nor a recovery helps such a cluster.</summary>
-    public static bool HasYielded(ClusterStatus status) =>
-        status.Nodes.Any(node => node.Self && YieldReason.Is(node.Fault));
-
-    /// <summary>Whether the nodes that are down have most replicas of some group.</summary>
-    public static bool LacksMajority(ClusterStatus status) =>
-        !HasMajorities(status, [.. status.Nodes.Where(node => !node.Reachable).Select(node => node.Name)]);
 
     private static bool HasMajorities(ClusterStatus status, IEnumerable<string> down) => status.Groups.All(group =>
         2 * group.Replicas.Count(replica => !down.Contains(replica.Node)) > group.Replicas.Length);

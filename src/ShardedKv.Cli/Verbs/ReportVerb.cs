@@ -59,10 +59,10 @@ internal sealed class ReportVerb
             "The response did not come from a node of this store, or a proxy changed it.", ExitCode.Unavailable);
     }
 
-    private static string Whole(ReadOnlyMemory<byte> body) => Encoding.UTF8.GetString(body.Span) + Environment.NewLine;
+    public static string Whole(ReadOnlyMemory<byte> body) => Encoding.UTF8.GetString(body.Span) + Environment.NewLine;
 
     /// <exception cref="UsageException">No node has answered with a success.</exception>
-    private Task<ReadOnlyMemory<byte>> GetAsync(
+    public Task<ReadOnlyMemory<byte>> GetAsync(
         ParseResult arguments, ClusterHttp cluster, string target, CancellationToken cancellation) =>
         GetAsync(cluster, target, DurationOption.Read("--timeout", arguments.GetValue(_timeout)!), cancellation);
 

@@ -40,6 +40,12 @@ public sealed record ClusterStatus(
     /// </summary>
     public string? RedundancyWarning { get; init; }
 
+    /// <summary>
+    /// A sentence for each pair of running nodes that cannot reach each other directly, with the relay if there is one.
+    /// It is null if none are known.
+    /// </summary>
+    public IReadOnlyList<string>? LinkWarnings { get; init; }
+
     /// <summary>What is left to do after a recovery from a lost majority, or null if nothing is.</summary>
     public RecoveryRow? Recovery { get; init; }
 

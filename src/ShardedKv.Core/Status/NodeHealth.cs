@@ -18,6 +18,13 @@ public abstract record NodeHealth
         /// another node. It is null if there is none.
         /// </summary>
         public string? Warning { get; init; }
+
+        /// <summary>
+        /// Says which nodes cannot reach each other directly and who relays for them, and which nodes this one does not
+        /// reach. It is null if all links work. It is no reason to halt a rollout: if a group could not lose a node
+        /// because of it, <see cref="Warning"/> says so.
+        /// </summary>
+        public string? LinkWarning { get; init; }
     }
 
     /// <summary>The node cannot serve requests now.</summary>

@@ -25,6 +25,11 @@ public sealed record ShardRow(int Shard, string First, string End, int Group, st
     /// <summary>The load of requests that concern only this shard, or null if there is none or it is unknown.</summary>
     public LoadRow? Load { get; init; }
 
+    /// <summary>
+    /// True if the shard has been between its old and its new group for more than five seconds. Neither serves it.
+    /// </summary>
+    public bool IsFrozen { get; init; }
+
     /// <summary>The progress of the shard's move to another group, or null if it is not moving.</summary>
     public ShardCopyRow? Copy { get; init; }
 }

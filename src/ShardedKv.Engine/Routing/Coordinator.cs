@@ -38,6 +38,10 @@ internal abstract class Coordinator
     /// <summary>Background requests that no client waits for. The router starts them after each reply.</summary>
     public Queue<KvRequest> CleanUps { get; } = new();
 
+    /// <summary>Names the first group that left a part without an answer, and its nodes. The router sets it before it
+    /// calls <see cref="Take"/>. It is null while there is none.</summary>
+    public string? SilentGroup { get; set; }
+
     /// <summary>Null while parts are missing.</summary>
     public abstract KvReply? Answer { get; }
 
@@ -45,6 +49,7 @@ internal abstract class Coordinator
     /// <returns>As <see cref="Take"/>.</returns>
     protected KvRequest? Delegate(Coordinator inner, int part, KvReply reply)
     {
+        inner.SilentGroup = SilentGroup;
         var next = inner.Take(part, reply);
         while (inner.Asks.TryDequeue(out var more))
         {

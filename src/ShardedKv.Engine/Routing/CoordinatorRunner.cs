@@ -60,10 +60,19 @@ internal sealed class CoordinatorRunner<TClient>(
     private void Call(PendingRequest<TClient> whole, int place, KvRequest part, MonotonicTime now)
     {
         var deadline = whole.Coordinator!.DeadlineOf(whole.Deadline, now);
-        var pending = new PendingRequest<TClient>(table.NextNumber(), whole.Client, part, deadline)
+        PendingRequest<TClient>? pending = null;
+        pending = new PendingRequest<TClient>(table.NextNumber(), whole.Client, part, deadline)
         {
             Whole = whole,
-            OnReply = (reply, at) => Replied(whole, place, reply, at),
+            OnReply = (reply, at) =>
+            {
+                if (reply is Unavailable or OutcomeUnknown && pending!.Target is not null)
+                {
+                    whole.Coordinator!.SilentGroup ??= routes.Describe(pending.Group);
+                }
+
+                Replied(whole, place, reply, at);
+            },
         };
         caller.Call(pending, now);
     }

@@ -74,6 +74,9 @@ public sealed class PendingRequest<TClient>
     /// <summary>The last reply, if it said that the replica or its node has too much to do.</summary>
     private Busy? Overloaded { get; set; }
 
+    /// <summary>The last reply said that the group does not serve the shard.</summary>
+    private bool IsShardMoving { get; set; }
+
     internal long Deadline { get; }
 
     internal SessionTicket? Ticket { get; set; }
@@ -137,20 +140,27 @@ public sealed class PendingRequest<TClient>
     internal long WakeAt { get; set; }
 
     /// <summary>The answer when there is no time left.</summary>
-    internal KvReply AtDeadline => this switch
+    internal KvReply AtDeadline(RoutingView routes) => this switch
     {
-        { MayBeDone: true } => new OutcomeUnknown("the deadline passed while a replica may still apply the write"),
+        { MayBeDone: true } => new OutcomeUnknown(
+            $"the deadline passed while a replica of {GroupIn(routes)} may still apply the write"),
         { Overloaded: { } busy } => new Busy(busy.RetryAfter),
         { WaitsForLease: true } => new Unavailable(
             "the deadline passed while this member waited for its membership lease, or for the key's group to revoke the "
             + "writes of a member that was replaced; this attempt did nothing"),
         { WasTooStale: true } => new TooStale(null),
-        { Request: KvWrite { Id: not null } } => new Unavailable(
-            "no leader answered for the key's group before the deadline; this attempt did nothing"
-            + Unavailable.RetryAdvice),
-        { IsWrite: true } => new Unavailable("no leader answered for the key's group before the deadline; nothing was done"),
-        _ => new Unavailable("no leader answered for the key's group before the deadline"),
+        { Request: KvWrite { Id: not null } } =>
+            new Unavailable($"{Obstacle(routes)}; this attempt did nothing{Unavailable.RetryAdvice}"),
+        { IsWrite: true } => new Unavailable($"{Obstacle(routes)}; nothing was done"),
+        _ => new Unavailable(Obstacle(routes)),
     };
+
+    /// <summary>Names the group that was asked last, and its nodes.</summary>
+    private string GroupIn(RoutingView routes) => Target is null ? "the key's group" : routes.Describe(Group);
+
+    private string Obstacle(RoutingView routes) => IsShardMoving
+        ? $"{GroupIn(routes)} did not serve the moving shard {Shard} before the deadline"
+        : $"no leader answered for {GroupIn(routes)} before the deadline";
 
     /// <param name="first">Of the pauses, which double with each attempt.</param>
     internal void Pause(MonotonicTime now, TimeSpan first, TimeSpan max)
@@ -176,6 +186,7 @@ public sealed class PendingRequest<TClient>
     internal void Refused(KvReply reply)
     {
         MayBeDone |= CanBeDone && reply is OutcomeUnknown or NotLeader { NothingDone: false };
+        IsShardMoving = reply is WrongShard;
         Overloaded = reply is Busy busy && busy.RetryAfter >= RewriteLimits.Postponed.RetryAfter ? busy : null;
         InFlight = false;
     }

@@ -2,6 +2,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
 
@@ -54,6 +55,11 @@ internal sealed class RoutingView
 
     /// <summary>The shard that a request goes to. The cluster must be known.</summary>
     public ShardAssignment ShardOf(KvRequest request) => Configuration.Find(request.PlaceBy(Meta.Limits.Hashing))!;
+
+    /// <summary>Names a group and its nodes for an error message, such as "g2 (on n1, n2, n3)".</summary>
+    public string Describe(GroupId group) => _meta?.Placements.GetValueOrDefault(group) is { } placement
+        ? $"{group} (on {string.Join(", ", placement.Replicas.Select(replica => replica.Node).Distinct().Order())})"
+        : $"{group}";
 
     /// <summary>Replicas leave the cluster out of their marks; clients get it.</summary>
     public KvReply WithCluster(KvReply reply) => reply.Mark is { } mark && _meta is not null && mark.Cluster != _meta.Cluster

@@ -40,7 +40,7 @@ internal sealed class ShardCaller<TClient>(
         table.Add(request);
         if (request.Whole is not null && now.Milliseconds >= request.Deadline)
         {
-            outbox.Complete(request, request.AtDeadline, now);
+            outbox.Complete(request, request.AtDeadline(routes), now);
         }
         else if (RequestRules.Refusal(request.Request, routes.Meta) is { } reason)
         {
@@ -154,7 +154,7 @@ internal sealed class ShardCaller<TClient>(
         }
 
         request.GiveUp();
-        outbox.Complete(request, request.AtDeadline, now);
+        outbox.Complete(request, request.AtDeadline(routes), now);
     }
 
     private void Attempt(PendingRequest<TClient> request, MonotonicTime now)

@@ -4,7 +4,8 @@ import { counted, listed, some } from './words.js';
 
 /** Requests to a shard that is on its way between groups wait for a moment; without a leader they fail. */
 export const isServed = (status, shard) =>
-  shard.state !== 'Unknown' && status.groups.some(group => group.group === shard.group && group.leaderNode);
+  shard.state !== 'Unknown' && !shard.isFrozen
+  && status.groups.some(group => group.group === shard.group && group.leaderNode);
 
 const membersOf = status => status.nodes.filter(node => !node.isDrained);
 const downIn = status => membersOf(status).filter(node => !node.reachable).map(node => node.name);
@@ -13,7 +14,7 @@ const downIn = status => membersOf(status).filter(node => !node.reachable).map(n
 const hasMajorities = (status, down) => status.groups.every(group =>
   2 * group.replicas.filter(replica => !down.includes(replica.node)).length > group.replicas.length);
 
-/** @returns {string | null} Such as "2 of 3 nodes are down. Start n2 or n3."; null if no node is down. */
+/** @returns {string | null} Which nodes are missing, and which to start; null if this node reaches all. */
 export function outageOf(status) {
   const yielded = "this node's cluster was created on an empty data directory";
   if (status.nodes.some(node => node.self && node.fault?.startsWith(yielded))) {
@@ -39,17 +40,20 @@ export function outageOf(status) {
   const replaced = hasMajorities(status, down)
     ? down.filter(name => status.nodes.some(node => node.name === name && node.isBeingReplaced)) : [];
   const missed = down.filter(name => !replaced.includes(name));
+  const from = status.nodes.find(node => node.self)?.name ?? 'the node that answered';
   return [
-    `${down.length} of ${membersOf(status).length} nodes ${down.length === 1 ? 'is' : 'are'} down.`,
+    `${down.length} of ${membersOf(status).length} nodes ${down.length === 1 ? 'is' : 'are'} not reachable from ${from}.`,
     replaced.length > 0 && `The cluster is replacing ${listed(replaced, 'and')}.`,
-    missed.length > 0 && `Start ${enough.length > 0 ? listed(enough, 'or') : listed(missed, 'and')}.`,
+    missed.length > 0 && `Start ${enough.length > 0 ? listed(enough, 'or') : listed(missed, 'and')}, `
+      + `or check the network if ${missed.length === 1 ? 'it is' : 'they are'} running.`,
   ].filter(Boolean).join(' ');
 }
 
 /** What will go wrong if nobody acts. The cluster is healthy meanwhile. @returns {string[]} */
 export const warningsOf = status => ['securityWarning', 'certificateWarning'].flatMap(field =>
   [...new Set(status.nodes.map(node => node[field]).filter(Boolean))].map(warning =>
-    `${some(status.nodes.filter(node => node[field] === warning).map(node => node.name))}: ${warning}`));
+    `${some(status.nodes.filter(node => node[field] === warning).map(node => node.name))}: ${warning}`))
+  .concat((status.linkWarnings ?? []).map(warning => `${warning}.`));
 
 /** @returns {string | null} Null if all nodes that have reported run the same version. */
 export function versionWarning(status) {
@@ -110,6 +114,7 @@ function leaderlessIn(status) {
 export function healthOf(status) {
   const served = status.shards.filter(shard => isServed(status, shard)).length;
   const nodes = membersOf(status);
+  const frozen = status.shards.filter(shard => shard.isFrozen).map(shard => `s${shard.shard}`);
   const reasons = [
     ...nodes.filter(node => !node.reachable).map(node => adviceFor(status, node)),
     ...nodes.filter(node => node.reachable && isSilent(status, node))
@@ -121,6 +126,7 @@ export function healthOf(status) {
     ...nodes.filter(node => node.isDiskFull)
       .map(node => `The disk of ${node.name} is full. Delete keys or add disk space.`),
     ...leaderlessIn(status),
+    ...frozen.length > 0 ? [`Stuck in a move between groups, and not served: ${some(frozen)}.`] : [],
     ...status.groups.filter(group => group.leaderNode).flatMap(group => {
       // A copy that is only moved is not missing: the old one stays until the new one has everything.
       const wanted = group.replicas.filter(replica => !replica.isLeaving);

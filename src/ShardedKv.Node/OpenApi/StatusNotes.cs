@@ -25,6 +25,9 @@ internal static class StatusNotes
             [nameof(ClusterStatus.Nodes)] = new("The nodes, sorted by name."),
             [nameof(ClusterStatus.Groups)] = new("The groups, sorted by number. Group 0 is the meta group."),
             [nameof(ClusterStatus.Shards)] = new("The shards, sorted by number."),
+            [nameof(ClusterStatus.LinkWarnings)] = new(
+                "A sentence for each pair of running nodes that cannot reach each other directly, with the relay if "
+                + "there is one. Null if none are known."),
             [nameof(ClusterStatus.Balance)] = new("What the balancer is doing. Null if that is unknown."),
             [nameof(ClusterStatus.Recovery)] = new(
                 "What is left to do after a recovery from a lost majority. Null if nothing is."),
@@ -155,6 +158,8 @@ internal static class StatusNotes
             [nameof(ShardRow.Bytes)] = new(
                 "The size of its keys and values in bytes, plus about 25 bytes per key, at the last count."),
             [nameof(ShardRow.Keys)] = new("The number of keys at the last count."),
+            [nameof(ShardRow.IsFrozen)] = new(
+                "True if the shard has been between its old and its new group for more than 5 s. Neither serves it."),
             [nameof(ShardRow.Copy)] = new("The progress of the shard's move to another group."),
             [nameof(ShardRow.Load)] = new("The recent client load. Null if there was none or it is unknown."),
         },

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using ShardedKv.Actors.Status;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 
@@ -64,6 +65,31 @@ public sealed class RelayTests
 
         await TestCluster.UntilAsync(() => Task.FromResult(returned.Task.IsCompleted));
         await WriteEverywhereAsync(cluster, 0);
+    }
+
+    [Fact]
+    public async Task Every_node_names_a_broken_link_and_errors_name_the_group_that_is_cut_off()
+    {
+        const string warning = "n1 and n2 cannot reach each other directly, so their messages go through n3";
+        await using var cluster = await TestCluster.StartAsync(3, settings: Settings);
+        await cluster.SettledAsync(0);
+
+        cluster.Cut(0, 1);
+
+        foreach (var node in Enumerable.Range(0, 3))
+        {
+            await TestCluster.UntilAsync(async () =>
+                await cluster[node].HealthAsync() is NodeHealth.Serving { LinkWarning: warning }
+                && (await cluster[node].StatusAsync(TestCluster.Patience)).LinkWarnings is [warning]);
+        }
+
+        var groups = (await cluster[2].StatusAsync(TestCluster.Patience)).Groups;
+        var lost = groups.First(group => group.Group != 0 && group.Replicas[0].Node == "n2").Group;
+        await cluster.StopAsync(1);
+        KvRequest[] requests = [new Scan(KeyRange.All), new Watch(KeyRange.All), new DeleteRange(KeyRange.All)];
+        await Task.WhenAll(requests.Select(request => TestCluster.UntilAsync(async () =>
+            $"{await cluster.AskAsync(2, request, TimeSpan.FromSeconds(1))}"
+                .Contains($"g{lost} (on n2)", StringComparison.Ordinal))));
     }
 
     private sealed class Listener(TaskCompletionSource returned) : UntypedActor

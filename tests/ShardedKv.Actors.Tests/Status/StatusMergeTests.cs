@@ -5,6 +5,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Operations;
+using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Raft;
 
@@ -164,6 +165,58 @@ public sealed class StatusMergeTests
         var meta = Meta() with { Placements = ImmutableSortedDictionary<GroupId, Placement>.Empty, Configurations = [] };
 
         Assert.Equal(["n1", "n3"], Merge(meta, Report("n1"), Report("n3")).Nodes.Select(node => node.Name));
+    }
+
+    [Fact]
+    public void A_shard_is_frozen_five_seconds_after_it_got_a_group_that_does_not_serve_it()
+    {
+        var (frozen, configurations) = (new FrozenShards(), Meta().Configurations);
+        var status = Merge(Report(
+            "n2",
+            Row(1, "leader", 2, serving: 0) with { Frozen = [1] },
+            Row(2, "leader", 2) with { Copies = [Copy(0)] }));
+        frozen.Look(configurations[0], new MonotonicTime(0));
+        frozen.Look(configurations[1], new MonotonicTime(60_000));
+
+        Assert.Equal([false, false], At(64_999));
+        Assert.Equal([false, true], At(65_000));
+
+        bool[] At(long time)
+        {
+            frozen.Look(configurations[1], new MonotonicTime(time));
+            return [.. frozen.Mark(status).Shards.Select(shard => shard.IsFrozen)];
+        }
+    }
+
+    /// <param name="count">A fourth node could relay in place of the third.</param>
+    [Theory]
+    [InlineData(3, 9_999, null), InlineData(4, 10_000, null)]
+    [InlineData(3, 10_000, "the loss of n3 would stop g1, g2, because other nodes reach each other only through it")]
+    public void A_relayed_link_halts_a_rollout_only_if_it_lasts_and_a_majority_needs_its_relay(
+        int count, long time, string? fragility)
+    {
+        NodeName[] names = [.. Enumerable.Range(1, count).Select(number => new NodeName($"n{number}"))];
+        var meta = Meta() with
+        {
+            Nodes = names.ToImmutableSortedDictionary(name => name, name => new NodeRecord(name, default, "", "")),
+        };
+        var map = names.Where(name => name != names[2]).Aggregate(
+            new LinkMap(names[2]),
+            (known, name) => known.With(name, new LinkState(null, null, true)).WithReport(name, LinksOf(name)));
+        var network = new NetworkHealth();
+
+        network.Look(meta, map, new MonotonicTime(0));
+        network.Look(meta, map with { }, new MonotonicTime(time));
+
+        Assert.Equal(fragility, network.Fragility);
+        Assert.Equal(["n1 and n2 cannot reach each other directly, so their messages go through n3"], network.Warnings);
+
+        ImmutableSortedDictionary<NodeName, LinkState> LinksOf(NodeName from) =>
+            names.Where(to => to != from).ToImmutableSortedDictionary(
+                to => to,
+                to => names[..2].Contains(from) && names[..2].Contains(to)
+                    ? new LinkState(names[2], null, false)
+                    : new LinkState(null, null, true));
     }
 
     private static ClusterStatus Merge(params NodeReport[] reports) => Merge(Meta(), reports);

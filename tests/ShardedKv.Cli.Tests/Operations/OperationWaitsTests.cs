@@ -22,7 +22,7 @@ public sealed class OperationWaitsTests
         var oneFull = StatusOf(meta).Nodes.SetItem(1, Row("n2") with { IsDiskFull = true });
 
         Assert.Equal("the next step of the meta group's leader", WaitOf(meta, StatusOf(meta)));
-        Assert.Equal("a node to take a replica of g2 (n2 is down)", WaitOf(meta, StatusOf(meta, "n2")));
+        Assert.Equal("a node to take a replica of g2 (n2 is unreachable)", WaitOf(meta, StatusOf(meta, "n2")));
         Assert.Equal(
             "a node to take a replica of g2 (the disk of n2 is full)",
             WaitOf(meta, StatusOf(meta) with { Nodes = oneFull }));
@@ -50,9 +50,9 @@ public sealed class OperationWaitsTests
         meta = meta with { Placements = meta.Placements.SetItem(after.Group, after) };
 
         Assert.Equal("the copy of g2 to n2 (40 log entries behind)", WaitOf(meta, StatusOf(meta)));
-        Assert.Equal("the copy of g2 to n2 (n2 is down)", WaitOf(meta, StatusOf(meta, "n2")));
-        Assert.Equal("a leader of g2 (n3 is down, n4 is down)", WaitOf(meta, StatusOf(meta, "n3", "n4")));
-        Assert.Equal("a leader of g0 (n2 is down, n3 is down)", WaitOf(meta, StatusOf(meta, "n2", "n3")));
+        Assert.Equal("the copy of g2 to n2 (n2 is unreachable)", WaitOf(meta, StatusOf(meta, "n2")));
+        Assert.Equal("a leader of g2 (n3 is unreachable, n4 is unreachable)", WaitOf(meta, StatusOf(meta, "n3", "n4")));
+        Assert.Equal("a leader of g0 (n2 is unreachable, n3 is unreachable)", WaitOf(meta, StatusOf(meta, "n2", "n3")));
     }
 
     [Fact]
@@ -68,7 +68,7 @@ public sealed class OperationWaitsTests
         Assert.Equal(
             ["the copy of s0 to g2 (3 MiB of about 8 MiB so far)", "an earlier operation (move s0 to g2)"],
             OperationWaits.Of(meta, status)!.Select(row => row.WaitingFor));
-        Assert.Equal("a leader of g2 (n3 is down, n4 is down)", WaitOf(meta, StatusOf(meta, "n3", "n4")));
+        Assert.Equal("a leader of g2 (n3 is unreachable, n4 is unreachable)", WaitOf(meta, StatusOf(meta, "n3", "n4")));
     }
 
     [Fact]
@@ -76,7 +76,7 @@ public sealed class OperationWaitsTests
     {
         var meta = Meta(new JoinAuto(1, 4));
 
-        Assert.Equal("enough nodes for a new group (n4 is down)", WaitOf(meta, StatusOf(meta, "n4")));
+        Assert.Equal("enough nodes for a new group (n4 is unreachable)", WaitOf(meta, StatusOf(meta, "n4")));
     }
 
     [Fact]

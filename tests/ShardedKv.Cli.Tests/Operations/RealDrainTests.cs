@@ -45,14 +45,14 @@ public sealed class RealDrainTests
         {
             var answer = await asked.Extension.Operator.ChangeAsync(id, drain, TimeSpan.FromMilliseconds(200));
             var isNamed = answer is OperationAnswer.Pending { WaitingFor: { } what }
-                && what.Contains($"to {dead} ({dead} is down)", StringComparison.Ordinal);
+                && what.Contains($"to {dead} ({dead} is unreachable)", StringComparison.Ordinal);
             return isNamed ? null : $"{answer}";
         }));
 
         var waited = await RunAsync(door, 5, $"drain {drained} --wait --key k --timeout 4s");
-        Assert.Matches($"moved away: .*; waiting for .*{dead} is down", waited);
-        Assert.Matches($"it is waiting for .*{dead} is down.*'skv cancel {id}'", waited);
-        Assert.Matches($"{id}  drain {drained} +waiting for .*{dead} is down", await RunAsync(door, 0, "operations"));
+        Assert.Matches($"moved away: .*; waiting for .*{dead} is unreachable", waited);
+        Assert.Matches($"it is waiting for .*{dead} is unreachable.*'skv cancel {id}'", waited);
+        Assert.Matches($"{id}  drain {drained} +waiting for .*{dead} is unreachable", await RunAsync(door, 0, "operations"));
         Assert.Matches(
             $"(?s)do not stop another node: .*pending: drain {drained}; waiting for ",
             await RunAsync(door, 1, "health"));

@@ -113,7 +113,7 @@ public class HealthVerbTests
         var status = Statuses.Settled with { Nodes = Statuses.Settled.Nodes.Add(left) };
 
         Assert.Equal(
-            "1 of 2 nodes is down. The cluster is replacing n2.",
+            "1 of 2 nodes is not reachable from n1. The cluster is replacing n2.",
             HealthVerb.Verdict(status, [], 2).Text.Split('\n')[1]);
         Assert.Contains("no, being replaced: 2 replicas left", StatusTable.Nodes(status), StringComparison.Ordinal);
     }
@@ -163,6 +163,61 @@ public class HealthVerbTests
     [Fact]
     public void A_shard_whose_group_has_no_leader_is_not_counted_as_served() => Assert.Equal(
         ["2 shards, 1 serving", "  g1 has no leader: its 1 shard is not served", ""], StatusTable.Of(Leaderless).Split(Environment.NewLine)[^3..]);
+
+    [Fact]
+    public void A_frozen_shard_is_not_served()
+    {
+        var shards = Statuses.Staging.Shards;
+        var status = Statuses.Staging with { Shards = [shards[0], shards[1] with { IsFrozen = true }] };
+
+        Assert.Equal(
+            (ExitCode.Unavailable, "unavailable: 1 of 2 shards are served, 1 of 1 nodes are ready\n"
+                + "not served until the move from g1 to g2 ends: s1\n"),
+            HealthVerb.Verdict(status, [], 1));
+    }
+
+    [Fact]
+    public void A_relayed_link_is_a_warning_that_does_not_change_the_verdict()
+    {
+        var status = Statuses.Settled with { LinkWarnings = ["a link is relayed"] };
+
+        var (code, text) = HealthVerb.Verdict(status, [], 1);
+
+        Assert.Equal((ExitCode.Ok, "warning: a link is relayed"), (code, text.Split('\n')[1]));
+        Assert.Contains("\nwarning: a link is relayed\n", StatusTable.Of(status), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public async Task Asked_at_an_isolated_node_skv_asks_the_others_and_calls_none_of_them_dead()
+    {
+        await using var majority = await ControllerInProcess.StartAsync();
+        await using var isolated = await ControllerInProcess.StartAsync();
+        NodeRow[] nodes =
+        [
+            new("n1", majority.HttpAddress, null, true, true), new("n2", null, null, true, false),
+            new("n3", isolated.HttpAddress, null, false, false),
+        ];
+        var alone = Leaderless with
+        {
+            Nodes = [.. nodes.Select(node => node with { Reachable = !node.Reachable, Self = !node.Reachable })],
+        };
+        majority.Status = _ => Statuses.Settled with { Nodes = [.. nodes] };
+        isolated.Status = _ => alone;
+        isolated.Health = new NodeHealth.NotServing("this node knows no leader");
+        using var skv = new Skv();
+
+        var (code, output, _) = await skv.RunAsync(["health", "--timeout", "60s", "--address", isolated.HttpAddress]);
+
+        Assert.StartsWith(
+            "degraded: 2 of 2 shards are served, 2 of 3 nodes are ready\n"
+            + "n3 is running, but not reachable from n1. Check the network between them.\n",
+            output,
+            StringComparison.Ordinal);
+        Assert.Equal(1, code);
+        Assert.DoesNotMatch("down|recover", HealthVerb.Verdict(alone, [], 3).Text);
+        Assert.Contains(
+            "no, running but not reachable from n3", StatusTable.Nodes(alone, ["n1"]), StringComparison.Ordinal);
+    }
 
     /// <summary>The first group has these replicas.</summary>
     private static ClusterStatus With(params ReplicaRow[] replicas) =>

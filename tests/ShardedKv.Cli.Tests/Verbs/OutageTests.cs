@@ -10,11 +10,11 @@ public class OutageTests
     /// <param name="groups">The numbers of each group's nodes, of five.</param>
     [Theory]
     [InlineData("123 345", "", null)]
-    [InlineData("123 345", "3", "1 of 5 nodes is down. Start n3.")]
-    [InlineData("123 345", "14", "2 of 5 nodes are down. Start n1 and n4.")]
-    [InlineData("123 345", "23", "2 of 5 nodes are down. Start n2 or n3.")]
-    [InlineData("123 345", "234", "3 of 5 nodes are down. Start n3.")]
-    [InlineData("123 145", "2345", "4 of 5 nodes are down. Start n2, n3, n4 and n5.")]
+    [InlineData("123 345", "3", "1 of 5 nodes is not reachable from n1. Start n3")]
+    [InlineData("123 345", "14", "2 of 5 nodes are not reachable from n1. Start n1 and n4")]
+    [InlineData("123 345", "23", "2 of 5 nodes are not reachable from n1. Start n2 or n3")]
+    [InlineData("123 345", "234", "3 of 5 nodes are not reachable from n1. Start n3")]
+    [InlineData("123 145", "2345", "4 of 5 nodes are not reachable from n1. Start n2, n3, n4 and n5")]
     public void The_advice_names_nodes_that_bring_every_majority_back(string groups, string down, string? advice)
     {
         var status = Statuses.Settled with
@@ -29,7 +29,8 @@ public class OutageTests
             ],
         };
 
-        Assert.Equal(advice, Outage.Lines(status).SingleOrDefault());
+        var rest = $", or check the network if {(down.Length == 1 ? "it is" : "they are")} running.";
+        Assert.Equal(advice is null ? null : advice + rest, Outage.Lines(status).SingleOrDefault());
     }
 
     [Theory]

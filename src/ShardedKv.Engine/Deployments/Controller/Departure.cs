@@ -71,7 +71,7 @@ internal sealed class Departure(NodeRecord self, HostTraits host, Retirements re
         var cause = isMoving
             ? $"sharded-kv.node.hand-over-max ({host.HandOverMax.TotalSeconds:0.#} s) was too short, "
                 + "or a node that is to take them lacks disk space"
-            : "no running node can take them, or too many other nodes are down";
+            : "no running node can take them, or too many other nodes are unreachable";
         return new DepartureVerdict(
             hasTime && isMoving,
             $"This temporary node stops without having handed over its replicas of {Named(held)}: {cause}. "

@@ -153,7 +153,7 @@ internal sealed class OperationWaits
         }
 
         var down = row.Replicas.Select(replica => replica.Node).Distinct().Where(IsDown).Order(StringComparer.Ordinal)
-            .Select(node => $"{node} is down").ToList();
+            .Select(node => $"{node} is unreachable").ToList();
         return new Cause(
             Urgency.Obstacle, $"a leader of {group}" + (down.Count == 0 ? "" : $" ({string.Join(", ", down)})"));
     }
@@ -169,7 +169,7 @@ internal sealed class OperationWaits
     /// <returns>Null if the node is fit to take a replica.</returns>
     private string? Trouble(NodeName node) => nodes.GetValueOrDefault(node.Value) switch
     {
-        null or { Reachable: false } => $"{node} is down",
+        null or { Reachable: false } => $"{node} is unreachable",
         { IsStopping: true } => $"{node} is stopping",
         { IsDiskFull: true } => $"the disk of {node} is full",
         _ => null,

@@ -123,7 +123,8 @@ internal sealed class RangeDeleteCoordinator(DeleteRange whole) : Coordinator
     private string Advice() => _failure is Busy busy
         ? "A shard is overloaded, or remembers too many writes with request ids. Send the request again "
             + $"in {Math.Ceiling(busy.RetryAfter.TotalSeconds)} s"
-        : "Send the request again, with a longer deadline if the range is large";
+        : (SilentGroup is null ? "" : $"Group {SilentGroup} did not answer in time. ")
+            + "Send the request again, with a longer deadline if the range is large";
 
     private sealed record ShardProgress(RoutingRange Range, Key RoutingKey)
     {

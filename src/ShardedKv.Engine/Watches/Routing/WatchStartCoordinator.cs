@@ -35,7 +35,7 @@ internal sealed class WatchStartCoordinator(Watch watch) : Coordinator
         failed ??= reply switch
         {
             Watched => null,
-            OutcomeUnknown => new Unavailable("no leader answered for a shard before the deadline"),
+            OutcomeUnknown => new Unavailable($"no leader answered for {SilentGroup ?? "a shard"} before the deadline"),
             _ => reply,
         };
         return null;

@@ -1,0 +1,132 @@
+using ShardedKv.Actors.Status;
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Deployments;
+using ShardedKv.Engine.Network;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Nodes;
+
+/// <summary>Says which running nodes cannot reach each other, and whether a group depends on a relay.</summary>
+internal sealed class NetworkHealth
+{
+    /// <summary>A message names so many links or nodes, and counts the others.</summary>
+    private const int NamedMax = 10;
+
+    /// <summary>A node that has just started, or was busy, has all its links again sooner.</summary>
+    private static readonly TimeSpan Lasting = TimeSpan.FromSeconds(10);
+
+    private Dictionary<(NodeName One, NodeName Other), Fault> _faults = [];
+    private LinkMap _map = new(default(NodeName));
+    private MetaState? _meta;
+    private MonotonicTime _now;
+
+    /// <summary>A sentence for each link between running nodes that is relayed or does not work at all.</summary>
+    public IReadOnlyList<string> Warnings => Limited(
+        [.. _faults.Where(link => link.Value.Relays.Count > 0 || HasLasted(link.Value))
+            .OrderBy(link => link.Key)
+            .Select(link => $"{link.Key.One} and {link.Key.Other} cannot reach each other" + Way(link.Value))],
+        "more links are broken");
+
+    /// <summary>Names a relay that a group's majority needs, and that a rollout must therefore not stop. It is null if
+    /// there is none.</summary>
+    public string? Fragility => _faults.Values.Where(HasLasted).SelectMany(fault => fault.Relays).Distinct().Order()
+        .Select(LossOf).FirstOrDefault(loss => loss is not null);
+
+    /// <summary>Call on each tick.</summary>
+    public void Look(MetaState meta, LinkMap map, MonotonicTime now)
+    {
+        _now = now;
+        if (ReferenceEquals(meta, _meta) && ReferenceEquals(map, _map))
+        {
+            return;
+        }
+
+        (_meta, _map) = (meta, map);
+        var (before, running) = (_faults, Running(meta));
+        _faults = [];
+        foreach (var (place, one) in running.Index())
+        {
+            foreach (var other in running.Skip(place + 1).Where(other => IsBroken(one, other)))
+            {
+                NodeName?[] relays = [map.Between(one, other)?.Via, map.Between(other, one)?.Via];
+                var since = before.GetValueOrDefault((one, other))?.Since ?? now;
+                _faults.Add((one, other), new Fault([.. relays.OfType<NodeName>().Distinct()], since));
+            }
+        }
+    }
+
+    /// <summary>Adds the broken links, and the nodes that this one does not reach, to a serving node's health.
+    /// </summary>
+    /// <param name="reached">The nodes whose link is up.</param>
+    public NodeHealth AddTo(NodeHealth health, IEnumerable<NodeName> reached)
+    {
+        if (health is not NodeHealth.Serving serving || _meta is null)
+        {
+            return health;
+        }
+
+        var missing = _meta.Nodes.Keys.Except(reached.Append(_map.Self)).Select(node => node.Value).ToList();
+        var lines = Warnings.ToList();
+        if (missing.Count > 0)
+        {
+            lines.Add($"{string.Join(", ", Limited(missing, "more"))} {(missing.Count == 1 ? "is" : "are")} "
+                + $"not reachable from {_map.Self}");
+        }
+
+        return serving with { LinkWarning = lines.Count == 0 ? null : string.Join("; ", lines) };
+    }
+
+    private static List<string> Limited(List<string> all, string rest) =>
+        all.Count <= NamedMax ? all : [.. all.Take(NamedMax), $"{all.Count - NamedMax} {rest}"];
+
+    private static string Way(Fault fault) => fault.Relays.Count == 0
+        ? ""
+        : $" directly, so their messages go through {string.Join(" and ", fault.Relays)}";
+
+    private static bool HasMajority(Placement placement, ICollection<NodeName> nodes) =>
+        2 * placement.Staying.Count(replica => nodes.Contains(replica.Node)) > placement.Staying.Count();
+
+    private bool HasLasted(Fault fault) => _now.Milliseconds - fault.Since.Milliseconds >= Lasting.TotalMilliseconds;
+
+    private List<NodeName> Running(MetaState meta) =>
+        [.. _map.Own.Keys.Where(meta.Nodes.ContainsKey).Append(_map.Self).Distinct().Order()];
+
+    private bool IsBroken(NodeName one, NodeName other) => LacksDirectLink(one, other) || LacksDirectLink(other, one);
+
+    // No node reports its links to client nodes, and a client node is not among the cluster's nodes.
+    private bool LacksDirectLink(NodeName from, NodeName to) => _meta!.Nodes.ContainsKey(to)
+        && _map.LinksOf(from) is { } links && links.GetValueOrDefault(to) is not { Via: null };
+
+    /// <returns>Null if the broken links make the loss of this node no worse.</returns>
+    private string? LossOf(NodeName relay)
+    {
+        var others = Running(_meta!).FindAll(node => node != relay);
+        var sides = SidesOf(others);
+        var stopped = _meta!.Placements.Values
+            .Where(placement => HasMajority(placement, others) && !sides.Exists(side => HasMajority(placement, side)))
+            .Select(placement => placement.Group)
+            .ToList();
+        return stopped.Count == 0
+            ? null
+            : $"the loss of {relay} would stop {Redundancy.Named(stopped)}, because other nodes reach each other only "
+                + "through it";
+    }
+
+    /// <summary>Divides nodes into the sets that can reach each other, directly or through one another.</summary>
+    private List<List<NodeName>> SidesOf(List<NodeName> nodes)
+    {
+        List<List<NodeName>> sides = [];
+        foreach (var node in nodes)
+        {
+            var joined = sides.FindAll(side => side.Exists(other => !IsBroken(node, other)));
+            sides.RemoveAll(joined.Contains);
+            sides.Add([node, .. joined.SelectMany(side => side)]);
+        }
+
+        return sides;
+    }
+
+    /// <param name="Relays">The first relay of each end; none if the ends do not reach each other at all.</param>
+    private sealed record Fault(List<NodeName> Relays, MonotonicTime Since);
+}
