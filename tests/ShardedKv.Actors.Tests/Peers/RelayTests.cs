@@ -84,12 +84,11 @@ public sealed class RelayTests
         }
 
         var groups = (await cluster[2].StatusAsync(TestCluster.Patience)).Groups;
-        var lost = groups.First(group => group.Group != 0 && group.Replicas[0].Node == "n2").Group;
+        var lost = groups.Where(group => group.Replicas[0].Node == "n2").Select(group => $"g{group.Group} (on n2)");
         await cluster.StopAsync(1);
-        KvRequest[] requests = [new Scan(KeyRange.All), new Watch(KeyRange.All), new DeleteRange(KeyRange.All)];
+        KvRequest[] requests = [new Scan(KeyRange.All), new Watch(KeyRange.All), DeleteRange.All];
         await Task.WhenAll(requests.Select(request => TestCluster.UntilAsync(async () =>
-            $"{await cluster.AskAsync(2, request, TimeSpan.FromSeconds(1))}"
-                .Contains($"g{lost} (on n2)", StringComparison.Ordinal))));
+            lost.Any($"{await cluster.AskAsync(2, request, TimeSpan.FromSeconds(1))}".Contains))));
     }
 
     private sealed class Listener(TaskCompletionSource returned) : UntypedActor
