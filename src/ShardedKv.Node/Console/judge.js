@@ -42,7 +42,8 @@ export function outageOf(status) {
   const missed = down.filter(name => !replaced.includes(name));
   const from = status.nodes.find(node => node.self)?.name ?? 'the node that answered';
   return [
-    `${down.length} of ${membersOf(status).length} nodes ${down.length === 1 ? 'is' : 'are'} not reachable from ${from}.`,
+    `${down.length} of ${membersOf(status).length} nodes ${down.length === 1 ? 'is' : 'are'} `
+      + `not reachable from ${from}.`,
     replaced.length > 0 && `The cluster is replacing ${listed(replaced, 'and')}.`,
     missed.length > 0 && `Start ${enough.length > 0 ? listed(enough, 'or') : listed(missed, 'and')}, `
       + `or check the network if ${missed.length === 1 ? 'it is' : 'they are'} running.`,

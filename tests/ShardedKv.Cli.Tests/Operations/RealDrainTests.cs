@@ -52,7 +52,8 @@ public sealed class RealDrainTests
         var waited = await RunAsync(door, 5, $"drain {drained} --wait --key k --timeout 4s");
         Assert.Matches($"moved away: .*; waiting for .*{dead} is unreachable", waited);
         Assert.Matches($"it is waiting for .*{dead} is unreachable.*'skv cancel {id}'", waited);
-        Assert.Matches($"{id}  drain {drained} +waiting for .*{dead} is unreachable", await RunAsync(door, 0, "operations"));
+        Assert.Matches(
+            $"{id}  drain {drained} +waiting for .*{dead} is unreachable", await RunAsync(door, 0, "operations"));
         Assert.Matches(
             $"(?s)do not stop another node: .*pending: drain {drained}; waiting for ",
             await RunAsync(door, 1, "health"));
