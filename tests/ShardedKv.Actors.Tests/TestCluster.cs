@@ -48,6 +48,9 @@ internal sealed class TestCluster : IAsyncDisposable
 
     public int Nodes => _systems.Length;
 
+    /// <summary>What every link in memory adds to a round trip.</summary>
+    public TimeSpan RoundTrip { get; init; }
+
     public string DirectoryOf(int node) => Path.Combine(_root, $"n{node + 1}");
 
     public ShardedKvExtension this[int node] => ShardedKvExtension.Get(_systems[node]!);
@@ -133,7 +136,9 @@ internal sealed class TestCluster : IAsyncDisposable
             {{_akka}}
             """).WithFallback(ShardedKvExtension.DefaultConfig());
         var setup = BootstrapSetup.Create().WithConfig(config);
-        return ActorSystem.Create("kv", _remoting ? ActorSystemSetup.Create(setup) : setup.And(_network.NodeSetup(AddressAt(port))));
+        return ActorSystem.Create("kv", _remoting
+            ? ActorSystemSetup.Create(setup)
+            : setup.And(DistantLinks.Around(_network.NodeSetup(AddressAt(port)), RoundTrip)));
     }
 
     public async Task StartAllAsync()

@@ -5,6 +5,7 @@ using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Nodes;
 
 namespace ShardedKv.Actors.Nodes;
@@ -20,6 +21,9 @@ internal sealed class ClusterLog
     private readonly ILoggingAdapter _log;
     private readonly ClusterChanges _changes;
 
+    // Null without leader leases.
+    private readonly DistanceWarning? _leaseDistance;
+
     // The meter reads it from other threads.
     private volatile Dictionary<NodeName, bool> _isUp = [];
 
@@ -27,6 +31,13 @@ internal sealed class ClusterLog
     {
         (_spec, _peers, _log) = (spec, peers, log);
         _changes = new ClusterChanges(StartWait);
+        if (spec.Settings.Raft.Lease is { } lease)
+        {
+            // A lease runs from the sending of a heartbeat, and has to last until the next one is answered.
+            var heartbeat = spec.Settings.TickInterval * spec.Settings.Raft.HeartbeatTicks;
+            _leaseDistance = new DistanceWarning(TimeSpan.FromMilliseconds(lease.LeaseMilliseconds) - heartbeat);
+        }
+
         var node = NodeMeter.TagOf(spec.Meter.Meter);
         spec.Meter.Meter.CreateObservableGauge(
             "shardedkv.peer.missing",
@@ -50,6 +61,15 @@ internal sealed class ClusterLog
         var members = meta?.Nodes.Keys ?? _spec.Settings.BootstrapNodes.Select(first => first.Name);
         _isUp = members.Where(node => node != _spec.Settings.Node).ToDictionary(node => node, IsUp);
         Write(_changes.LookAtNodes(_isUp, _spec.Clock.Now));
+        var links = _peers.Network.Now;
+        if (_leaseDistance?.IsDue(links, _spec.Clock.Now) == true)
+        {
+            _log.Warning(
+                "Round trips between nodes take up to {0} ms, so leader leases may run out before they are renewed, "
+                + "and Lease reads then take as long as Linearizable ones. Raise sharded-kv.raft.election-ticks-min "
+                + "and election-ticks-max on all nodes",
+                (long)links.LongestRoundTrip.TotalMilliseconds);
+        }
     }
 
     /// <summary>Call on each tick.</summary>

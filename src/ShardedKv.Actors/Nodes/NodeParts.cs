@@ -72,7 +72,7 @@ internal sealed class NodeParts : IDisposable
         _reporter = new NodeReporter(spec);
         _rehearsal = new Rehearsal(settings, _log);
         _clusterLog = new ClusterLog(spec, Peers, _log);
-        Stop = new NodeStop(Replicas, Connections, Availability, timers, spec.End);
+        Stop = new NodeStop(Replicas, Connections, Availability, timers, spec.End, Peers.Network);
     }
 
     /// <summary>What this node says of itself when it meets another.</summary>

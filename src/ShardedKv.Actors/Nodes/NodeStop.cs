@@ -1,11 +1,17 @@
 using Akka.Actor;
 using ShardedKv.Actors.Messages;
+using ShardedKv.Engine.Network;
 
 namespace ShardedKv.Actors.Nodes;
 
 /// <summary>How a node stops, in two steps that an application puts its own between: others come to lead its groups while it serves; then its replicas close.</summary>
-internal sealed class NodeStop(ReplicaHost replicas, PeerConnections neighbours, Availability availability, ITimerScheduler timers, NodeEnd end)
+internal sealed class NodeStop(
+    ReplicaHost replicas, PeerConnections neighbours, Availability availability, ITimerScheduler timers, NodeEnd end,
+    SharedLinkMap network)
 {
+    // A transfer takes three until the new leader is known, and there has to be time for a second one.
+    private const int HandOverRoundTrips = 10;
+
     // A transfer takes some tens of milliseconds; one that is lost is tried again after an election timeout.
     private static readonly TimeSpan HandOverMax = TimeSpan.FromSeconds(2);
 
@@ -20,7 +26,8 @@ internal sealed class NodeStop(ReplicaHost replicas, PeerConnections neighbours,
         availability.Leave();
         replicas.Disks.StandDown();
         _waiting.Add(asker);
-        timers.StartSingleTimer(HandOverIsOver.Instance, HandOverIsOver.Instance, HandOverMax);
+        timers.StartSingleTimer(
+            HandOverIsOver.Instance, HandOverIsOver.Instance, network.Now.Fit(HandOverMax, HandOverRoundTrips));
         Look();
     }
 

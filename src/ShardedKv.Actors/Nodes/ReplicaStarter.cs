@@ -62,6 +62,7 @@ internal sealed class ReplicaStarter(
             OnDisk = _onDisk,
             OnScan = _onScan,
             Room = room,
+            Network = peers.Network,
             Engines = engines,
             Awake = _awake,
             JournalPace = meter.Journal,

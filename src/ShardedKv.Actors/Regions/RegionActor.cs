@@ -47,6 +47,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
     private readonly List<RegionAsk> _asks = [];
     private IReadOnlyDictionary<NodeName, IActorRef> _links = new Dictionary<NodeName, IActorRef>();
     private HostedReplicas _hosted = new(System.Collections.Immutable.ImmutableSortedDictionary<GroupId, HostedReplicaRef>.Empty);
+    private SharedLinkMap? _network;
     private BackupTicks? _backupTicks;
     private bool _hasAnsweredHttp;
 
@@ -151,9 +152,10 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 break;
             case Tick:
                 _backupTicks?.TimerHasTicked();
+                _router.Links = _network?.Now ?? _router.Links;
                 _router.Tick(_clock.Now);
                 _admission.Tick(_clock.Now);
-                _partitions.Shared?.Tick();
+                _partitions.Shared?.Tick(_router.Links);
                 CountWaiting();
                 break;
             case LeaderIs leader:
@@ -175,7 +177,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 _hosted = hosted;
                 break;
             case PeerLinks links:
-                _links = links.Links;
+                (_links, _network) = (links.Links, links.Network);
                 break;
             case PeerLost lost:
                 _router.NodeLost(lost.Node, _clock.Now);

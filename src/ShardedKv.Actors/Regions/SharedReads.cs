@@ -6,6 +6,7 @@ using ShardedKv.Actors.Time;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
@@ -85,11 +86,12 @@ internal sealed class SharedReads(DirectReads direct, NodeClock clock) : IShared
         callers.Send();
     }
 
-    public void Tick()
+    public void Tick(LinkMap links)
     {
         List<WaitingRead> unconfirmed = [];
         lock (_gate)
         {
+            _rounds.Links = links;
             _rounds.GiveUpLate(clock.Now, unconfirmed);
         }
 

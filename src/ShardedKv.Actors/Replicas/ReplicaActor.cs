@@ -88,6 +88,7 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
         }
 
         // Before any input: bounded reads are judged by it, and this process may have stood still since its last tick.
+        _replica.Links = _spec.Network?.Now ?? _replica.Links;
         _replica.TimeIs(_spec.Clock.Now);
         switch (message)
         {

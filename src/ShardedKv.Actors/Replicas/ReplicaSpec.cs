@@ -1,4 +1,5 @@
 using Akka.Actor;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Metrics;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Time;
@@ -44,6 +45,9 @@ internal sealed record ReplicaSpec(
     /// <summary>Shared by all replicas of a node.</summary>
     public JournalPace JournalPace { get; init; } = new();
 
+    /// <summary>The node's links; null if nothing is measured.</summary>
+    public SharedLinkMap? Network { get; init; }
+
     public GroupReplicaOptions Options => OptionsOf(Settings);
 
     /// <summary>The persistence id: one journal stream per replica number, which is never given twice.</summary>
@@ -55,7 +59,8 @@ internal sealed record ReplicaSpec(
         HeartbeatInterval = settings.TickInterval * settings.Raft.HeartbeatTicks,
         LagMax = settings.Raft.AppendEntriesMax,
         HandOffs = settings.HandOff,
-        WriteHoldMax = settings.WriteHoldMax,
+        WriteHoldMax = settings.WriteHoldMax ?? GroupReplicaOptions.AutoWriteHoldMax,
+        FitsWriteHold = settings.WriteHoldMax is null,
         SleepsFromGroups = settings.SleepsFromGroups,
     };
 

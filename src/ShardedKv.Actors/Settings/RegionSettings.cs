@@ -28,7 +28,8 @@ internal sealed record RegionSettings(RouterOptions Router, TimeSpan Deadline, T
         {
             RequestsMax = read.Int("region.requests-max", 1, 10_000_000),
             SessionSpanMax = read.Int("region.session-span-max", 1, 4_096),
-            AttemptTimeout = read.Duration("region.attempt-timeout"),
+            AttemptTimeout = read.DurationOrAuto("region.attempt-timeout") ?? new RouterOptions().AttemptTimeout,
+            FitsAttemptTimeout = read.DurationOrAuto("region.attempt-timeout") is null,
             RetryPause = read.Duration("region.retry-pause"),
             RetryPauseMax = read.Duration("region.retry-pause-max"),
         },

@@ -26,6 +26,10 @@ internal sealed class SettingsReader(Config config, string section, bool isSecti
             Path(key), $"must be more than 0, but is {value}");
     }
 
+    /// <returns>Null for auto.</returns>
+    public TimeSpan? DurationOrAuto(string key) => OneOf<TimeSpan?>(
+        key, "auto or a duration of more than 0, such as 1s", text => text == "auto" ? null : Duration(key));
+
     public string Text(string key) => Read(key, c => c.GetString(Place(key), string.Empty))?.Trim()
         ?? throw new SettingsException(Path(key), "must be a single value, not a list, a section or null");
 

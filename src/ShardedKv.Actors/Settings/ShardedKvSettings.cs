@@ -108,8 +108,8 @@ internal sealed record ShardedKvSettings
     /// <summary>A move that was announced comes into force after it, however far the shard is copied ahead.</summary>
     public required TimeSpan PlanTimeLimit { get; init; }
 
-    /// <summary>How long a leader holds writes back for a backup's cut, at most.</summary>
-    public required TimeSpan WriteHoldMax { get; init; }
+    /// <summary>How long a leader holds writes back for a backup's cut, at most. Null for auto.</summary>
+    public required TimeSpan? WriteHoldMax { get; init; }
 
     /// <summary>Null if no backups are scheduled. A client has none.</summary>
     public BackupSettings? Backup { get; init; }
@@ -171,7 +171,7 @@ internal sealed record ShardedKvSettings
             SleepsFromGroups = read.Text("raft.sleep-after") == "auto" ? SleepRules.AutoGroupsMin : 0,
             HandOff = PartOptions.HandOff(read),
             PlanTimeLimit = read.Duration("hand-off.ahead-time-max"),
-            WriteHoldMax = read.Duration("backup.write-hold-max"),
+            WriteHoldMax = read.DurationOrAuto("backup.write-hold-max"),
             DiskFreeBytesMin = read.Bytes("disk.free-bytes-min", 0, 1L << 50),
             DiskInterval = read.Duration("disk.interval"),
             Liveness = LivenessSettings.Read(read),

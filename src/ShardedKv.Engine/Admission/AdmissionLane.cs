@@ -1,4 +1,5 @@
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Admission;
@@ -11,6 +12,9 @@ namespace ShardedKv.Engine.Admission;
 internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytesMin, long bytesMax)
 {
     public const long SlowMilliseconds = 250;
+
+    /// <summary>A request takes up to three without waiting in any queue.</summary>
+    private const int SlowRoundTrips = 4;
 
     /// <summary>After a pause the next requests may be of another kind.</summary>
     private const long IdleMilliseconds = 1_000;
@@ -53,7 +57,7 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
 
     /// <param name="replyBytes">The size of the request's reply; null if it failed, which says nothing about values.
     /// </param>
-    public void Leave(in AdmissionPlace place, MonotonicTime now, long? replyBytes)
+    public void Leave(in AdmissionPlace place, MonotonicTime now, long? replyBytes, LinkMap links)
     {
         var moved = place.Bytes;
         if (CountsReplies && replyBytes is { } read)
@@ -62,7 +66,7 @@ internal sealed class AdmissionLane(int requestsMin, int requestsMax, long bytes
             moved += read;
         }
 
-        var isSlow = now.Milliseconds - place.Since.Milliseconds >= SlowMilliseconds;
+        var isSlow = now.Milliseconds - place.Since.Milliseconds >= links.Fit(SlowMilliseconds, SlowRoundTrips);
         _limit = Math.Clamp(_limit + (isSlow ? -1 : _requests >= _limit ? 1 : 0), requestsMin, requestsMax);
         _bytesLimit = Math.Clamp(_bytesLimit + (isSlow ? -moved : moved / 4), bytesMin, bytesMax);
         _requests--;

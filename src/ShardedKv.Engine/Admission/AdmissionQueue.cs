@@ -1,6 +1,7 @@
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Admission;
@@ -30,6 +31,8 @@ internal sealed class AdmissionQueue<TClient>(LaneLimits limits, Func<KvRequest,
     private readonly Dictionary<AdmissionLane, LinkedList<Waiter>> _waiting = [];
     private readonly Queue<AdmissionTurn<TClient>> _turns = new();
     private long _nextRefusalAt = long.MaxValue;
+
+    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
 
     /// <summary>Requests that wait for their turn.</summary>
     public int Waiting { get; private set; }
@@ -74,7 +77,7 @@ internal sealed class AdmissionQueue<TClient>(LaneLimits limits, Func<KvRequest,
     {
         if (place.Lane is { } lane)
         {
-            lane.Leave(place, now, replyBytes);
+            lane.Leave(place, now, replyBytes, Links);
             Admitted--;
             AdmitWaiters(lane, now);
         }

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Watches;
 using ShardedKv.Raft;
@@ -59,6 +60,12 @@ internal sealed class RequestAdmission<TClient>(
     private long _small;
     private long _large;
     private KvReply? _closed;
+
+    public LinkMap Links
+    {
+        get => _queue.Links;
+        set => _queue.Links = value;
+    }
 
     /// <summary>The requests that wait at step 6 or 7.</summary>
     public int Waiting => _queue.Waiting + _order.Waiting;

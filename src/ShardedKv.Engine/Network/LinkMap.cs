@@ -17,6 +17,9 @@ internal sealed record LinkMap(NodeName Self)
     /// <summary>The longest round trip from this node to a node that it reaches; zero if none is measured.</summary>
     public TimeSpan RoundTripMax => Own.Values.Max(link => link.RoundTrip) ?? TimeSpan.Zero;
 
+    /// <summary>The same between any two nodes, as far as they have reported their links.</summary>
+    public TimeSpan LongestRoundTrip { get; private init; }
+
     private ImmutableSortedDictionary<NodeName, ImmutableSortedDictionary<NodeName, LinkState>> Reports { get; init; } =
         ImmutableSortedDictionary<NodeName, ImmutableSortedDictionary<NodeName, LinkState>>.Empty;
 
@@ -37,16 +40,16 @@ internal sealed record LinkMap(NodeName Self)
         {
             return told is null && !Reports.ContainsKey(peer)
                 ? this
-                : this with { Own = Own.Remove(peer), Reports = Reports.Remove(peer), Version = Version + 1 };
+                : Measured(this with { Own = Own.Remove(peer), Reports = Reports.Remove(peer), Version = Version + 1 });
         }
 
         return told is null || link.DiffersFrom(told)
-            ? this with { Own = Own.SetItem(peer, link), Version = Version + 1 }
+            ? Measured(this with { Own = Own.SetItem(peer, link), Version = Version + 1 })
             : this;
     }
 
     public LinkMap WithReport(NodeName peer, ImmutableSortedDictionary<NodeName, LinkState> links) =>
-        this with { Reports = Reports.SetItem(peer, links) };
+        Measured(this with { Reports = Reports.SetItem(peer, links) });
 
     /// <summary>The best relayed route through each neighbour: fewest relays first, then by round trip.</summary>
     public IReadOnlyList<Route> RoutesTo(NodeName peer)
@@ -85,6 +88,12 @@ internal sealed record LinkMap(NodeName Self)
     public bool IsBroken(Route route, NodeName peer) => route.Relays.Prepend(Self)
         .Zip(route.Relays.Append(peer))
         .Any(hop => LinksOf(hop.First) is { } links && !links.ContainsKey(hop.Second));
+
+    private static LinkMap Measured(LinkMap map) => map with
+    {
+        LongestRoundTrip = map.Reports.Values.Append(map.Own).SelectMany(links => links.Values)
+            .Max(link => link.RoundTrip) ?? TimeSpan.Zero,
+    };
 
     private TimeSpan TimeOf(NodeName from, NodeName to) => Between(from, to)?.RoundTrip ?? TimeSpan.Zero;
 }

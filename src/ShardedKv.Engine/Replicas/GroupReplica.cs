@@ -10,6 +10,7 @@ using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Cuts;
 using ShardedKv.Engine.Expiry;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
@@ -60,7 +61,7 @@ internal sealed class GroupReplica<TOrigin>
         nodes = new GroupNodes(life);
         requests = new ClientRequests<TOrigin>(life, nodes);
         locked = new LockedWrites<TOrigin>(requests.Write, requests.Refuse);
-        hold = new WriteHold<TOrigin>(life, requests, options.WriteHoldMax);
+        hold = new WriteHold<TOrigin>(life, requests, options);
         timeKeeping = new TimeKeeping(options.TickInterval);
         members = new MemberChanges(life, options.LagMax);
         heartbeats = options.HeartbeatInterval is { } interval ? new((long)interval.TotalMilliseconds) : null;
@@ -70,6 +71,13 @@ internal sealed class GroupReplica<TOrigin>
     }
 
     public ReplicaStatus Status => life.Status;
+
+    /// <summary>The node's links, to which the replica fits its waits.</summary>
+    public LinkMap Links
+    {
+        get => hold.Links;
+        set => hold.Links = locked.Links = value;
+    }
 
     /// <summary>The group's time by this replica's clock; null before the first tick.</summary>
     internal LogTime? LogTime => life.LogTime;
@@ -336,9 +344,10 @@ internal sealed class GroupReplica<TOrigin>
     public void FinishTransactions(LogTime? first)
     {
         sleep.HasUnfinished = first is not null;
-        if (first <= life.LogTime && life.Status.Role == ReplicaRole.Leader && unfinished.IsDue(first.Value, now))
+        if (first is { } due && life.LogTime?.After(-TransactionSweep.DelayOn(Links)) is { } time && due <= time
+            && life.Status.Role == ReplicaRole.Leader && unfinished.IsDue(due, now))
         {
-            effects.Enqueue(new FindUnfinished(life.LogTime.Value));
+            effects.Enqueue(new FindUnfinished(time));
         }
     }
 

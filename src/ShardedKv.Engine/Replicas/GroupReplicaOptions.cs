@@ -5,6 +5,8 @@ namespace ShardedKv.Engine.Replicas;
 /// <summary>How a <see cref="GroupReplica{TOrigin}"/> behaves.</summary>
 internal sealed record GroupReplicaOptions
 {
+    public static readonly TimeSpan AutoWriteHoldMax = TimeSpan.FromMilliseconds(150);
+
     /// <summary>Time between two ticks.</summary>
     public required TimeSpan TickInterval { get; init; }
 
@@ -17,7 +19,10 @@ internal sealed record GroupReplicaOptions
     public required HandOffOptions HandOffs { get; init; }
 
     /// <summary>How long a leader holds writes back for a cut, at most.</summary>
-    public TimeSpan WriteHoldMax { get; init; } = TimeSpan.FromMilliseconds(150);
+    public TimeSpan WriteHoldMax { get; init; } = AutoWriteHoldMax;
+
+    /// <summary>Whether <see cref="WriteHoldMax"/> grows with the round trips between the nodes.</summary>
+    public bool FitsWriteHold { get; init; }
 
     /// <summary>After this long, a group that fetches a shard from this one and has not asked again is forgotten, and the log that it needed compacted.</summary>
     public TimeSpan CopyPatience { get; init; } = TimeSpan.FromSeconds(30);

@@ -1,4 +1,5 @@
 using ShardedKv.Core.Configurations;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
@@ -30,12 +31,15 @@ internal sealed class SharedRounds<TRead>(long firstRound)
     public const long GatheringMillisecondsMax = 10;
 
     private const int BytesPerRead = 256;
+    private const double RoundTripsPerRoundMax = 1.5;
 
     private readonly List<Round> rounds = [];
     private Dictionary<GroupId, Claimed> waiting = [];
     private long lastRound = firstRound;
     private MonotonicTime? gathersSince;
     private int bytes;
+
+    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
 
     /// <param name="valueBytes">The size of the value that was read.</param>
     /// <returns>False if the read has to go to its replica.</returns>
@@ -112,7 +116,8 @@ internal sealed class SharedRounds<TRead>(long firstRound)
     /// <param name="unconfirmed">Gets the reads that have to go to their replicas.</param>
     public void GiveUpLate(MonotonicTime now, List<TRead> unconfirmed)
     {
-        while (rounds is [var oldest, ..] && now.Milliseconds - oldest.BegunAt.Milliseconds >= RoundMillisecondsMax)
+        var roundMax = Links.Fit(RoundMillisecondsMax, RoundTripsPerRoundMax);
+        while (rounds is [var oldest, ..] && now.Milliseconds - oldest.BegunAt.Milliseconds >= roundMax)
         {
             rounds.RemoveAt(0);
             foreach (var claimed in oldest.Groups.Values)

@@ -5,6 +5,7 @@ using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Admission;
+using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Engine.Transactions;
 using ShardedKv.Engine.Watches;
@@ -47,6 +48,13 @@ public sealed class Router<TClient>
     internal WatchTable<TClient> Watches { get; }
 
     internal RoutingView Routes => _routes;
+
+    /// <summary>The node's links, to which the router fits its waits.</summary>
+    internal LinkMap Links
+    {
+        get => _caller.Links;
+        set => _caller.Links = Admission.Links = value;
+    }
 
     public int Waiting => _table.Count + Watches.Count;
 

@@ -1,6 +1,7 @@
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Admission;
 using ShardedKv.Engine.Failover;
+using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Core.Routing;
@@ -11,6 +12,10 @@ public sealed record RouterOptions
 {
     private const int DoublingsMax = 4;
     private const int EagerAttemptsMax = 8;
+
+    /// <summary>A write travels to the leader and back, may be kept back for four round trips while its key is locked,
+    /// and waits for the entry before it to be committed, and then for its own.</summary>
+    private const int AttemptRoundTrips = 8;
 
     /// <summary>Reads the current standing of this process's membership lease. Null without failover.</summary>
     internal Func<MemberStanding>? Standing { get; init; }
@@ -31,6 +36,12 @@ public sealed record RouterOptions
 
     /// <summary>A replica that has not answered for this long is passed over and another one of the group is asked.</summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(1);
+
+    /// <summary>Whether <see cref="AttemptTimeout"/> grows with the round trips between the nodes.</summary>
+    internal bool FitsAttemptTimeout { get; init; }
+
+    internal TimeSpan AttemptTimeoutOn(LinkMap links) =>
+        FitsAttemptTimeout ? links.Fit(AttemptTimeout, AttemptRoundTrips) : AttemptTimeout;
 
     /// <summary>Scans under way at once, each a request to every shard; the next one waits. What they show is in memory until it is answered.</summary>
     public int ScansMax { get; init; } = 16;
@@ -75,14 +86,14 @@ public sealed record RouterOptions
     /// attempt gets another <see cref="AttemptTimeout"/> for each half mebibyte, and three of them at most.</summary>
     /// <param name="bytes">The size of the encoded request.</param>
     /// <param name="attempt">The number of the attempt, from 1.</param>
-    internal TimeSpan TimeoutOf(KvRequest request, int bytes, int attempt) => request switch
+    internal TimeSpan TimeoutOf(KvRequest request, int bytes, int attempt, LinkMap links) => request switch
     {
         // Copies at a fixed rate would keep a slow group busy for good.
         _ when request.Type.Has(RequestTraits.LoggedPerCopy) || request.RevokedWriter is not null =>
-            AttemptTimeout * (1 << Math.Min(attempt - 1, DoublingsMax)),
+            AttemptTimeoutOn(links) * (1 << Math.Min(attempt - 1, DoublingsMax)),
         { IsLongRead: true } => ScanTimeout,
         { MayBeHeld: true } => WatchTimeout,
-        _ => AttemptTimeout * Math.Min(1 + (bytes >> 19), 3),
+        _ => AttemptTimeoutOn(links) * Math.Min(1 + (bytes >> 19), 3),
     };
 
     /// <summary>How long shards keep a session; the router opens a new one at half of it, so that no request of its own meets an expired one.</summary>

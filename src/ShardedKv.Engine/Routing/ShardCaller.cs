@@ -4,6 +4,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Locks;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
@@ -23,6 +24,8 @@ internal sealed class ShardCaller<TClient>(
     KnownLeaders leaders)
 {
     private const int RedirectsMax = 3;
+
+    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
 
     /// <summary>Whether a write that starts now can tell its shard to apply it after this one.</summary>
     public bool CanFollow(PendingRequest<TClient> write, MonotonicTime now) => sessions.IsInCurrentSession(write, now);
@@ -148,7 +151,7 @@ internal sealed class ShardCaller<TClient>(
     {
         // Otherwise requests with short deadlines would go to a lost leader for ever.
         if (request.InFlight && !request.Request.MayBeHeld
-            && now.Milliseconds - request.SentAt >= options.AttemptTimeout.TotalMilliseconds / 2)
+            && now.Milliseconds - request.SentAt >= options.AttemptTimeoutOn(Links).TotalMilliseconds / 2)
         {
             leaders.Forget(request.Group, request.Target);
         }
@@ -192,7 +195,7 @@ internal sealed class ShardCaller<TClient>(
         request.Attempts++;
         request.InFlight = true;
         request.SentAt = now.Milliseconds;
-        var timeout = options.TimeoutOf(request.Request, request.Bytes.Length, request.Attempts);
+        var timeout = options.TimeoutOf(request.Request, request.Bytes.Length, request.Attempts, Links);
         request.WakeAt = Math.Min(request.Deadline, now.Milliseconds + (long)timeout.TotalMilliseconds);
         outbox.Send(request, target);
         if (request.Follower is { InFlight: false, IsAnswered: false } follower)

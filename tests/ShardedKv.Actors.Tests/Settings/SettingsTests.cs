@@ -1,4 +1,5 @@
 using Akka.Configuration;
+using ShardedKv.Actors.Replicas;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Core.Life;
 
@@ -11,6 +12,18 @@ public sealed class SettingsTests
         sharded-kv.node { name = n1, data-directory = "d" }
         sharded-kv { bootstrap.nodes = ["n1@127.0.0.1:1", "n2@127.0.0.1:2", "n3@[::1]:3"] }
         """;
+
+    [Theory]
+    [InlineData("", true)]
+    [InlineData("sharded-kv { region.attempt-timeout = 1s, backup.write-hold-max = 150ms }", false)]
+    public void A_wait_that_is_set_is_not_fitted_even_if_it_has_the_usual_value(string setting, bool isFitted)
+    {
+        var settings = ShardedKvSettings.From(ConfigurationFactory.ParseString($"{Good}\n{setting}"));
+
+        var (router, replica) = (settings.Region.Router, ReplicaSpec.OptionsOf(settings));
+        Assert.Equal((TimeSpan.FromSeconds(1), isFitted), (router.AttemptTimeout, router.FitsAttemptTimeout));
+        Assert.Equal((TimeSpan.FromMilliseconds(150), isFitted), (replica.WriteHoldMax, replica.FitsWriteHold));
+    }
 
     [Fact]
     public void The_defaults_hold_where_nothing_is_said()
@@ -103,6 +116,7 @@ public sealed class SettingsTests
     [InlineData("sharded-kv.store.scrub.bytes-per-second = never", "sharded-kv.store.scrub.bytes-per-second")]
     [InlineData("sharded-kv.store.scrub.interval = 0s", "sharded-kv.store.scrub.interval")]
     [InlineData("sharded-kv.store.scrub { bytes-per-second = off, interval = often }", "sharded-kv.store.scrub.interval")]
+    [InlineData("sharded-kv.backup.write-hold-max = long", "sharded-kv.backup.write-hold-max")]
     [InlineData("sharded-kv.raft.election-ticks-min = 5", "sharded-kv.raft.election-ticks-min")]
     [InlineData("sharded-kv.replica.compaction.entries-min = 0", "sharded-kv.replica.compaction.entries-min")]
     [InlineData("sharded-kv.replica.compaction.tail-bytes-max = -1", "sharded-kv.replica.compaction.tail-bytes-max")]

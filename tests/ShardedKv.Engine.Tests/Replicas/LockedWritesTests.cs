@@ -4,6 +4,7 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Engine.Scans;
+using ShardedKv.Engine.Tests.Network;
 using ShardedKv.Engine.Transactions;
 
 namespace ShardedKv.Engine.Tests.Replicas;
@@ -134,6 +135,32 @@ public sealed class LockedWritesTests
         }
 
         Assert.Equal(25, logged);
+    }
+
+    [Fact]
+    public void Between_distant_nodes_a_write_is_remembered_and_kept_until_the_step_that_frees_its_key_can_come()
+    {
+        _under.Replica.Links = Distances.Of(300);
+        Starve("far");
+        _under.Tick(later: 1_000);
+        Write("far", Prepare(Hot));
+
+        _under.Tick(later: 900);
+        Write("frees it", Resolve(Hot));
+
+        Assert.Equal(["frees it", "far"], Logged());
+    }
+
+    [Fact]
+    public void Between_distant_nodes_a_reservation_lasts_until_the_next_attempt_can_come()
+    {
+        _under.Replica.Links = Distances.Of(300);
+        ScanFor(milliseconds: 1_600);
+
+        _under.Pass(700);
+        Write("inside", Prepare(Hot));
+
+        Assert.Equal(["inside"], TurnedAway());
     }
 
     private static TransactionStep Prepare(Key key) => new(key, StepKind.Prepare, Guid.NewGuid()) { Then = [new Increment(key, 1)], Keys = [Other] };

@@ -19,7 +19,8 @@ internal sealed class ReplicaUnderTest
     private long _now = 1_000;
 
     /// <param name="leads">Else it has heard of no leader.</param>
-    public ReplicaUnderTest(bool leads = true)
+    /// <param name="fitsWriteHold">As with the setting auto.</param>
+    public ReplicaUnderTest(bool leads = true, bool fitsWriteHold = false)
     {
         Life = leads ? LifeUnderTest.Leader() : LifeUnderTest.Fresh();
         Replica = new GroupReplica<string>(Group, Life, null, new GroupReplicaOptions
@@ -27,6 +28,7 @@ internal sealed class ReplicaUnderTest
             TickInterval = TimeSpan.FromMilliseconds(20),
             HeartbeatInterval = TimeSpan.FromMilliseconds(100),
             LagMax = 10,
+            FitsWriteHold = fitsWriteHold,
             HandOffs = new HandOffOptions(),
         });
         Replica.LocatedAt(Nodes);

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Tests.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Replicas;
@@ -64,6 +65,18 @@ public sealed class SharedRoundsTests
         rounds.GiveUpLate(new MonotonicTime(SharedRounds<string>.RoundMillisecondsMax), unconfirmed);
         Assert.Equal(["stuck"], unconfirmed);
         Assert.Empty(Answer(first, Check(1, 2)));
+    }
+
+    [Fact]
+    public void A_round_between_distant_nodes_is_not_given_up_before_its_answer_can_come()
+    {
+        rounds.Links = Distances.Of(300);
+        Add(Claim(1), "far");
+        var round = Begin(0).Round;
+
+        rounds.GiveUpLate(new MonotonicTime(320), []);
+
+        Assert.Equal(["far"], Answer(round, Check(1, 2)));
     }
 
     [Fact]

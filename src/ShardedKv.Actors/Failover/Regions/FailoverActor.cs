@@ -31,6 +31,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
     private readonly LeaseKeeper<NodeName> _keeper = new(Guid.NewGuid(), static () => new RequestId(Guid.NewGuid()));
     private readonly long _startedAt = clock.Wall;
     private IReadOnlyDictionary<NodeName, IActorRef> _links = new Dictionary<NodeName, IActorRef>();
+    private SharedLinkMap? _network;
     private IActorRef? _metaReplica;
     private MetaState? _meta;
     private MemberWork? _member;
@@ -83,6 +84,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
 
     protected override void OnReceive(object message)
     {
+        _keeper.Links = _network?.Now ?? _keeper.Links;
         switch (message)
         {
             case PeerMessage { Kind: PeerMessageKind.Renewal } renewal:
@@ -101,7 +103,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
                 Follow(meta);
                 break;
             case PeerLinks links:
-                _links = links.Links;
+                (_links, _network) = (links.Links, links.Network);
                 break;
             case HostedReplicas hosted:
                 var replica = hosted.Groups.GetValueOrDefault(MetaState.MetaGroup);
@@ -114,6 +116,7 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
                 }
 
                 _member?.Tick();
+                _member?.CheckDistance(_keeper.Links);
                 break;
             default:
                 if (_member?.Handle(message) != true)

@@ -8,6 +8,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Actors.Failover;
@@ -34,6 +35,9 @@ internal sealed class MemberWork(
 
     private readonly MemberLease _lease = new(
         member.Id, (long)settings.Timeout.TotalMilliseconds, (long)settings.UnreachableAfter.TotalMilliseconds);
+
+    private readonly DistanceWarning _distance = new(
+        TimeSpan.FromMilliseconds(FailoverTimes.RoundTripMax((long)settings.Timeout.TotalMilliseconds)));
 
     private readonly List<(long Renewal, RenewalWish Wish)> _wishes = [];
 
@@ -73,6 +77,19 @@ internal sealed class MemberWork(
         }
 
         CarryOut();
+    }
+
+    public void CheckDistance(LinkMap links)
+    {
+        if (_distance.IsDue(links, clock.Now))
+        {
+            var roundTrip = (long)links.LongestRoundTrip.TotalMilliseconds;
+            log.Warning(
+                "Round trips between nodes take up to {0} ms, so this member may not renew its membership lease in "
+                + "time. Raise sharded-kv.failover.timeout to {1}ms",
+                roundTrip,
+                FailoverTimes.TimeoutFor(roundTrip));
+        }
     }
 
     public void Answered(RenewalAnswerMessage answer)

@@ -1,5 +1,6 @@
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Replicas;
 using ShardedKv.Raft;
 
@@ -8,9 +9,13 @@ namespace ShardedKv.Engine.Cuts;
 /// <summary>A leader's part in a cut: it keeps new commands out of its log from the pin to the check.</summary>
 /// <remarks>The hold only gives the cut a chance. It is in no log, and may end at any time: a cut is valid because the
 /// check has found the log unchanged.</remarks>
-/// <param name="holdMax">After this long the writes go on, which makes the cut fail if there are any.</param>
-internal sealed class WriteHold<TOrigin>(ReplicaLife life, ClientRequests<TOrigin> requests, TimeSpan holdMax)
+internal sealed class WriteHold<TOrigin>(
+    ReplicaLife life, ClientRequests<TOrigin> requests, GroupReplicaOptions options)
 {
+    /// <summary>The slowest group's pin travels to its leader and back, waits for a commit, and waits for a round of
+    /// reads to end before its own. That makes four, and the check then has to arrive.</summary>
+    private const int HoldRoundTrips = 6;
+
     /// <summary>After a hold, writes flow for this many times as long before the next one.</summary>
     private const int RestFactor = 4;
 
@@ -22,6 +27,12 @@ internal sealed class WriteHold<TOrigin>(ReplicaLife life, ClientRequests<TOrigi
 
     public int Waiting => _pin is null ? 0 : 1;
 
+    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
+
+    /// <summary>After this long the writes go on, which makes the cut fail if there are any.</summary>
+    private TimeSpan HoldMax =>
+        options.FitsWriteHold ? Links.Fit(options.WriteHoldMax, HoldRoundTrips) : options.WriteHoldMax;
+
     /// <summary>Each step is refused, or becomes a linearizable read of the replica's state.</summary>
     public void Ask(TOrigin origin, CutStep step, MonotonicTime now)
     {
@@ -30,7 +41,7 @@ internal sealed class WriteHold<TOrigin>(ReplicaLife life, ClientRequests<TOrigi
         switch (step.Phase)
         {
             case CutPhase.Probe when life.Leads && !isFree:
-                requests.Refuse(origin, new Busy(holdMax));
+                requests.Refuse(origin, new Busy(HoldMax));
                 break;
             case CutPhase.Pin when life.Leads && isFree:
                 (_hold, _pin) = ((step.Cut, now.Milliseconds), read);
@@ -38,7 +49,7 @@ internal sealed class WriteHold<TOrigin>(ReplicaLife life, ClientRequests<TOrigi
                 break;
             case CutPhase.Pin when life.Leads && _hold?.Cut == step.Cut:
                 // The router has repeated it. It must not overtake the first, which would then pin too early.
-                requests.Refuse(origin, new Busy(holdMax));
+                requests.Refuse(origin, new Busy(HoldMax));
                 break;
             case CutPhase.Pin when life.Leads:
                 requests.Refuse(origin, CutAnswer.Failed);
@@ -70,7 +81,7 @@ internal sealed class WriteHold<TOrigin>(ReplicaLife life, ClientRequests<TOrigi
 
     public void TimeIs(MonotonicTime now)
     {
-        if (_hold is var (cut, since) && now.Milliseconds - since >= holdMax.TotalMilliseconds)
+        if (_hold is var (cut, since) && now.Milliseconds - since >= HoldMax.TotalMilliseconds)
         {
             End(cut, now);
         }
@@ -93,7 +104,7 @@ internal sealed class WriteHold<TOrigin>(ReplicaLife life, ClientRequests<TOrigi
             Close();
             _hold = null;
             _restUntil =
-                now.Milliseconds + (RestFactor * Math.Min(now.Milliseconds - since, (long)holdMax.TotalMilliseconds));
+                now.Milliseconds + (RestFactor * Math.Min(now.Milliseconds - since, (long)HoldMax.TotalMilliseconds));
             life.HoldCommands(false);
         }
     }

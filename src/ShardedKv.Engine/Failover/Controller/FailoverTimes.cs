@@ -17,6 +17,9 @@ internal static class FailoverTimes
     /// cannot blame the members for that time, and begins all leases anew.</summary>
     public const long KeeperGapMax = 700;
 
+    /// <summary>The keeper's read may have to wait for another read's round before it gets its own.</summary>
+    public const int KeeperGapRoundTrips = 3;
+
     /// <summary>After its own lease has run out, a member assumes for this long that the others have the same trouble.
     /// It then suspects only those that it cannot reach itself.</summary>
     public const long Leniency = 30_000;
@@ -34,4 +37,11 @@ internal static class FailoverTimes
     /// <summary>The member stops a tenth early, which allows for clocks that run at different rates, and gives its
     /// actors time to stop.</summary>
     public static long Validity(long timeout) => timeout - (timeout / 10);
+
+    /// <summary>The longest round trip at which a member keeps its lease. A renewal is answered after up to three round
+    /// trips, and its lease has to last until the next answer, up to two later.</summary>
+    public static long RoundTripMax(long timeout) => (Validity(timeout) - RenewalInterval) / 5;
+
+    /// <summary>A timeout with which members also keep their leases while the meta group elects a leader.</summary>
+    public static long TimeoutFor(long roundTrip) => Math.Min(TimeoutMax, 2_000 + (12 * roundTrip));
 }

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Formats;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Failover;
@@ -34,6 +35,10 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     private MonotonicTime? confirmedAt;
     private ReplaceVerdicts? proposed;
 
+    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
+
+    private long GapMax => Links.Fit(FailoverTimes.KeeperGapMax, FailoverTimes.KeeperGapRoundTrips);
+
     public void Heard(TSender sender, RenewalMessage renewal, MonotonicTime now)
     {
         var member = MemberId.Read(renewal.Member);
@@ -53,7 +58,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     /// replica if that leads; null if none is needed.</returns>
     public long? BeginRead(MonotonicTime now)
     {
-        if (waiting.Count == 0 || now.Milliseconds - read?.BegunAt.Milliseconds < FailoverTimes.KeeperGapMax)
+        if (waiting.Count == 0 || now.Milliseconds - read?.BegunAt.Milliseconds < GapMax)
         {
             return null;
         }
@@ -94,7 +99,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
                 newRequest(), record with { Version = record.Version + 1, Keeper = self });
         }
 
-        if (!(now.Milliseconds - confirmedAt?.Milliseconds <= FailoverTimes.KeeperGapMax))
+        if (!(now.Milliseconds - confirmedAt?.Milliseconds <= GapMax))
         {
             since = now;
             (gapBeforeSince, isTakingOver) = (isTakingOver ? leaderGap : 0, false);

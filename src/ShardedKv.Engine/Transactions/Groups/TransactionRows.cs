@@ -29,7 +29,7 @@ internal sealed record DecidedTransaction(LogTime Time, ReadOnlyMemory<byte> Key
 /// <param name="decidedPrefix">Of the rows by transaction.</param>
 internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, byte[] decidedPrefix)
 {
-    private const long PatienceMilliseconds = 2_000;
+    public const long PatienceMilliseconds = 2_000;
 
     private const int AbortLifetimes = 4;
 

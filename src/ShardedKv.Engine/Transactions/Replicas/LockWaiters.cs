@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Keys;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Transactions;
@@ -28,8 +29,19 @@ internal sealed class LockWaiters<TOrigin>
     /// <summary>A request that has not been heard of for so long has succeeded or given up.</summary>
     private static readonly TimeSpan ForgottenAfter = TimeSpan.FromSeconds(1);
 
+    // Between two attempts lie the confirmation of a read, the refusal's way back and the next attempt's way here.
+    private const int ReservedRoundTrips = 4;
+
+    // A write is also kept back and then committed before it is heard of again.
+    private const int ForgottenRoundTrips = 10;
+
+    // A request may wait for several transactions, each of which locks its keys for about four round trips.
+    private const int StuckRoundTrips = 16;
+
     private readonly Dictionary<TOrigin, Waiter> waiters = [];
     private readonly List<Waiter> reserving = [];
+
+    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
 
     public bool IsEmpty => waiters.Count == 0;
 
@@ -66,7 +78,7 @@ internal sealed class LockWaiters<TOrigin>
     /// <summary>Whether a request that began to wait before <paramref name="since"/> has reserved one of the keys.
     /// </summary>
     public bool AreReserved(Key[] keys, MonotonicTime since, MonotonicTime now) =>
-        reserving.Exists(waiter => waiter.First < since && waiter.Reserves(now) && keys.Any(waiter.Reserved!));
+        reserving.Exists(waiter => waiter.First < since && waiter.Reserves(Links, now) && keys.Any(waiter.Reserved!));
 
     /// <summary>A transaction unlocks these keys.</summary>
     public void Freed(IReadOnlyCollection<Key> keys) =>
@@ -96,9 +108,10 @@ internal sealed class LockWaiters<TOrigin>
 
     public void Tick(MonotonicTime now)
     {
+        var forgottenAfter = Links.Fit(ForgottenAfter, ForgottenRoundTrips);
         foreach (var waiter in waiters.Values)
         {
-            if (now.Milliseconds - waiter.Last.Milliseconds >= ForgottenAfter.TotalMilliseconds)
+            if (now.Milliseconds - waiter.Last.Milliseconds >= forgottenAfter.TotalMilliseconds)
             {
                 Forget(waiter);
             }
@@ -138,9 +151,13 @@ internal sealed class LockWaiters<TOrigin>
 
         public bool Starves(MonotonicTime now) => Waited(now) >= StarvesAfter;
 
-        public bool Reserves(MonotonicTime now) =>
-            (IsUnderWay || now.Milliseconds - Last.Milliseconds < ReservedFor.TotalMilliseconds)
-            && (Waited(now) < StarvesAfter + StuckAfter || now.Milliseconds / (long)StuckAfter.TotalMilliseconds % 2 == 0);
+        public bool Reserves(LinkMap links, MonotonicTime now)
+        {
+            var reservedFor = links.Fit(ReservedFor, ReservedRoundTrips);
+            var stuck = links.Fit(StuckAfter, StuckRoundTrips);
+            return (IsUnderWay || now.Milliseconds - Last.Milliseconds < reservedFor.TotalMilliseconds)
+                && (Waited(now) < StarvesAfter + stuck || now.Milliseconds / (long)stuck.TotalMilliseconds % 2 == 0);
+        }
 
         private TimeSpan Waited(MonotonicTime now) => TimeSpan.FromMilliseconds(now.Milliseconds - first.Milliseconds);
     }

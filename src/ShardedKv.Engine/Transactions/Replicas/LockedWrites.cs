@@ -4,6 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Engine.Groups;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Transactions;
@@ -21,7 +22,11 @@ internal sealed class LockedWrites<TOrigin>(
     where TOrigin : notnull
 {
     /// <summary>A write is kept back no longer, because its key may have been freed just before it came.</summary>
-    public static readonly TimeSpan KeptMax = TimeSpan.FromMilliseconds(100);
+    private static readonly TimeSpan UsualKeptMax = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The transaction that has the key needs about three to decide and to send the step that frees it.
+    /// </summary>
+    private const int KeptRoundTrips = 4;
 
     private readonly LockWaiters<TOrigin> waiters = new();
 
@@ -30,6 +35,14 @@ internal sealed class LockedWrites<TOrigin>(
 
     /// <summary>Of the writes that are kept back.</summary>
     public int Count => kept.Count;
+
+    public LinkMap Links
+    {
+        get => waiters.Links;
+        set => waiters.Links = value;
+    }
+
+    private TimeSpan KeptMax => Links.Fit(UsualKeptMax, KeptRoundTrips);
 
     /// <summary>An applied entry has told a write that a key is locked.</summary>
     public void Refused(TOrigin origin, MonotonicTime now) => waiters.Refused(origin, now);

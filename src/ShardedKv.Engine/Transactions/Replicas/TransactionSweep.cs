@@ -1,4 +1,5 @@
 using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Transactions;
@@ -8,11 +9,20 @@ namespace ShardedKv.Engine.Transactions;
 /// group that lags behind would be asked the same ever more often.</remarks>
 internal sealed class TransactionSweep
 {
+    /// <summary>A transaction that locks its shards one after another takes two round trips for each of them. If it
+    /// were ended before that, it would start over until its deadline.</summary>
+    private const int PatienceRoundTrips = 32;
+
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan PauseMax = TimeSpan.FromSeconds(8);
 
     private (LogTime First, MonotonicTime At)? last;
     private TimeSpan pause;
+
+    /// <summary>For how many milliseconds a leader leaves a transaction alone after its shard has called it due.
+    /// </summary>
+    public static long DelayOn(LinkMap links) =>
+        links.Fit(TransactionRows.PatienceMilliseconds, PatienceRoundTrips) - TransactionRows.PatienceMilliseconds;
 
     /// <param name="first">Since when the oldest one has been left.</param>
     /// <returns>True: it is looked now.</returns>

@@ -5,6 +5,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
@@ -33,6 +34,8 @@ internal sealed class ShardFeeds<TClient>(
 
     /// <summary>A feed that stays behind its leader for so long has left its question with the wrong replica.</summary>
     private const long ResendMilliseconds = 500;
+
+    private const int ResendRoundTrips = 3;
 
     private const long RenewalMilliseconds = 3_600_000;
     private const long RenewalRetryMilliseconds = 1_000;
@@ -177,9 +180,10 @@ internal sealed class ShardFeeds<TClient>(
         AskForChanges(feed, now);
     }
 
-    private static void ResendWhenStuck(ShardFeed feed, MonotonicTime now)
+    private void ResendWhenStuck(ShardFeed feed, MonotonicTime now)
     {
-        if (feed.Contact.IsBehind && now.Milliseconds - feed.AskedAt.Milliseconds >= ResendMilliseconds)
+        if (feed.Contact.IsBehind
+            && now.Milliseconds - feed.AskedAt.Milliseconds >= caller.Links.Fit(ResendMilliseconds, ResendRoundTrips))
         {
             feed.AskedAt = now;
             feed.Resend?.Invoke();
