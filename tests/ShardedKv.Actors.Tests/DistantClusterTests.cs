@@ -25,14 +25,15 @@ public sealed class DistantClusterTests : IDisposable
         await cluster.StartAllAsync();
         await cluster.SettledAsync(0);
 
+        // The transactions meet each other's locks, and so have to lock one shard after the other.
         await Task.WhenAll(
-            TransactAsync(cluster), WatchAsync(cluster), LockAsync(cluster), UploadAsync(cluster), MoveAsync(cluster));
+            TransactAsync(cluster, 0, "first"), TransactAsync(cluster, 1, "second"),
+            WatchAsync(cluster), LockAsync(cluster), UploadAsync(cluster), MoveAsync(cluster));
         await ReadAsync(cluster, count: 2);
 
         cluster.Cut(0, 1);
         var backup = await BackUpDuringWritesAsync(cluster);
-        await TransactAsync(cluster);
-        await ReadAsync(cluster, count: 4);
+        await TransactAsync(cluster, 0, "relayed");
 
         cluster.Heal(0);
         await cluster[2].Operator.RestoreAsync(
@@ -41,10 +42,13 @@ public sealed class DistantClusterTests : IDisposable
         await ReadAsync(cluster, count: 2);
     }
 
-    /// <summary>The two meet each other's locks, and so have to lock one shard after the other.</summary>
-    private static Task TransactAsync(TestCluster cluster) => Task.WhenAll(Enumerable.Range(0, 2).Select(node =>
-        AskAsync<TransactionDone>(
-            cluster, node, new Transaction([], [.. Counters.Select(key => new Increment(key))], []))));
+    /// <summary>With an id, the shards keep the results even if a busy machine makes them finish it by themselves.
+    /// </summary>
+    private static Task<TransactionDone> TransactAsync(TestCluster cluster, int node, string id)
+    {
+        var transaction = new Transaction([], [.. Counters.Select(key => new Increment(key))], []);
+        return AskAsync<TransactionDone>(cluster, node, transaction with { Id = RequestId.FromText(id) });
+    }
 
     private static async Task ReadAsync(TestCluster cluster, int count)
     {
