@@ -58,6 +58,9 @@ public abstract record KvRequest
     /// <summary>How new what is shown must be; null: it is no read.</summary>
     internal virtual ReadTier? ReadAt => null;
 
+    /// <summary>The same read of one shard at another tier. Other requests return themselves.</summary>
+    internal virtual KvRequest At(ReadTier tier) => this;
+
     /// <summary>This request, if one row in a replica's memory can answer it; otherwise null.</summary>
     internal virtual Get? AsPlainRead => null;
 
@@ -165,6 +168,8 @@ public sealed record Get(Key Key) : KvRequest(Key)
     public override bool IsWrite => false;
 
     internal override ReadTier? ReadAt => Tier;
+
+    internal override KvRequest At(ReadTier tier) => this with { Tier = tier };
 
     internal override Get? AsPlainRead => Holding is null ? this : null;
 

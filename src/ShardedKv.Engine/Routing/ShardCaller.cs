@@ -79,6 +79,7 @@ internal sealed class ShardCaller<TClient>(
                 break;
             case TooStale stale:
                 request.WasTooStale = true;
+                TightenBound(request, now);
                 Redirect(request, stale.Hint ?? leaders.Of(request.Group), now);
                 QuestionSessionToken(request, now);
                 break;
@@ -216,6 +217,17 @@ internal sealed class ShardCaller<TClient>(
         {
             leaders.Forget(request.Group, request.Target);
             Pause(request, now);
+        }
+    }
+
+    /// <summary>A replica needs two round trips to learn how recent it is, so it can never meet a bound that is about
+    /// as short. Such a read goes on as a linearizable one, which meets every bound.</summary>
+    private void TightenBound(PendingRequest<TClient> read, MonotonicTime now)
+    {
+        if (read.Request.ReadAt is ReadTier.BoundedTier bound && bound.StalenessMax <= Links.Fit(TimeSpan.Zero, 3))
+        {
+            read.Request = read.Request.At(ReadTier.Linearizable);
+            sessions.TryEncode(read, routes.Meta.FeatureLevel, now);
         }
     }
 

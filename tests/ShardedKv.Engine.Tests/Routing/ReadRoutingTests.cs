@@ -2,6 +2,7 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Tests.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Routing;
@@ -50,6 +51,21 @@ public sealed class ReadRoutingTests
         var again = Assert.Single(bench.Effects());
         Assert.Equal(N1, again.Target);
         Assert.Equal(sent.Request.Bytes, again.Request.Bytes);
+    }
+
+    [Theory]
+    [InlineData(100, true), InlineData(5_000, false)]
+    public void A_bound_that_the_distance_rules_out_is_met_by_a_linearizable_read(int milliseconds, bool isTightened)
+    {
+        var bench = At(N2, leader: N1);
+        bench.Router.Links = Distances.Of(150);
+        var read = Get(ReadTier.Bounded(TimeSpan.FromMilliseconds(milliseconds)));
+
+        bench.Reply(bench.AcceptOne("a", read, Deadline), new TooStale(null));
+
+        var again = Assert.Single(bench.Effects());
+        Assert.Equal(N1, again.Target);
+        Assert.Equal(isTightened ? Get(ReadTier.Linearizable) : read, RequestCodec.Decode(again.Request.Bytes));
     }
 
     /// <summary>It may have been deposed without knowing.</summary>

@@ -16,6 +16,8 @@ internal sealed record GetShardKeys(ImmutableArray<Key> Keys, ReadTier Tier, int
 
     internal override ReadTier? ReadAt => Tier;
 
+    internal override KvRequest At(ReadTier tier) => this with { Tier = tier };
+
     internal override bool IsLongRead => Keys.Length > FewKeysMax;
 
     internal override IEnumerable<Touch> OwnFootprint => Keys.Select(key => Touch.OfKey(key, Access.Read));
