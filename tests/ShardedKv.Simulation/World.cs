@@ -9,6 +9,7 @@ using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Disks;
 using ShardedKv.Simulation.Failover;
 using ShardedKv.Simulation.Faults;
+using ShardedKv.Simulation.Links;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Operations;
@@ -67,6 +68,7 @@ internal sealed class World
             FollowsRequests = scenario.Mixed is null,
         };
         Network = new SimulatedNetwork(Time, Source("network"), scenario.Nodes + scenario.Load.Regions, Deliver) { Profile = scenario.Network };
+        Links = scenario.Links is { } links ? new LinkMesh(this, links, Deliver) : null;
         History = new ClientHistory(Time);
         Regions = [.. Enumerable.Range(scenario.Nodes, scenario.Load.Regions).Select(endpoint => new SimulatedRegion(this, endpoint))];
         Operator = new Operator(this);
@@ -124,6 +126,9 @@ internal sealed class World
     public TimeSpan FaultsEndAt { get; private set; }
 
     public SimulatedNetwork Network { get; }
+
+    /// <summary>Not null: it carries the packets of <see cref="Network"/>, and relays them.</summary>
+    public LinkMesh? Links { get; }
 
     public ClientHistory History { get; }
 
@@ -229,6 +234,7 @@ internal sealed class World
     {
         Start();
         FaultsEndAt = Time.Now + Scenario.Duration;
+        Links?.Faults.Begin();
         if (Scenario.Failover is not null)
         {
             _failover = new FailoverRun(this);
@@ -254,7 +260,7 @@ internal sealed class World
         BackupClient.BeginAll(this);
         var nemesis = new Nemesis(this, Source("nemesis"));
         nemesis.Begin();
-        if (Scenario.Raft.QuiesceAfterTicks > 0)
+        if (Scenario.Raft.QuiesceAfterTicks > 0 && Links is null)
         {
             new FailureDetector(this).Begin();
             Time.Every(LullPause, Lull);
@@ -262,6 +268,7 @@ internal sealed class World
 
         // The real meta group has operations to carry out even when the clients are done.
         Time.RunUntil(FaultsEndAt, () => Cluster is null && Mixed?.IsClosing == true);
+        Links?.Faults.Finish();
         Trace.Line("world", "the faults end");
         nemesis.End();
         Cluster?.Deployer?.Finish();

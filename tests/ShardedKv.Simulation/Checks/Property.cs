@@ -58,6 +58,9 @@ internal static class Property
     /// <summary>An operator who went by the nodes' health got stuck, or a node broke a promise about it.</summary>
     public const string Deployment = "deployment";
 
+    /// <summary>A broken link has stopped something that other links could have carried.</summary>
+    public const string Progress = "progress";
+
     /// <summary>A core threw: an invariant of its own is broken, or it cannot read what it wrote.</summary>
     public const string Invariant = "invariant";
 }

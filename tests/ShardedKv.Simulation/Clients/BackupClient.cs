@@ -15,7 +15,9 @@ internal sealed class BackupClient(World world, int number)
     private long _cuts;
 
     /// <summary>From holds that nearly always end too early to those that outlast an election.</summary>
-    public static TimeSpan HoldMaxOf(Scenario scenario) => scenario.Tick * (2 << (int)(scenario.Seed / 4 % 5));
+    public static TimeSpan HoldMaxOf(Scenario scenario) => scenario.Links is { } links
+        ? TimeSpan.FromMilliseconds(150) + (8 * links.Far)
+        : scenario.Tick * (2 << (int)(scenario.Seed / 4 % 5));
 
     public static void BeginAll(World world)
     {
@@ -25,22 +27,27 @@ internal sealed class BackupClient(World world, int number)
         }
     }
 
+    /// <summary>Takes one cut.</summary>
+    public void Take(SimulatedRegion region, Action<KvReply> then)
+    {
+        var (take, began) = (new TakeCut(new Guid(number, 3, 0, BitConverter.GetBytes(++_cuts))), world.Time.Now);
+        world.Trace.Line($"backup{number}", $"takes cut {take.Cut}");
+        region.Accept(
+            new ClientCall(new Call(0, take, 0, began), reply => Told(reply, began, then)),
+            world.Scenario.Load.Deadline);
+    }
+
     private void Pause() => world.Time.After(_random.UpTo(HoldMaxOf(world.Scenario) * 4), Begin);
 
     private void Begin()
     {
-        if (!world.TakesLoad)
+        if (world.TakesLoad)
         {
-            return;
+            Take(_random.Pick(world.Regions), _ => Pause());
         }
-
-        var (take, began) = (new TakeCut(new Guid(number, 3, 0, BitConverter.GetBytes(++_cuts))), world.Time.Now);
-        world.Trace.Line($"backup{number}", $"takes cut {take.Cut}");
-        _random.Pick(world.Regions).Accept(
-            new ClientCall(new Call(0, take, 0, began), reply => Told(reply, began)), world.Scenario.Load.Deadline);
     }
 
-    private void Told(KvReply reply, TimeSpan began)
+    private void Told(KvReply reply, TimeSpan began, Action<KvReply> then)
     {
         world.Trace.Line($"backup{number}", $"is told {MessageText.Of(reply)}");
         if (reply is CutTaken taken)
@@ -54,7 +61,7 @@ internal sealed class BackupClient(World world, int number)
             }
         }
 
-        Pause();
+        then(reply);
     }
 
     private ShardExport? Export(ShardId shard, CutPlace place) => world.Nodes

@@ -22,7 +22,9 @@ internal sealed class RegionDoor(World world, VirtualTasks tasks, SeededRandom r
     {
         var (number, isAnswered) = (++_requests, false);
         world.Trace.Line("mixed", $"asks #{number} within {deadline.TotalMilliseconds}ms: {MessageText.Of(request)}");
-        random.Pick(world.Regions).Accept(new ClientCall(new Call(0, request, 0, world.Time.Now), Told), deadline);
+        var region = random.Pick(world.Regions);
+        var check = world.Links?.Progress.Asked(region, request, deadline);
+        region.Accept(new ClientCall(new Call(0, request, 0, world.Time.Now), Told), deadline);
         world.Time.After(deadline + LatenessMax, () =>
         {
             if (!isAnswered)
@@ -36,6 +38,7 @@ internal sealed class RegionDoor(World world, VirtualTasks tasks, SeededRandom r
         {
             isAnswered = true;
             world.Trace.Line("mixed", $"is told #{number}: {MessageText.Of(reply)}");
+            check?.Invoke(reply);
             answer(reply);
         }
     }

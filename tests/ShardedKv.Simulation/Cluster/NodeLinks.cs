@@ -2,6 +2,7 @@ using ShardedKv.Core.Bootstrap;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Nodes;
+using ShardedKv.Simulation.Links;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;
 
@@ -153,7 +154,8 @@ internal sealed class NodeLinks(World world, SimulatedNode node)
             SentAt = world.Time.Now,
         });
 
-    private bool IsSilent(Link link) => world.Time.Now - link.HeardAt > SilenceMax;
+    private bool IsSilent(Link link) =>
+        world.Time.Now - link.HeardAt > (world.Links is null ? SilenceMax : SimulatedLink.SilenceMax);
 
     private NodeName[] Where(Func<Link, bool> condition) =>
         [.. _links.Where(link => condition(link.Value)).Select(link => link.Key)];

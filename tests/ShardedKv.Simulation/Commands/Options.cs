@@ -31,6 +31,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
           --failover    such clusters, which decide which members of Akka.Cluster are dead
           --deployments such clusters, whose hosts are replaced as soon as their health allows
           --overload    mixed and cluster worlds whose regions have tiny limits
+          --links       clusters in distant zones, whose links fail one by one and are relayed
           --trace       write what happens to the console (with one seed)
           --keep-going  go on after a seed that failed
           --output DIR  where a failing seed's trace and page go (default: the folder of temporary files)
@@ -49,7 +50,7 @@ internal sealed record Options(ulong Seed, long Seeds, double? Minutes, int Jobs
             switch (name)
             {
                 case "--trace" or "--keep-going" or "--moves" or "--members" or "--mixed" or "--cluster"
-                    or "--recovery" or "--failover" or "--deployments" or "--overload" or "--help":
+                    or "--recovery" or "--failover" or "--deployments" or "--overload" or "--links" or "--help":
                     given[name] = "";
                     break;
                 case "--seed" or "--seeds" or "--minutes" or "--jobs" or "--output" when place + 1 < arguments.Length:

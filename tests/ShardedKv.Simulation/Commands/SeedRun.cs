@@ -12,6 +12,7 @@ internal static class SeedRun
     public static SeedResult Run(ulong seed, TextWriter? trace = null, WorldKind worlds = WorldKind.Any) => Run(
         worlds switch
         {
+            WorldKind.Links => LinkWorlds.Of(seed),
             WorldKind.Overload => OverloadWorlds.Of(seed),
             WorldKind.Deployments => DeploymentWorlds.Of(seed),
             WorldKind.Failover => FailoverWorlds.Of(seed),

@@ -39,6 +39,7 @@ internal sealed class FailoverRun(World world)
         DisturbLater();
         world.Time.Every(CheckInterval, CheckVerdicts);
         world.Time.RunUntil(world.FaultsEndAt, () => false);
+        world.Links?.Faults.Finish();
 
         world.Trace.Line("world", "the faults end");
         nemesis.End();

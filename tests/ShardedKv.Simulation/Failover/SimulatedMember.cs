@@ -5,6 +5,7 @@ using ShardedKv.Core.Sessions;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Engine.Formats;
 using ShardedKv.Raft;
+using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Time;
 
@@ -156,6 +157,11 @@ internal sealed class SimulatedMember
 
     private void Follow(MemberNews news)
     {
+        if (news is MemberNews.Lapsed && _world.Links is not null)
+        {
+            throw new PropertyViolation(Property.Failover, $"{Name} loses its lease, though only one link is broken");
+        }
+
         if (news is MemberNews.Declared declared)
         {
             _run.Down(declared.Verdict.Member);
@@ -171,6 +177,7 @@ internal sealed class SimulatedMember
     {
         foreach (var node in _world.Meta.Placements[MetaState.MetaGroup].Replicas.Select(replica => _world.NodeOf(replica.Node)))
         {
+            _world.Links?.Renews(Endpoint, node.Number);
             Send(node.Number, new StepPacket(() => _run.KeeperAt(node).Heard(this, renewal)));
         }
     }

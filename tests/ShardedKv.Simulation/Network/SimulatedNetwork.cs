@@ -15,12 +15,21 @@ internal sealed class SimulatedNetwork(VirtualTime time, SeededRandom random, in
 
     public NetworkProfile Profile { get; set; } = NetworkProfile.Calm;
 
+    /// <summary>Not null: it takes every packet with its two endpoints, and profile and cuts do not apply.</summary>
+    public Action<int, int, Packet>? Carrier { get; set; }
+
     public long Sent { get; private set; }
 
     /// <param name="chances">Not null for a packet that must not change the fate of any other.</param>
     public void Send(int from, int to, Packet packet, SeededRandom? chances = null)
     {
         Sent += chances is null ? 1 : 0;
+        if (Carrier is not null)
+        {
+            Carrier(from, to, packet);
+            return;
+        }
+
         chances ??= random;
         if (IsCut(from, to) || chances.Chance(Profile.LossPercent))
         {

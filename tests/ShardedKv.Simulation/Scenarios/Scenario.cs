@@ -82,6 +82,9 @@ internal sealed record Scenario
     /// <summary>Null: the regions have <see cref="AdmissionProfile.Ample"/> limits.</summary>
     public AdmissionProfile? Admission { get; init; }
 
+    /// <summary>Not null: links fail one by one, and are relayed.</summary>
+    public LinkProfile? Links { get; init; }
+
     /// <summary>Of the ticks of a replica that sleeps; the others are left out.</summary>
     public int SleepTickPercent { get; init; } = 100;
 
@@ -109,6 +112,7 @@ internal sealed record Scenario
 
     public WorldKind Worlds => this switch
     {
+        { Links: not null } => WorldKind.Links,
         { Admission: not null } => WorldKind.Overload,
         { Failover: not null } => WorldKind.Failover,
         { Deployments: not null } => WorldKind.Deployments,
@@ -122,7 +126,7 @@ internal sealed record Scenario
 
     /// <summary>How many clients take cuts. Most worlds have none, so that held writes do not hide other faults.
     /// </summary>
-    public int Backups => (Seed % 8) switch { 1 => 1, 5 => 2, _ => 0 };
+    public int Backups => Links is not null ? 0 : (Seed % 8) switch { 1 => 1, 5 => 2, _ => 0 };
 
     public int Nodes => Replicas + Spares;
 
@@ -141,7 +145,7 @@ internal sealed record Scenario
           entries of {Life.EntryCommandsMax} commands, {Life.EntryBytesMax} bytes; proposals {Life.ProposalsMax}; sessions live {Limits.SessionLifetime.TotalSeconds}s
           compaction at {Life.Compaction?.EntriesMin.ToString() ?? "no"} entries, tail {Life.Compaction?.TailEntriesMax}, snapshots fail {SnapshotFailPercent}%
           clocks drift {DriftPerMille} per mille{(ClocksAtBounds ? " all the time" : "")}, apart by up to {ClockStepMax}ms
-          network: {Network}
+          network: {Links?.ToString() ?? Network.ToString()}
           disk: {Disk}
           load: {Mixed?.ToString() ?? Load.ToString()}{(LeaderReads is { } pause ? $", and of leaders every {pause.TotalMilliseconds}ms" : "")}
           faults every {FaultPause.TotalMilliseconds}ms at most: {string.Join(", ", Faults)}

@@ -28,4 +28,7 @@ internal enum WorldKind
 
     /// <summary>Mixed and cluster worlds whose regions have tiny limits.</summary>
     Overload,
+
+    /// <summary>Clusters in distant zones, whose links fail one by one and in one direction.</summary>
+    Links,
 }
