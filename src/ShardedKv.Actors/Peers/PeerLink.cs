@@ -83,7 +83,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
                 _end.Routing.Look();
                 break;
             case RelayHop hop:
-                if (_end.Routing.CanRelay)
+                if (_end.Routing.OpenForRelay())
                 {
                     _end.Post.Relay(hop);
                 }

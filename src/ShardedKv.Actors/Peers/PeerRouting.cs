@@ -11,6 +11,9 @@ namespace ShardedKv.Actors.Peers;
 internal sealed class PeerRouting(
     PeerLinkOptions options, PeerWays ways, LinkEnd end, Action<TimeSpan> lookAfter, ILoggingAdapter log)
 {
+    /// <summary>A timer may be early by the clock that the choice goes by.</summary>
+    private const double TimerSlack = 1.1;
+
     private readonly WayChoice _choice = new(
         options.Peer, options.Settings.HelloInterval, options.Settings.SilenceMax, new MonotonicTime(options.Clock()));
 
@@ -25,13 +28,22 @@ internal sealed class PeerRouting(
     /// <summary>When something last came through relays; monotonic milliseconds.</summary>
     public long HeardAt { get; set; }
 
-    /// <summary>Whether items of other links may be passed to the peer.</summary>
-    public bool CanRelay => _isUnderstood && _isTrusted && ways.Relayed is null && ways.Direct is not null;
-
     private MonotonicTime Now => new(options.Clock());
 
     public void Heard(PeerWire.Hello hello, PeerTrust trust) =>
         (_isUnderstood, _isTrusted) = (hello.Relays && options.Links is not null, trust == PeerTrust.All);
+
+    /// <summary>Another link has an item that is to be passed to the peer.</summary>
+    /// <returns>Whether that is possible.</returns>
+    public bool OpenForRelay()
+    {
+        if (_choice.MayEndTrial && ways.Direct is not null)
+        {
+            Use(Route.Direct);
+        }
+
+        return _isUnderstood && _isTrusted && ways.Relayed is null && ways.Direct is not null;
+    }
 
     /// <summary>The link is down, or the peer's end is new.</summary>
     public void Reset()
@@ -62,6 +74,11 @@ internal sealed class PeerRouting(
         foreach (var route in step.Probes)
         {
             Probe(route, now);
+        }
+
+        if (step.HasSearched && !options.IsClient)
+        {
+            lookAfter(WayChoice.SearchPause * TimerSlack);
         }
 
         if (step.SwitchTo is { } next)
@@ -127,9 +144,7 @@ internal sealed class PeerRouting(
         if (_choice.Echoed(route, new MonotonicTime(echo.Stamp), Now) && echo.Hello is not null)
         {
             _foundHello = HelloCodec.Read(echo.Hello);
-
-            // A timer may be early by the clock that the choice goes by.
-            lookAfter(WayChoice.Grace * 1.1);
+            lookAfter(WayChoice.Grace * TimerSlack);
         }
 
         if (_isUnderstood)
@@ -148,7 +163,7 @@ internal sealed class PeerRouting(
             }
 
             HeardAt = options.Clock();
-            if (item.Kind == LinkItemKind.Chosen || ways.Current is null)
+            if (item.Kind == LinkItemKind.Chosen || ways.Current is null || _choice.FollowsPeer)
             {
                 Use(route);
                 Look();
@@ -176,6 +191,9 @@ internal sealed class PeerRouting(
             HeardAt = options.Clock();
             Use(route);
             Send(route, new LinkItem { Kind = LinkItemKind.Chosen });
+
+            // The first probe brings the peer this node's report, which it may need to reach the nodes behind.
+            Look();
         }
         else
         {

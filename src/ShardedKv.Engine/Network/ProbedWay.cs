@@ -7,13 +7,15 @@ internal sealed class ProbedWay(Route route)
     /// failover lease has to outlast the change to a relay.</summary>
     public const long Patience = 400;
 
-    /// <summary>The same while other things arrive, so that the echo may only be waiting in a queue.</summary>
+    /// <summary>The same while other things arrive, so that the echo may only be waiting in a queue. A lease
+    /// cannot wait so long, because things also arrive on a link that is broken in the other direction.</summary>
     private const long BusyPatience = 1_500;
 
     /// <summary>The round trip is the minimum of this window and the one before it.</summary>
     private const long Window = 30_000;
 
     private long? _waitingSince;
+    private bool _isOverdue;
     private long _windowStart;
     private long? _least;
     private long? _leastBefore;
@@ -29,11 +31,16 @@ internal sealed class ProbedWay(Route route)
     /// <summary>A minimum, because queues and busy processors only ever add time. Null before the first echo.</summary>
     public long? RoundTrip => _leastBefore < _least ? _leastBefore : _least;
 
+    /// <summary>At a distance the search for a route takes round trips that a lease cannot spare, so it begins that
+    /// much sooner. The way may still answer meanwhile.</summary>
+    private long UrgentPatience => Math.Max(Patience / 10, Patience - (3 * (RoundTrip ?? 0)));
+
     public void Probed(long now) => (ProbedAt, _waitingSince) = (now, _waitingSince ?? now);
 
     public void Echoed(long stamp, long now)
     {
         _waitingSince = stamp < ProbedAt ? ProbedAt : null;
+        _isOverdue = false;
         SoundSince ??= now;
         if (_least is null || now - _windowStart >= Window)
         {
@@ -49,11 +56,13 @@ internal sealed class ProbedWay(Route route)
     public long WaitedFor(long now) => now - (_waitingSince ?? now);
 
     /// <param name="heardAt">When anything last arrived on this way.</param>
-    /// <returns>Whether an echo is overdue.</returns>
-    public bool Check(long now, long heardAt)
+    /// <param name="isUrgent">A lease depends on this way.</param>
+    /// <returns>Whether an echo is overdue. Only an echo ends that.</returns>
+    public bool Check(long now, long heardAt, bool isUrgent)
     {
-        var isOverdue = WaitedFor(now) - (RoundTrip ?? 0) >= (now - heardAt >= Patience ? Patience : BusyPatience);
-        SoundSince = isOverdue ? null : SoundSince;
-        return isOverdue;
+        var usual = now - heardAt >= Patience ? Patience : BusyPatience;
+        _isOverdue |= WaitedFor(now) - (RoundTrip ?? 0) >= (isUrgent ? UrgentPatience : usual);
+        SoundSince = _isOverdue ? null : SoundSince;
+        return _isOverdue;
     }
 }

@@ -15,6 +15,9 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
     /// answers on all ways at about the same time.</summary>
     public static readonly TimeSpan Grace = TimeSpan.FromMilliseconds(200);
 
+    /// <summary>The time between two searches for a route.</summary>
+    public static readonly TimeSpan SearchPause = TimeSpan.FromMilliseconds(ProbedWay.Patience);
+
     private const int RoutesProbedMax = 3;
 
     // All in milliseconds. Nodes that start together get this long to connect directly.
@@ -37,6 +40,14 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
     /// <summary>Null unless a relayed route is in use.</summary>
     public Route? Relayed => _relayed?.Route;
 
+    /// <summary>Whether to take the route on which a hello of the peer has come. The end at a client node's peer
+    /// finds no route by itself, and the client does not choose again while its own route works.</summary>
+    public bool FollowsPeer => _isSearching;
+
+    /// <summary>Whether to return to the direct way at once if another link needs this one as a relay. The other end
+    /// may have returned long before, and then offers the link to everybody.</summary>
+    public bool MayEndTrial => _relayed is not null && _direct?.SoundSince is not null;
+
     /// <summary>For the <see cref="LinkMap"/>; null if there is no way.</summary>
     public LinkState? State => (_relayed ?? _direct) is { } way
         ? new LinkState(
@@ -47,14 +58,15 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
 
     /// <param name="directHeardAt">When anything last arrived directly; null if there is no direct connection.</param>
     /// <param name="relayHeardAt">When anything last arrived through relays.</param>
-    /// <param name="isUrgent">A lease depends on this link, so it is probed more often.</param>
+    /// <param name="isUrgent">A lease depends on this link, so it is probed more often and doubted sooner.</param>
     public WayStep Look(
         LinkMap map, MonotonicTime time, MonotonicTime? directHeardAt, MonotonicTime relayHeardAt, bool isUrgent)
     {
         var now = time.Milliseconds;
         _direct = directHeardAt is null ? null : _direct ?? new ProbedWay(Route.Direct);
-        var isDirectOverdue = _direct?.Check(now, directHeardAt!.Value.Milliseconds) ?? true;
-        _isSearching = _relayed?.Check(now, relayHeardAt.Milliseconds) ?? isDirectOverdue;
+        var isDirectUrgent = isUrgent && _relayed is null;
+        var isDirectOverdue = _direct?.Check(now, directHeardAt!.Value.Milliseconds, isDirectUrgent) ?? true;
+        _isSearching = _relayed?.Check(now, relayHeardAt.Milliseconds, isUrgent) ?? isDirectOverdue;
         _found = _isSearching ? _found : null;
         if (_relayed is not null && _direct?.SoundSince is { } since && (_isSearching || now - since >= _trial))
         {
@@ -71,7 +83,8 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
         ProbeIfDue(_direct, now, pause, probes);
         ProbeIfDue(_relayed, now, pause, probes);
         var isLost = false;
-        if (_isSearching && _found is null && now >= _searchAt)
+        var searches = _isSearching && _found is null && now >= _searchAt;
+        if (searches)
         {
             var routes = map.RoutesTo(peer);
             Search([.. routes.Where(route => route != Relayed)], now, probes);
@@ -80,7 +93,7 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
 
         var isDirectDead = _relayed is not null && _direct?.WaitedFor(now) > silenceMax.TotalMilliseconds;
         _direct = isDirectDead ? null : _direct;
-        return new WayStep(probes) { ClosesDirect = isDirectDead, IsPeerLost = isLost };
+        return new WayStep(probes) { ClosesDirect = isDirectDead, IsPeerLost = isLost, HasSearched = searches };
     }
 
     /// <returns>Whether to look again after <see cref="Grace"/>.</returns>

@@ -10,6 +10,9 @@ internal sealed record WayStep(IReadOnlyList<Route> Probes)
     /// <summary>The direct connection is dead while a relay carries the traffic: close it and dial again.</summary>
     public bool ClosesDirect { get; init; }
 
+    /// <summary>Look again after <see cref="WayChoice.SearchPause"/>, when new reports may show a route.</summary>
+    public bool HasSearched { get; init; }
+
     /// <summary>The relays have lost the peer too, so there is no need to wait for its silence.</summary>
     public bool IsPeerLost { get; init; }
 }

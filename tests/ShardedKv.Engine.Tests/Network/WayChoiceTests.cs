@@ -44,7 +44,36 @@ public sealed class WayChoiceTests
         _roundTrips.Remove(Route.Direct);
         RunUntil(12_000, renews: true);
 
-        Assert.Equal([(ViaX, 11_100)], _switches);
+        Assert.Equal([(ViaX, 10_700)], _switches);
+    }
+
+    [Fact]
+    public void A_link_that_carries_renewals_is_relayed_as_soon_if_the_peer_is_still_heard_on_it()
+    {
+        RunUntil(10_000, renews: true);
+        _roundTrips.Remove(Route.Direct);
+        while (_now < 12_000)
+        {
+            _heardAt = _now;
+            Look(new MonotonicTime(_now), renews: _now % 200 == 0);
+            RunUntil(_now + 100);
+        }
+
+        Assert.Equal([(ViaX, 10_620)], _switches);
+    }
+
+    [Fact]
+    public void A_link_on_trial_may_relay_for_others_once_its_direct_way_answers()
+    {
+        RunUntil(10_000);
+        _roundTrips.Remove(Route.Direct);
+        RunUntil(14_000);
+        Assert.False(_choice.MayEndTrial);
+
+        _roundTrips[Route.Direct] = 10;
+        RunUntil(14_020);
+
+        Assert.True(_choice.MayEndTrial);
     }
 
     [Fact]
