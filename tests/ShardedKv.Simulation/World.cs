@@ -343,6 +343,7 @@ internal sealed class World
             AdmissionCheck.Ended(this);
         }
 
+        FarLeaderCheck.Run(this);
         HandOffCheck.Ended(this);
         Checks.Ended(
             History.Calls, Scenario.Network.DuplicatePercent > 0, Nodes.SelectMany(node => node.Shells).Select(shell => shell.Disk));

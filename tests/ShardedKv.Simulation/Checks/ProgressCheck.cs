@@ -12,6 +12,10 @@ namespace ShardedKv.Simulation.Checks;
 /// the last change of the faults. Who is connected follows from the faults alone.</summary>
 internal sealed class ProgressCheck(World world, LinkMesh mesh)
 {
+    /// <summary>A way over more links is found one relay after the other, and may take the <see cref="Window"/> too.
+    /// Requests wait for it, and must succeed all the same.</summary>
+    private const int QuickLinksMax = 3;
+
     private static readonly TimeSpan TakesEffectAfter = TimeSpan.FromSeconds(5);
 
     /// <summary>For so long after that, the faults stay until each request that has begun is answered.</summary>
@@ -34,13 +38,13 @@ internal sealed class ProgressCheck(World world, LinkMesh mesh)
     {
         world.Time.After(TakesEffectAfter, () =>
         {
-            SendMessages();
+            SendMessages(linksMax: QuickLinksMax);
             if (world.Scenario.Failover is null)
             {
                 BeginErrands();
             }
         });
-        world.Time.After(TakesEffectAfter + Window, SendMessages);
+        world.Time.After(TakesEffectAfter + Window, () => SendMessages(linksMax: int.MaxValue));
         world.Time.Every(LookInterval, () =>
         {
             if (_open.Find(work => work.Due < world.Time.Now).What is { } late)
@@ -83,11 +87,11 @@ internal sealed class ProgressCheck(World world, LinkMesh mesh)
 
     /// <summary>A request is tried until its deadline, so only a single message shows that a way is there in time.
     /// </summary>
-    private void SendMessages()
+    private void SendMessages(int linksMax)
     {
         foreach (var host in mesh.Hosts)
         {
-            foreach (var node in NodesReachedBy(host).Where(node => node != host))
+            foreach (var node in NodesReachedBy(host, linksMax).Where(node => node != host))
             {
                 Send(host, node);
                 if (host >= world.Nodes.Count)
@@ -132,31 +136,28 @@ internal sealed class ProgressCheck(World world, LinkMesh mesh)
     private List<SimulatedRegion> Served() =>
     [
         .. world.Regions.Where((_, number) => NodesReachedBy(mesh.HostOf(world.Nodes.Count + number))
-            .Select(NodesReachedBy).Any(HasAllMajorities)),
+            .Any(node => HasAllMajorities(NodesReachedBy(node)))),
     ];
 
     private bool HasAllMajorities(SortedSet<int> nodes) => world.Meta.Placements.Values.All(group =>
         2 * group.Replicas.Count(replica => nodes.Contains(world.NodeOf(replica.Node).Number)) > group.Replicas.Length);
 
     /// <summary>A link counts only if it works in both directions, and client nodes pass nothing on.</summary>
-    private SortedSet<int> NodesReachedBy(int host)
+    private SortedSet<int> NodesReachedBy(int host, int linksMax = int.MaxValue)
     {
         var running = world.Nodes.Where(node => node != mesh.Faults.Dead).Select(node => node.Number).ToList();
         SortedSet<int> reached = [];
-        Queue<int> next = new(host == mesh.Faults.Dead?.Number ? [] : [host]);
-        while (next.TryDequeue(out var from))
+        List<int> last = host == mesh.Faults.Dead?.Number ? [] : [host];
+        for (var links = 0; links < linksMax && last.Count > 0; links++)
         {
-            foreach (var to in running.Where(to => !mesh.WireOf(from, to).IsCut && !mesh.WireOf(to, from).IsCut))
-            {
-                if (reached.Add(to))
-                {
-                    next.Enqueue(to);
-                }
-            }
+            last = [.. running.Except(reached).Where(node => last.Exists(other => Works(node, other)))];
+            reached.UnionWith(last);
         }
 
         return reached;
     }
+
+    private bool Works(int one, int other) => !mesh.WireOf(one, other).IsCut && !mesh.WireOf(other, one).IsCut;
 
     private PropertyViolation Violation(string what) =>
         new(Property.Progress, $"the faults have not changed since {_changedAt.TotalSeconds:F3}s, and {what}");

@@ -61,6 +61,8 @@ internal static class Property
     /// <summary>A broken link has stopped something that other links could have carried.</summary>
     public const string Progress = "progress";
 
+    public const string FarLeader = "far leader";
+
     /// <summary>A core threw: an invariant of its own is broken, or it cannot read what it wrote.</summary>
     public const string Invariant = "invariant";
 }

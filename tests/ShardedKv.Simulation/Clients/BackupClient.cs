@@ -14,9 +14,10 @@ internal sealed class BackupClient(World world, int number)
     private readonly SeededRandom _random = world.Source($"backups {number}");
     private long _cuts;
 
-    /// <summary>From holds that nearly always end too early to those that outlast an election.</summary>
-    public static TimeSpan HoldMaxOf(Scenario scenario) => scenario.Links is { } links
-        ? TimeSpan.FromMilliseconds(150) + (8 * links.Far)
+    /// <summary>From holds that nearly always end too early to those that outlast an election. Worlds with
+    /// relayed links have the product's default.</summary>
+    public static TimeSpan HoldMaxOf(Scenario scenario) => scenario.Links is not null
+        ? TimeSpan.FromMilliseconds(150)
         : scenario.Tick * (2 << (int)(scenario.Seed / 4 % 5));
 
     public static void BeginAll(World world)

@@ -53,6 +53,7 @@ internal sealed class SimulatedRegion
             Memory = _memory,
             Lanes = _limits.Lanes,
             AttemptTimeout = world.Scenario.AttemptTimeout,
+            FitsAttemptTimeout = world.Links is not null,
             SessionLifetime = world.Scenario.Limits.SessionLifetime,
             SessionSpanMax = Math.Min(2048, world.Scenario.Limits.SessionRepliesMax),
         };
@@ -161,6 +162,11 @@ internal sealed class SimulatedRegion
 
     private bool Tick()
     {
+        if (_world.Links is { } links)
+        {
+            _router.Links = links.MapAt(_endpoint);
+        }
+
         if (_limits.ClosePercent > 0 && _world.TakesLoad && _random.Chance(_limits.ClosePercent))
         {
             _closedUntil = _world.Time.Now + _random.UpTo(ClosedMax);

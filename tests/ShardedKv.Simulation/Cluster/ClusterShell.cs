@@ -263,6 +263,7 @@ internal sealed class ClusterShell
     private void Tick()
     {
         _entry.Tick();
+        _cluster.Links = _world.Links?.MapAt(_node.Number) ?? _cluster.Links;
         Input(_cluster.Tick);
         Direct();
         if (_node.IsUp && Meta is { } meta)

@@ -263,8 +263,10 @@ internal sealed class RealCluster
 
         var (settings, facts) = (Settings with { Holder = state.EpochHolder }, controller.Facts(state));
         facts = facts with { SteadyFor = TimeSpan.MaxValue };
+
+        // This controller knows no distances, and would give a far node its share of the leaders.
         var step = (object?)ControllerDirector.Next(state, settings, facts)
-            ?? LeaderSpread.Next(state, settings, facts);
+            ?? (_world.Links is null ? LeaderSpread.Next(state, settings, facts) : null);
         return step is null ? null : $"{step} is to be done";
     }
 }

@@ -20,6 +20,7 @@ internal sealed class SimulatedKeeper(World world, SimulatedNode node, ClusterSh
 
     public void Heard(SimulatedMember member, RenewalMessage renewal)
     {
+        _keeper.Links = world.Links?.MapAt(node.Number) ?? _keeper.Links;
         _keeper.Heard(member, renewal, node.Clock.Now);
         Read();
     }

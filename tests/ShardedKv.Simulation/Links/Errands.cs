@@ -15,7 +15,9 @@ namespace ShardedKv.Simulation.Links;
 internal sealed class Errands(World world, SeededRandom random)
 {
     /// <summary>A cut fails if a move or a change of leader gets in its way. A backup then takes another.</summary>
-    private const int CutsMax = 5;
+    private const int CutsMax = 10;
+
+    private static readonly TimeSpan CutPause = TimeSpan.FromMilliseconds(500);
 
     private readonly BackupClient _backups = new(world, number: 9);
     private int _keys;
@@ -46,7 +48,7 @@ internal sealed class Errands(World world, SeededRandom random)
         }
 
         Must(attempt < CutsMax, $"{attempt} cuts in a row fail, the last with {MessageText.Of(reply)}");
-        Cut(region, done, attempt + 1);
+        world.Time.After(CutPause, () => Cut(region, done, attempt + 1));
     });
 
     public void Move(Action done)

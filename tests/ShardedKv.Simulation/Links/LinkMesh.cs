@@ -1,5 +1,6 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
 using ShardedKv.Simulation.Network;
@@ -57,6 +58,9 @@ internal sealed class LinkMesh
 
     /// <summary>The host's newest process, which may have ended.</summary>
     public LinkHost ProcessOf(int host) => _processes[host];
+
+    /// <summary>What the endpoint's process knows of the links.</summary>
+    public LinkMap MapAt(int endpoint) => ProcessOf(HostOf(endpoint)).Map;
 
     public void Start(int host)
     {

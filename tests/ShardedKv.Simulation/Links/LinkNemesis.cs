@@ -11,6 +11,8 @@ internal sealed class LinkNemesis(World world, LinkMesh mesh, SeededRandom rando
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(4);
 
     private static readonly TimeSpan FlapMax = TimeSpan.FromSeconds(3);
+    private static readonly TimeSpan ReturnMax = TimeSpan.FromSeconds(10);
+    private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10);
 
     private bool _isOver;
 
@@ -41,7 +43,7 @@ internal sealed class LinkNemesis(World world, LinkMesh mesh, SeededRandom rando
         }
 
         // A lease is only promised to outlast one broken link.
-        switch (world.Scenario.Failover is null ? random.Next(10) : 0)
+        switch (world.Scenario.Failover is null ? random.Next(11) : 0)
         {
             case 0 or 1:
                 Set("one breaks", [random.Pick(Pairs)]);
@@ -65,6 +67,9 @@ internal sealed class LinkNemesis(World world, LinkMesh mesh, SeededRandom rando
             case 7 or 8 when Dead is null && Relays() is [_, ..] relays:
                 Kill(random.Pick(relays));
                 break;
+            case 9:
+                Relapse(random.Pick(Pairs));
+                return;
             default:
                 Set("one breaks at a leader", [AtLeader()]);
                 break;
@@ -83,7 +88,8 @@ internal sealed class LinkNemesis(World world, LinkMesh mesh, SeededRandom rando
     {
         var bridge = random.Pick(world.Nodes).Number;
         var sides = mesh.Hosts.ToDictionary(host => host, _ => random.Next(2));
-        return Pairs.FindAll(pair => pair.One != bridge && pair.Other != bridge && sides[pair.One] != sides[pair.Other]);
+        return Pairs.FindAll(
+            pair => pair.One != bridge && pair.Other != bridge && sides[pair.One] != sides[pair.Other]);
     }
 
     /// <summary>Each node keeps the links to its neighbours in a random row, and each client node keeps one link.
@@ -108,6 +114,30 @@ internal sealed class LinkNemesis(World world, LinkMesh mesh, SeededRandom rando
         {
             mesh.Progress.Watch(Next);
         }
+    }
+
+    /// <summary>A link breaks, is repaired, and breaks again as soon as one of its ends has returned to it.</summary>
+    private void Relapse((int One, int Other) pair)
+    {
+        Set("one breaks for a moment", [pair]);
+        world.Time.After(FlapMax, () =>
+        {
+            Set("all are repaired", []);
+            var latest = world.Time.Now + ReturnMax;
+            world.Time.Every(LookInterval, () =>
+            {
+                if (IsRelayed(pair.One, pair.Other) && IsRelayed(pair.Other, pair.One) && world.Time.Now < latest)
+                {
+                    return true;
+                }
+
+                Set("one breaks again", [pair]);
+                mesh.Progress.Watch(Next);
+                return false;
+            });
+        });
+
+        bool IsRelayed(int host, int peer) => mesh.ProcessOf(host).LinkTo(peer).Relayed is not null;
     }
 
     private List<SimulatedNode> Relays() =>

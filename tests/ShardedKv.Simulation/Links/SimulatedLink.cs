@@ -50,6 +50,11 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
     /// <summary>Passes on an item of another link.</summary>
     public void Relay(LinkItem item)
     {
+        if (_choice.MayEndTrial && _connection is not null)
+        {
+            Use(Route.Direct);
+        }
+
         if (Relayed is null)
         {
             Write(item);
@@ -90,6 +95,11 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
             Send(route, new LinkItem.Probe(host, Now.Milliseconds, hasNews ? host.Map : null));
         }
 
+        if (step.HasSearched && !IsToClient)
+        {
+            LookAfter(WayChoice.SearchPause * 1.1);
+        }
+
         if (step.SwitchTo is { } next)
         {
             Switch(next);
@@ -122,7 +132,7 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
                 Look();
                 break;
             case LinkItem.Hello hello when Admit(hello.Sender):
-                if (hello.IsChosen || !IsUp)
+                if (hello.IsChosen || !IsUp || _choice.FollowsPeer)
                 {
                     Use(back);
                     Look();
@@ -146,7 +156,8 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
         }
     }
 
-    private SimulatedLink? OtherEnd() => mesh.ProcessOf(peer) is { IsUp: true } other ? other.LinkTo(host.Number) : null;
+    private SimulatedLink? OtherEnd() =>
+        mesh.ProcessOf(peer) is { IsUp: true } other ? other.LinkTo(host.Number) : null;
 
     private void Dial()
     {
@@ -161,7 +172,8 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
         world.Time.After(isAnswered ? 2 * there.RoundTrip : ConnectMax, () =>
         {
             _isDialing = false;
-            if (isAnswered && !there.IsCut && !back.IsCut && host.IsUp && _connection is null && OtherEnd() is { } other)
+            if (isAnswered && !there.IsCut && !back.IsCut && host.IsUp && _connection is null
+                && OtherEnd() is { } other)
             {
                 var connection = new object();
                 other.Connected(connection, host);
@@ -301,6 +313,7 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
         {
             Use(route);
             Send(route, new LinkItem.Hello(host, IsChosen: true));
+            Look();
         }
         else
         {

@@ -34,6 +34,7 @@ internal sealed class NodeReads(World world, SimulatedNode node, long firstRound
     public void Tick()
     {
         List<(Action Show, Action GiveUp)> unconfirmed = [];
+        _rounds.Links = world.Links?.MapAt(node.Number) ?? _rounds.Links;
         _rounds.GiveUpLate(node.Clock.Now, unconfirmed);
         Flush();
         unconfirmed.ForEach(read => read.GiveUp());

@@ -51,6 +51,7 @@ internal sealed class ReplicaContext
             HandOffs = world.Scenario.HandOffs,
             CopyPatience = TimeSpan.FromSeconds(5),
             WriteHoldMax = BackupClient.HoldMaxOf(world.Scenario),
+            FitsWriteHold = world.Links is not null,
         });
     }
 

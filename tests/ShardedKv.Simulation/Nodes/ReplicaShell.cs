@@ -90,6 +90,7 @@ internal sealed class ReplicaShell
     /// <summary>A replica that sleeps may be left out.</summary>
     public void Tick()
     {
+        _context.Replica.Links = _context.World.Links?.MapAt(_context.Node.Number) ?? _context.Replica.Links;
         var isLeftOut = _context.Replica.IsResting && !_context.Random.Chance(_context.World.Scenario.SleepTickPercent);
         Input(() =>
         {

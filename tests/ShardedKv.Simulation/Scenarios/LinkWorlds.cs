@@ -50,7 +50,8 @@ internal static class LinkWorlds
             Disk = cluster.Disk.Calmed() with { ApplyMax = TimeSpan.Zero },
             Load = cluster.Load with { Regions = Regions, Deadline = TimeSpan.FromSeconds(10) },
             Members = new MemberProfile(Never, ReplaceAfter: TimeSpan.FromMinutes(10), Even: false, Zones: 0),
-            Cluster = new ClusterProfile(Never, TimeSpan.FromMinutes(10), SaveErrorPercent: 0, FoundsUnderFaults: false),
+            Cluster = new ClusterProfile(
+                Never, PlanTimeLimit: TimeSpan.FromMinutes(10), SaveErrorPercent: 0, FoundsUnderFaults: false),
             Mixed = new MixedProfile(
                 Clients: 3,
                 Requests: 60,

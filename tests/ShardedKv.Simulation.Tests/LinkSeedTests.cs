@@ -1,0 +1,27 @@
+using System.Globalization;
+using ShardedKv.Simulation.Commands;
+
+namespace ShardedKv.Simulation.Tests;
+
+/// <summary>Worlds whose links fail one by one and are relayed.</summary>
+public sealed class LinkSeedTests
+{
+    [Fact]
+    public void A_few_seeds_are_clean() => Run(1, seeds: 3);
+
+    [Fact]
+    public void A_link_that_breaks_in_one_direction_costs_no_lease() => Run(20, seeds: 1);
+
+    [Fact]
+    public void A_broken_link_between_distant_nodes_costs_no_lease() => Run(36, seeds: 1);
+
+    private static void Run(ulong first, long seeds)
+    {
+        using var text = new StringWriter(CultureInfo.InvariantCulture);
+        var options = Options.Parse(["--links", "--seed", $"{first}", "--seeds", $"{seeds}"]);
+
+        var totals = new Campaign(options, text).Run();
+
+        Assert.True(totals.Failed == 0, text.ToString());
+    }
+}
