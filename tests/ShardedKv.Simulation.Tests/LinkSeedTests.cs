@@ -10,7 +10,7 @@ public sealed class LinkSeedTests
     public void A_few_seeds_are_clean() => Run(1, seeds: 3);
 
     [Fact]
-    public void A_link_that_breaks_in_one_direction_costs_no_lease() => Run(20, seeds: 1);
+    public void A_node_follows_a_client_that_has_not_returned_to_their_link_yet() => Run(35, seeds: 1);
 
     [Fact]
     public void A_broken_link_between_distant_nodes_costs_no_lease() => Run(36, seeds: 1);
