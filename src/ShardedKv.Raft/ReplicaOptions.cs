@@ -21,7 +21,8 @@ public sealed record ReplicaOptions
     /// <summary>Payload bytes of one <see cref="AppendEntries"/>; a larger single entry goes alone.</summary>
     public int AppendBytesMax { get; init; } = 1024 * 1024;
 
-    /// <summary>Unanswered <see cref="AppendEntries"/> with entries to one follower; at the bound it gets no more until it answers.</summary>
+    /// <summary>Unanswered <see cref="AppendEntries"/> with entries to one follower; at the bound it gets no more until it answers,
+    /// except for those of 64 entries or more, of which there may be eight times as many.</summary>
     public int InFlightAppendsMax { get; init; } = 64;
 
     /// <summary>Payload bytes in them; beyond it no further append is sent. One append always fits.</summary>

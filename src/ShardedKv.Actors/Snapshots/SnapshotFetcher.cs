@@ -25,6 +25,7 @@ internal sealed class SnapshotFetcher(
     private readonly ILoggingAdapter _log = Context.GetLogger();
     private readonly SnapshotFetch _fetch = new(settings.Fetch);
     private readonly bool _takesCheckpoint = store.Engine() == StoreEngine.RocksDb;
+    private readonly RunningFetches _running = RunningFetches.Of(Context.System);
     private ISnapshotStaging? _staging;
     private DiskRoom.Claimed? _claim;
 
@@ -32,15 +33,21 @@ internal sealed class SnapshotFetcher(
 
     protected override void PreStart()
     {
+        _running.Began();
         CarryOut(_fetch.Start());
         Timers.StartPeriodicTimer(nameof(RetryDue), RetryDue.Instance, settings.Retry);
     }
 
     // Unfinished, it is deleted: the process may go on without this replica.
-    protected override void PostStop() => Release();
+    protected override void PostStop()
+    {
+        _running.Ended();
+        Release();
+    }
 
     protected override void OnReceive(object message)
     {
+        _fetch.ShareAmong(Math.Max(1, _running.Count));
         try
         {
             switch (message)

@@ -9,6 +9,10 @@ internal sealed record FetchOptions
     /// <summary>Chunks on their way.</summary>
     public required int WindowChunks { get; init; }
 
+    /// <summary>Chunks that all fetches of a node may have on their way together. A fast fetch widens its window to
+    /// its share of them. 0 keeps every window at <see cref="WindowChunks"/>.</summary>
+    public int SharedChunks { get; init; }
+
     /// <summary>After so long without a chunk it is asked again, from the first that is missing.</summary>
     public required TimeSpan Retry { get; init; }
 

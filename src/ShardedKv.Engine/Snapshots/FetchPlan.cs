@@ -7,12 +7,23 @@ namespace ShardedKv.Engine.Snapshots;
 /// <remarks>Rejected: a stream with a position at the source, which both ends would have to agree upon after every lost link.</remarks>
 internal sealed class FetchPlan(FetchOptions options)
 {
+    /// <summary>A window is widened to what arrives in this time. That is more than a distant link holds, and on a
+    /// slow link nothing waits longer behind it.</summary>
+    private static readonly TimeSpan WindowTime = TimeSpan.FromMilliseconds(500);
+
     private int? chunks;
     private int next;
     private int asked;
     private int damaged;
     private int silent;
     private bool heard;
+
+    // The next chunk at the last call of Due, and how many were taken between that call and the one before.
+    private int nextWhenDue;
+    private int takenBefore;
+
+    /// <summary>How many snapshots the node is fetching, this one included.</summary>
+    public int Fetches { get; set; } = 1;
 
     /// <summary>The first question, and the one after each pause of <see cref="FetchOptions.Retry"/>.</summary>
     public SnapshotStep Start() => Again();
@@ -41,8 +52,8 @@ internal sealed class FetchPlan(FetchOptions options)
         next++;
         var wanted = Wanted;
 
-        // A question for each half window, not for each chunk.
-        if (asked - next > options.WindowChunks / 2 || asked == wanted)
+        // One question asks for many chunks: for half of the narrowest window, or more.
+        if (asked - next > Window - ((options.WindowChunks + 1) / 2) || asked >= wanted)
         {
             return null;
         }
@@ -67,6 +78,7 @@ internal sealed class FetchPlan(FetchOptions options)
     public bool Due(out SnapshotStep? question)
     {
         question = null;
+        (takenBefore, nextWhenDue) = (next - nextWhenDue, next);
         if (heard)
         {
             heard = false;
@@ -92,7 +104,16 @@ internal sealed class FetchPlan(FetchOptions options)
         return new SnapshotStep.AskChunks(next, asked - next);
     }
 
-    private int Wanted => Math.Min(next + options.WindowChunks, chunks!.Value);
+    private int Wanted => Math.Min(next + Window, chunks!.Value);
+
+    private int Window
+    {
+        get
+        {
+            var arriving = Math.Max(takenBefore, next - nextWhenDue) * (WindowTime / options.Retry);
+            return Math.Max(options.WindowChunks, (int)Math.Min(arriving, options.SharedChunks / Fetches));
+        }
+    }
 
     private void Heard()
     {

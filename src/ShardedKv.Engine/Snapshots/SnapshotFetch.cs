@@ -10,6 +10,9 @@ internal sealed class SnapshotFetch(FetchOptions options)
     private int? chunks;
     private int next;
 
+    /// <param name="fetches">As <see cref="FetchPlan.Fetches"/>.</param>
+    public void ShareAmong(int fetches) => plan.Fetches = fetches;
+
     public FetchEffect Start() => new FetchEffect.Ask(plan.Start());
 
     /// <summary>Of this snapshot, from its source. What comes late, twice or before its turn is passed over.</summary>

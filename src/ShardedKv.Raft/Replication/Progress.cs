@@ -44,7 +44,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
     /// <summary>A probe goes without entries too, when there are none: else an idle group would never learn where this follower stands.</summary>
     public bool MaySend(LogIndex last) => State switch
     {
-        ProgressState.Replicate => Next <= last && !inFlight.IsFull,
+        ProgressState.Replicate => Next <= last && inFlight.HasRoomFor(last.Value - Next.Value + 1),
         ProgressState.Probe => !_probeSent && (Next <= last || Match < Next.Before()),
         _ => false,
     };

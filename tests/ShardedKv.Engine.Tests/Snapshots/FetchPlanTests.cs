@@ -97,5 +97,35 @@ public sealed class FetchPlanTests
         Assert.Null(_plan.Manifest(10));
     }
 
+    /// <summary>With chunks of 64 KiB, 128 in a round trip of 100 ms are 84 MB/s.</summary>
+    [Theory]
+    [InlineData(100, 1, 128), InlineData(300, 1, 128), InlineData(100, 2, 64), InlineData(100, 9, 32)]
+    [InlineData(1_000, 1, 32)]
+    public void The_window_widens_to_its_share_unless_chunks_arrive_slowly(int roundTrip, int fetches, int chunks)
+    {
+        var options = new FetchOptions
+        {
+            WindowChunks = 32,
+            SharedChunks = 128,
+            Retry = TimeSpan.FromSeconds(1),
+            TriesMax = 2,
+            DamagedMax = 1,
+        };
+        var plan = new FetchPlan(options) { Fetches = fetches };
+        var asked = CountOf(plan.Manifest(100_000));
+        var most = asked;
+
+        for (var now = roundTrip; now < 6_000; now += roundTrip)
+        {
+            asked = Enumerable.Range(0, asked).Sum(_ => CountOf(plan.Took()));
+            most = Math.Max(most, asked);
+            Assert.True(now % 1_000 >= roundTrip || plan.Due(out _));
+        }
+
+        Assert.InRange(most, chunks - 15, chunks);
+
+        static int CountOf(SnapshotStep? question) => (question as SnapshotStep.AskChunks)?.Count ?? 0;
+    }
+
     private static SnapshotStep.AskChunks Ask(int first, int count) => new SnapshotStep.AskChunks(first, count);
 }

@@ -23,6 +23,22 @@ public sealed class ProgressTests
         return progress;
     }
 
+    [Theory]
+    [InlineData(10_000, 24), InlineData(319, 4), InlineData(193, 3)]
+    public void Only_large_appends_go_beyond_the_window(long last, int appends)
+    {
+        var progress = new Progress(new ReplicaId(2), I(1), new InFlight(3, 100, entriesMax: 64), tick: 0);
+        progress.Accepted(I(0));
+
+        var sent = 0;
+        while (progress.MaySend(I(last)))
+        {
+            progress.Sent(I(Math.Min(last, ++sent * 64)), payloadBytes: 1);
+        }
+
+        Assert.Equal(appends, sent);
+    }
+
     [Fact]
     public void A_new_follower_is_probed_one_append_at_a_time()
     {

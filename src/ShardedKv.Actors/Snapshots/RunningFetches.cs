@@ -1,0 +1,22 @@
+using Akka.Actor;
+
+namespace ShardedKv.Actors.Snapshots;
+
+/// <summary>Counts the snapshots that a node is fetching, so that they can share one window.</summary>
+internal sealed class RunningFetches : IExtension
+{
+    private int _count;
+
+    public int Count => Volatile.Read(ref _count);
+
+    public static RunningFetches Of(ActorSystem system) => system.WithExtension<RunningFetches, Provider>();
+
+    public void Began() => Interlocked.Increment(ref _count);
+
+    public void Ended() => Interlocked.Decrement(ref _count);
+
+    private sealed class Provider : ExtensionIdProvider<RunningFetches>
+    {
+        public override RunningFetches CreateExtension(ExtendedActorSystem system) => new();
+    }
+}
