@@ -303,6 +303,9 @@ internal sealed class ClusterWork
                 case ClusterEffect.Arrived:
                     SetNewMark(false);
                     break;
+                case ClusterEffect.Warn warn:
+                    _log.Warning("{0}", warn.Text);
+                    break;
                 case ClusterEffect.Explain explain:
                     _log.Info("{0}", explain.Text);
                     var move = new BalanceMoveRow { At = DateTimeOffset.UtcNow, Reason = explain.Text };

@@ -16,5 +16,5 @@ internal sealed record HandOffNotSent(HandOffMessage Question);
 internal sealed record HandOffApplied(ProposalTag Tag, HandOffReply Reply);
 
 /// <summary>To the replica: another group's question was read beside it.</summary>
-/// <param name="Answer">What has left, without its rows; null: it could not be read.</param>
+/// <param name="Answer">What has left, with only the key of its last row; null: it could not be read.</param>
 internal sealed record ShardRead(HandOffMessage? Answer);

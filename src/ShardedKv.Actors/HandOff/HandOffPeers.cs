@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using Akka.Actor;
 using Akka.Event;
 using ShardedKv.Actors.Messages;
@@ -53,10 +54,13 @@ internal sealed class HandOffPeers(ReplicaSpec spec, GroupStore store, IActorRef
     // The rows belong to the snapshot, which is given back.
     private static HandOffMessage Bare(HandOffMessage answer) => answer switch
     {
-        PulledRows rows => rows with { Rows = [] },
-        PulledChanges changes => changes with { Rows = [] },
+        PulledRows rows => rows with { Rows = LastKeyOf(rows.Rows) },
+        PulledChanges changes => changes with { Rows = LastKeyOf(changes.Rows) },
         _ => answer,
     };
+
+    private static ImmutableArray<StagedRow> LastKeyOf(ImmutableArray<StagedRow> rows) =>
+        rows.IsEmpty ? [] : [new StagedRow(rows[^1].Key.ToArray(), null)];
 
     private HandOffEnvelope Encode(GroupId to, HandOffMessage message, bool isBulk) => new(spec.Group, to, isBulk, HandOffMessageCodec.Encode(message));
 }

@@ -42,7 +42,7 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     private MonotonicTime now;
     private MonotonicTime? askedAt;
     private MonotonicTime? handedOverAt;
-    private (ConfigNumber Number, RequestId For, MonotonicTime Since)? plan;
+    private (ConfigNumber Number, RequestId For, MonotonicTime Since, CopyWatch Copies)? plan;
 
     // One leadership, not one node: what a deposed leader still plans conflicts.
     private string Holder => $"{self}/{term}";
@@ -155,11 +155,13 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
     /// <summary>What is known beside g0's state, as of the last <see cref="Look"/>.</summary>
     public ControllerFacts Facts(MetaState? meta) => new()
     {
-        Close = reports.Close(),
+        Close = reports.Close(there),
         CopiesFor = reports.CopiesFor(),
         EmptyAt = reports.EmptyAt(),
         ShardBytes = reports.ShardBytes(),
-        PlanAge = PlanAge(meta),
+        PlanAge = FollowPlan(meta),
+        HeadwayAt = plan?.Copies.HeadwayAt ?? default,
+        ReceivedAt = plan?.Copies.ReceivedAt ?? ControllerFacts.None.ReceivedAt,
         HadEpoch = hadEpoch,
         Disks = reports.Disks(),
         Members = reports.Members(there),
@@ -201,7 +203,8 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
             ? new ControllerStep.HandOver(move, leads.Node)
             : null;
 
-    private TimeSpan PlanAge(MetaState? meta)
+    /// <returns>The age of the plan that stands.</returns>
+    private TimeSpan FollowPlan(MetaState? meta)
     {
         if (meta?.Planned is not { } planned || meta.PlannedFor is not { } operation)
         {
@@ -211,10 +214,13 @@ internal sealed class ClusterController(NodeName self, DirectorSettings settings
 
         if (plan is not { } seen || seen.Number != planned.Number || seen.For != operation)
         {
-            plan = seen = (planned.Number, operation, now);
+            plan = seen = (planned.Number, operation, now, new CopyWatch());
         }
 
-        return Since(seen.Since)!.Value;
+        var age = Since(seen.Since)!.Value;
+        var copies = reports.Copies(there).Where(report => report.Copy.Number == planned.Number);
+        seen.Copies.Look(age, copies, reports.ShardBytes());
+        return age;
     }
 
     private TimeSpan? Since(MonotonicTime? moment) => moment is { } then ? TimeSpan.FromMilliseconds(now.Milliseconds - then.Milliseconds) : null;

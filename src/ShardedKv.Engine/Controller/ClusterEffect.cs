@@ -37,6 +37,9 @@ internal abstract record ClusterEffect
     /// <summary>Tell operators what the balancer is moving, and why.</summary>
     public sealed record Explain(string Text) : ClusterEffect;
 
+    /// <summary>Log that an operation is given up, because nobody may be waiting for its outcome.</summary>
+    public sealed record Warn(string Text) : ClusterEffect;
+
     /// <summary>This node has become ready for the first time, and must not count as new after a restart.</summary>
     public sealed record Arrived : ClusterEffect;
 

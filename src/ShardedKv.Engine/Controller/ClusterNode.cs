@@ -26,6 +26,7 @@ internal sealed class ClusterNode<TAsker>
     private readonly Arrival arrival;
     private readonly Departure departure;
     private readonly LeaderPreference preference;
+    private RequestId? warnedOf;
     private ClusterView view = new(default, [], [], [], null, null);
 
     /// <param name="settings">As for a <see cref="ClusterController"/>.</param>
@@ -240,6 +241,13 @@ internal sealed class ClusterNode<TAsker>
             if (step?.Reason is { } reason)
             {
                 effects.Enqueue(new ClusterEffect.Explain(reason));
+            }
+
+            if (step is ControllerStep.Propose { Command: FinishOperation { Outcome: OperationRefused refused } finish }
+                && finish.Operation != warnedOf)
+            {
+                warnedOf = finish.Operation;
+                effects.Enqueue(new ClusterEffect.Warn($"Operation {finish.Operation} has failed: {refused.Reason}"));
             }
 
             switch (step)

@@ -25,6 +25,13 @@ public sealed record ControllerFacts
     /// no two clocks are compared.</summary>
     public TimeSpan PlanAge { get; init; }
 
+    /// <summary>The plan's age when one of its copies last came nearer to its end.</summary>
+    internal TimeSpan HeadwayAt { get; init; }
+
+    /// <summary>The plan's age when each of its copies last received anything. One that never has is left out.</summary>
+    internal IReadOnlyDictionary<PreCopy, TimeSpan> ReceivedAt { get; init; } =
+        ImmutableDictionary<PreCopy, TimeSpan>.Empty;
+
     /// <summary>Groups that have no generation of a shard and no duty to collect, as of the configuration that they had reached then.</summary>
     public IReadOnlyDictionary<GroupId, ConfigNumber> EmptyAt { get; init; } = ImmutableDictionary<GroupId, ConfigNumber>.Empty;
 

@@ -11,8 +11,13 @@ namespace ShardedKv.Core.Controller;
 public sealed record DirectorSettings(
     BootstrapRecord Bootstrap, string Holder, int ShardCount, int Groups, int ReplicationFactor, StoreLimits Limits)
 {
-    /// <summary>A plan is published after it, however far shards are copied ahead: what is missing is copied while they are frozen.</summary>
+    /// <summary>An operation is given up when none of its copies has come nearer to its end for this long. Its shards
+    /// then stay where they are.</summary>
     public TimeSpan PlanTimeLimit { get; init; } = TimeSpan.FromMinutes(10);
+
+    /// <summary>Stands in for a shorter <see cref="PlanTimeLimit"/>, because a copy that is healthy may have to wait for
+    /// an election, and is reported with a delay.</summary>
+    internal TimeSpan PlanTimeLimitMin { get; init; } = TimeSpan.FromSeconds(15);
 
     /// <summary>A node that was not heard of for this long counts as gone for good: its replicas are replaced. Null: never.</summary>
     public TimeSpan? ReplaceAfter { get; init; } = TimeSpan.FromMinutes(10);

@@ -42,11 +42,19 @@ public static class GroupPlanner
     {
         var remaining = state.Nodes.Keys.Except(state.Draining()).ToList();
         var nodes = remaining.Count;
-        var missing = remaining.Count(facts.IsRunning) - (state.NextGroup - 1);
+        var missing = remaining.Count(facts.IsRunning) - (state.NextGroup - 1 - GivenUp(state));
         return missing > 0
             ? new JoinAuto(Math.Min(missing, OperationRules.GroupsMax), Math.Min(replicationFactor, nodes))
             : null;
     }
+
+    /// <summary>The groups of the cluster's own joins that failed, and that no operator has cancelled. They are formed
+    /// again. The ledger forgets old operations, which limits how often that happens.</summary>
+    private static int GivenUp(MetaState state) => state.Operations
+        .Where(join => join is { Outcome: OperationRefused, Formed: [var first, ..] }
+            && join.Id == StepId.Of(state, "auto", first.Value)
+            && !state.Operations.Any(other => other.Body is Cancel cancel && cancel.Operation == join.Id))
+        .Sum(join => join.Formed.Length);
 
     /// <summary>While no operation is pending. The id is of the next group's number and of nobody's epoch: what two directors submit, or one for two nodes
     /// that come at once, is one operation.</summary>

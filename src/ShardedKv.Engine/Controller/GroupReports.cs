@@ -26,7 +26,13 @@ internal sealed class GroupReports
         reports.Values.Where(report => nodes.Contains(report.Node));
 
     /// <summary>Copies ahead that lack little.</summary>
-    public ImmutableHashSet<PreCopy> Close() => [.. Replicas.SelectMany(replica => replica.Close)];
+    /// <param name="there">The nodes that can be heard now, this one included.</param>
+    public ImmutableHashSet<PreCopy> Close(IReadOnlySet<NodeName> there) =>
+        [.. Leaders(there).SelectMany(replica => replica.Close)];
+
+    /// <param name="there">The nodes that can be heard now, this one included.</param>
+    public IEnumerable<CopyFacts> Copies(IReadOnlySet<NodeName> there) =>
+        Leaders(there).SelectMany(replica => replica.Copies);
 
     /// <summary>The newest configuration for which any replica holds an unfinished copy of a shard; 0: none.</summary>
     public ConfigNumber CopiesFor() => Replicas.Select(replica => replica.CopiesFor).DefaultIfEmpty().Max();
@@ -52,23 +58,24 @@ internal sealed class GroupReports
         .Where(report => there.Contains(report.Key))
         .ToImmutableDictionary(report => report.Key, report => report.Value.FeatureLevel);
 
-    /// <summary>What leaders say of their groups' members, once no change is half-way. A leader of whom a later term is known, or whose node is away, leads no
-    /// more.</summary>
+    /// <summary>What leaders say of their groups' members, once no change is half-way.</summary>
     /// <param name="there">The nodes that can be heard now, this one included.</param>
-    public ImmutableDictionary<GroupId, GroupMembersFact> Members(IReadOnlySet<NodeName> there)
-    {
-        var terms = Replicas.GroupBy(replica => replica.Group).ToDictionary(group => group.Key, group => group.Max(replica => replica.Term));
-        return reports
-            .Where(report => there.Contains(report.Key))
-            .SelectMany(report => report.Value.Replicas)
-            .Where(replica => replica is { Leads: true, Members: not null } && replica.Term == terms[replica.Group])
-            .ToImmutableDictionary(
-                replica => replica.Group,
-                replica => new GroupMembersFact(replica.Replica, replica.Members!, replica.PlacementVersion));
-    }
+    public ImmutableDictionary<GroupId, GroupMembersFact> Members(IReadOnlySet<NodeName> there) => Leaders(there)
+        .Where(replica => replica.Members is not null)
+        .ToImmutableDictionary(
+            replica => replica.Group,
+            replica => new GroupMembersFact(replica.Replica, replica.Members!, replica.PlacementVersion));
 
     /// <summary>A node speaks with a process of that name at another address. While it does, the name is not free: one that is cut off from this one may go on with others.</summary>
     /// <param name="there">The nodes that can be heard now; one that has not reported yet may be such a node.</param>
     public bool IsElsewhere(NodeRecord node, IEnumerable<NodeName> there) => there.Any(name => name != node.Name
         && (!reports.TryGetValue(name, out var report) || report.Heard.Any(heard => heard.Key == node.Name && heard.Value != node.Address)));
+
+    /// <summary>A leader of whom a later term is known, or whose node is away, leads no more.</summary>
+    private IEnumerable<ReplicaFacts> Leaders(IReadOnlySet<NodeName> there)
+    {
+        var terms = Replicas.GroupBy(replica => replica.Group).ToDictionary(group => group.Key, group => group.Max(replica => replica.Term));
+        return Of(there).SelectMany(report => report.Replicas)
+            .Where(replica => replica.Leads && replica.Term == terms[replica.Group]);
+    }
 }

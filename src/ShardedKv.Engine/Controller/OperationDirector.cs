@@ -2,10 +2,12 @@ using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
+using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Controller;
 
-/// <summary>The next step of one pending operation: form its groups, plan, wait until what moves is copied ahead, publish.</summary>
+/// <summary>The next step of one pending operation: form its groups, plan, wait until what moves is copied ahead, and
+/// publish or give up.</summary>
 /// <remarks>A plan is published as it was made. Shards' sizes change while they are copied ahead, and copies for a plan that followed them would never be
 /// complete.</remarks>
 internal static class OperationDirector
@@ -26,8 +28,15 @@ internal static class OperationDirector
         var last = state.LastConfiguration();
         if (state.Planned is { } planned && state.PlannedFor == operation.Id)
         {
-            return facts.PlanAge >= settings.PlanTimeLimit || AllClose(last, planned, facts)
-                ? Publish(state, operation, settings, planned.Shards)
+            // Publishing freezes the shards that move, so it never happens while a copy is far behind.
+            var behind = CopiesBehind(last, planned, facts);
+            if (behind.Count == 0)
+            {
+                return Publish(state, operation, settings, planned.Shards);
+            }
+
+            return StalledCopies.Reason(behind, settings, facts) is { } reason
+                ? Finish(state, operation, settings, new OperationRefused(reason))
                 : null;
         }
 
@@ -78,9 +87,14 @@ internal static class OperationDirector
         };
     }
 
-    private static bool AllClose(Configuration last, Configuration planned, ControllerFacts facts) => planned.Shards
-        .Where((shard, i) => shard != last.Shards[i])
-        .All(shard => facts.Close.Contains(new PreCopy(shard.Shard, planned.Number, shard.Group)));
+    private static List<(PreCopy Copy, GroupId From)> CopiesBehind(
+        Configuration last, Configuration planned, ControllerFacts facts) =>
+        [
+            .. planned.Shards.Zip(last.Shards)
+                .Where(shard => shard.First != shard.Second)
+                .Select(shard => (new PreCopy(shard.First.Shard, planned.Number, shard.First.Group), shard.Second.Group))
+                .Where(move => !facts.Close.Contains(move.Item1)),
+        ];
 
     private static PutConfiguration Publish(
         MetaState state, Operation operation, DirectorSettings settings, ImmutableArray<ShardAssignment> shards) =>

@@ -27,6 +27,9 @@ internal sealed record ReplicaFacts(GroupId Group, ReplicaId Replica, Term Term,
     /// <summary>Copies ahead that lack little; of a leader, for only that fetches.</summary>
     public ImmutableArray<PreCopy> Close { get; init; } = [];
 
+    /// <summary>Of a leader: how far its copies have come.</summary>
+    public ImmutableArray<CopyFacts> Copies { get; init; } = [];
+
     /// <summary>Of a leader: what its shards hold, in bytes.</summary>
     public ImmutableArray<KeyValuePair<ShardId, long>> ShardBytes { get; init; } = [];
 }

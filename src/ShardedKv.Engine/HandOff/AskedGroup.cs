@@ -9,6 +9,8 @@ internal sealed class AskedGroup
     /// <summary>The last that was heard of it was no silence and no refusal to lead.</summary>
     public bool Answers { get; private set; } = true;
 
+    public CopyDistance Distance { get; } = new();
+
     public void Answered() => Answers = true;
 
     /// <summary>The replica that was asked in that turn does not lead, or is silent. Several questions are out at a time, and what each of them hears of the same replica
@@ -19,6 +21,7 @@ internal sealed class AskedGroup
         {
             Turn = (Turn + 1) & int.MaxValue;
             Answers = false;
+            Distance.MeasureAgain();
         }
     }
 }

@@ -9,6 +9,10 @@ internal sealed class Attempt(HandOffOptions options, AskedGroup group)
 {
     private const int DoublingsMax = 16;
 
+    /// <summary>A connection that was idle needs several round trips for one piece. A try gets so many beyond its
+    /// timeout, but no more than so many timeouts.</summary>
+    private const int RoundTripsAllowed = 4;
+
     private MonotonicTime? givenUpAt;
     private MonotonicTime wakeAt;
     private int? asked;
@@ -28,14 +32,22 @@ internal sealed class Attempt(HandOffOptions options, AskedGroup group)
 
     public void Begin(MonotonicTime now)
     {
-        givenUpAt = After(now, options.AttemptTimeout);
+        var distance = TimeSpan.FromMilliseconds(group.Distance.ToSource + group.Distance.ThroughLog);
+        var allowance = RoundTripsAllowed * (distance < options.AttemptTimeout ? distance : options.AttemptTimeout);
+        givenUpAt = After(now, options.AttemptTimeout + allowance);
         asked = null;
+    }
+
+    /// <summary>Begins a try that only the other group's answer can end.</summary>
+    public void AwaitAnswer(MonotonicTime now)
+    {
+        Begin(now);
+        asked = group.Turn;
     }
 
     public AskGroup Ask(GroupId from, HandOffMessage question, MonotonicTime now)
     {
-        Begin(now);
-        asked = group.Turn;
+        AwaitAnswer(now);
         return new AskGroup(from, group.Turn, question);
     }
 

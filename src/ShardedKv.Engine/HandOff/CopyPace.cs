@@ -4,8 +4,7 @@ using ShardedKv.Raft;
 namespace ShardedKv.Engine.HandOff;
 
 /// <summary>How long the background copy of one shard rests between its pieces, for the sake of clients.</summary>
-/// <remarks>A copy that is too slow costs clients far more than a fast one: when its time is up, nobody can use the
-/// shard until the remainder is copied.</remarks>
+/// <remarks>A copy that is too slow never catches up with the writes, so the rests end after a time.</remarks>
 /// <param name="begunAt">When this leader learned of the move.</param>
 internal sealed class CopyPace(HandOffOptions options, MonotonicTime begunAt)
 {

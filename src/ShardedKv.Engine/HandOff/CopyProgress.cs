@@ -11,4 +11,9 @@ namespace ShardedKv.Core.HandOff;
 /// <param name="IsClose">A freeze would cover little more than what is written meanwhile.</param>
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record CopyProgress(
-    ShardId Shard, ConfigNumber Number, GroupId From, bool IsAnnounced, long Rows, long Bytes, long? Lag, bool IsClose);
+    ShardId Shard, ConfigNumber Number, GroupId From, bool IsAnnounced, long Rows, long Bytes, long? Lag, bool IsClose)
+{
+    /// <summary>Counts the pieces with which the copy got further than it had been before: to a later row, or to a
+    /// smaller lag.</summary>
+    internal long Headway { get; init; }
+}

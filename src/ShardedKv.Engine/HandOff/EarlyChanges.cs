@@ -21,22 +21,22 @@ internal sealed class EarlyChanges(ShardId shard, ConfigNumber number, long lagM
     // The question for the next piece of the round; null between rounds.
     private PullChanges? question;
 
-    // A piece that is being logged and is not the round's last, and the question that follows it.
-    private (Stage Piece, PullChanges Next)? logging;
-
     // Rows and rounds take turns, so that the rows come to an end however much is written.
     private bool hasTurn;
 
     public bool IsUnderWay => question is not null;
 
-    public void CursorMoved()
-    {
-        var wasRows = !IsUnderWay;
-        End();
-        hasTurn = wasRows;
-    }
+    public void TookRows() => hasTurn = true;
 
-    public void End() => (question, logging, hasTurn) = (null, null, false);
+    public void End() => (question, hasTurn) = (null, false);
+
+    /// <summary>Pieces that were taken have been dropped.</summary>
+    /// <param name="asked">The question of the first of them; null if that was no part of a round.</param>
+    public void ResumeAt(PullChanges? asked) => question = asked;
+
+    /// <summary>Rows that were sent ahead may be older than the round's end. They can be taken only while the round has
+    /// passed over no change, and if the rows go on after them.</summary>
+    public bool Admits(PulledRows pulled) => question is null || (question.Until == LogIndex.Zero && !pulled.IsEnd);
 
     /// <param name="sourceAt">The source's position when it last sent rows.</param>
     /// <returns>Null if it is the turn of the rows.</returns>
@@ -53,12 +53,15 @@ internal sealed class EarlyChanges(ShardId shard, ConfigNumber number, long lagM
         return question;
     }
 
-    public bool HasAsked(PulledChanges pulled) =>
+    /// <returns>The question that this answers; null if it was not asked.</returns>
+    public PullChanges? Asked(PulledChanges pulled) =>
         question is not null
         && pulled.Since == question.Since
         && pulled.After.Span.SequenceEqual(question.After.Span)
         && (question.Until == LogIndex.Zero || pulled.Until == question.Until)
-        && (pulled.IsEnd || !pulled.Rows.IsEmpty);
+        && (pulled.IsEnd || !pulled.Rows.IsEmpty)
+            ? question
+            : null;
 
     /// <returns>What to propose; null if the source had nothing new, which ends the round.</returns>
     public Stage? Take(PulledChanges pulled, CopyCursor cursor)
@@ -73,24 +76,11 @@ internal sealed class EarlyChanges(ShardId shard, ConfigNumber number, long lagM
         var copied = pulled.Rows.TakeWhile(row => row.Key.Span.SequenceCompareTo(cursor.After.Span) <= 0).Count();
         if (pulled.IsEnd || copied < pulled.Rows.Length)
         {
-            logging = null;
+            End();
             return new Stage(shard, number, cursor, cursor with { Since = pulled.Until }, pulled.Rows[..copied], null);
         }
 
-        var piece = new Stage(shard, number, cursor, cursor, pulled.Rows, SessionsFrom: null);
-        logging = (piece, question! with { Until = pulled.Until, After = pulled.Rows[^1].Key.ToArray() });
-        return piece;
-    }
-
-    /// <returns>True if the command was a piece after which the round goes on.</returns>
-    public bool GoesOnAfter(HandOffCommand applied)
-    {
-        if (logging is not var (piece, next) || !ReferenceEquals(piece, applied))
-        {
-            return false;
-        }
-
-        (question, logging) = (next, null);
-        return true;
+        question = question! with { Until = pulled.Until, After = pulled.Rows[^1].Key.ToArray() };
+        return new Stage(shard, number, cursor, cursor, pulled.Rows, SessionsFrom: null);
     }
 }

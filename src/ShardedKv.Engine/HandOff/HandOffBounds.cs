@@ -15,6 +15,13 @@ public static class HandOffBounds
     /// size from which a stand-alone node's arrays are collected as large ones.</summary>
     internal const int BulkChunkBytesMax = ChunkBytesMax * 7 / 2;
 
+    /// <summary>Rows that a group has asked for and not yet applied, over all its copies, beyond the three pieces that
+    /// each may always have. That fills 40 MB/s if the source and the followers are each 150 ms away.</summary>
+    internal const int WindowBytesMax = 12 << 20;
+
+    /// <summary>The same in pieces, for one copy.</summary>
+    internal const int WindowPiecesMax = WindowBytesMax / ChunkBytesMax;
+
     /// <summary>The longest row that there is: a session whose kept replies are at their bounds. One value may go beyond theirs.</summary>
     public const int RowBytesMax = SessionTable.ReplyValueBytesMax + StoreLimits.ValueBytesCeiling + RepliesBytesMax;
 

@@ -39,6 +39,11 @@ public static class HandOffCommandCodec
         return bytes;
     }
 
+    /// <summary>Whether <see cref="Encode"/> has made this command: the format's two bytes, and then the field's tag.
+    /// </summary>
+    internal static bool IsHandOff(ReadOnlySpan<byte> command) =>
+        command is [GroupCommandMessage.FormatFieldNumber << 3, _, (Field << 3) | (int)WireType.Bytes, ..];
+
     /// <summary>The keys and values of the rows are slices of <paramref name="bytes"/>.</summary>
     /// <param name="bytes">The nested message, as GroupCommandMessage.hand_off holds it.</param>
     /// <exception cref="CoreFormatException">No such command, or one beyond its bounds.</exception>

@@ -35,6 +35,12 @@ public sealed class HandOffDriver
     /// <summary>Every node of the cluster knows <see cref="Groups.FeatureLevels.BulkPieces"/>.</summary>
     internal bool KnowsBulkPieces { get; set; }
 
+    /// <summary>Whether copies send probes, without which they take every group to be near.</summary>
+    internal bool MeasuresDistance { get; init; }
+
+    /// <summary>What the node's memory allows all copies together to have under way.</summary>
+    internal long RoomBytes { get; set; } = long.MaxValue;
+
     /// <summary>In the order of number and shard.</summary>
     public ImmutableArray<CopyProgress> Progress =>
         copies.Count == 0 ? [] : [.. copies.Values.Select(copy => copy.Progress)];
@@ -55,7 +61,8 @@ public sealed class HandOffDriver
         {
             if (!copies.TryGetValue(key, out var copy))
             {
-                copy = new ShardCopy(options, key.Shard, key.Number, from, Asked(from), now);
+                var staged = new StagingShard(key.Shard, key.Number, from, cursor);
+                copy = new ShardCopy(options, staged, Asked(from), effects, now) { MayProbe = MeasuresDistance };
                 copies.Add(key, copy);
             }
 
@@ -81,27 +88,17 @@ public sealed class HandOffDriver
     public void Answered(HandOffMessage answer, MonotonicTime now)
     {
         var key = (answer.Number, answer.Shard);
-        if (copies.TryGetValue(key, out var copy) && copy.TryKeepAhead(answer))
+        var copy = copies.GetValueOrDefault(key);
+        if (answer is PullRefused probe && CopyDistance.IsProbe(probe.Since))
         {
-            copy.Attempt.Heard(answer);
-            var before = copy.Progress.Bytes;
-            if (copy.StageSecond() is { } second)
+            if (probe.Reason != PullRefusal.NotLeader)
             {
-                effects.Enqueue(new ProposeHandOff(second));
-                AfterPiece(copy, second, before);
+                copy?.Attempt.Group.Distance.SourceAnswered(probe.Since, now);
             }
         }
-        else if (copy is { Attempt.IsUnderWay: true })
+        else if (copy is not null)
         {
-            copy.Attempt.Heard(answer);
-            var before = copy.Progress.Bytes;
-            var command = copy.Answered(answer, now);
-            if (command is not null)
-            {
-                Propose(command, copy.Attempt, now);
-            }
-
-            AfterPiece(copy, command, before);
+            Answered(copy, answer, now);
         }
         else if (duties.TryGetValue(key, out var duty) && duty.Attempt.IsUnderWay)
         {
@@ -124,17 +121,17 @@ public sealed class HandOffDriver
     public void Replied(HandOffCommand command, HandOffReply? reply, MonotonicTime now)
     {
         var key = (command.Number, command.Shard);
-        if (copies.TryGetValue(key, out var copy) && reply is not HandOffDone && copy.TryForgetSecond(command))
+        var copy = copies.GetValueOrDefault(key);
+        if (command is Stage { Next.Since: var position } && CopyDistance.IsProbe(position))
         {
-            return;
-        }
-
-        if (copy is { Attempt.IsUnderWay: true })
-        {
-            if (copy.Replied(command, reply, now) is { } instead)
+            if (reply is not null)
             {
-                Propose(instead, copy.Attempt, now);
+                copy?.Attempt.Group.Distance.LogAnswered(position, now);
             }
+        }
+        else if (copy is not null)
+        {
+            copy.Replied(command, reply, now);
         }
         else if (duties.TryGetValue(key, out var duty) && duty.Attempt.IsUnderWay && reply is not HandOffDone)
         {
@@ -148,7 +145,7 @@ public sealed class HandOffDriver
     {
         foreach (var copy in copies.Values)
         {
-            copy.Attempt.Tick(now);
+            copy.Tick(now);
         }
 
         foreach (var (_, attempt) in duties.Values)
@@ -210,39 +207,36 @@ public sealed class HandOffDriver
         var all = copies.Values.Count(copy => copy.Attempt.IsUnderWay);
         var due = copies.Values.Where(copy => copy.Attempt.IsDue(now))
             .OrderBy(copy => copy.IsAnnounced).ThenBy(copy => !copy.Attempt.Group.Answers).ThenBy(copy => copy.IsNew).ToList();
+        var sharing = Math.Clamp(copies.Values.Count(copy => !copy.Standing.IsCaughtUp), 1, options.CopiesMax);
         foreach (var copy in due)
         {
-            if (copy.IsAnnounced ? all >= options.CopiesMax || !limit.Allows || (copy.IsOfRows && !rest.Allows(now)) : final >= options.CopiesMax)
+            if (!MayAsk(copy, now) || (copy.IsAnnounced ? all : final) >= options.CopiesMax)
             {
                 continue;
             }
 
             copy.MayUseBulk = KnowsBulkPieces && !IsBesideClients;
-            var before = copy.Progress.Bytes;
-            if (copy.Next(now) is { } effect)
-            {
-                effects.Enqueue(effect);
-                AfterPiece(copy, (effect as ProposeHandOff)?.Command, before);
-            }
-
+            copy.WindowBytes = Math.Min(HandOffBounds.WindowBytesMax, RoomBytes) / sharing;
+            copy.Next(now);
             all += copy.Attempt.IsUnderWay ? 1 : 0;
             final += copy.Attempt.IsUnderWay && !copy.IsAnnounced ? 1 : 0;
         }
     }
 
-    /// <summary>Charges what a copy has just taken to the rate limit, and asks for its next rows if that allows.
-    /// </summary>
-    private void AfterPiece(ShardCopy copy, HandOffCommand? proposed, long bytesBefore)
+    private bool MayAsk(ShardCopy copy, MonotonicTime now) =>
+        !copy.IsAnnounced || (limit.Allows && (!copy.IsOfRows || rest.Allows(now)));
+
+    private void Answered(ShardCopy copy, HandOffMessage answer, MonotonicTime now)
     {
-        if (copy.IsAnnounced)
+        if (copy.Attempt.IsUnderWay || answer is not PullRefused)
         {
-            limit.Take(copy.Progress.Bytes - bytesBefore);
+            copy.Attempt.Heard(answer);
         }
 
-        if (proposed is not null && (!copy.IsAnnounced || limit.Allows) && copy.AskAhead(proposed) is { } question)
-        {
-            effects.Enqueue(question);
-        }
+        var before = copy.Standing.Bytes;
+        copy.Answered(answer, now);
+        limit.Take(copy.IsAnnounced ? copy.Standing.Bytes - before : 0);
+        copy.Advance(MayAsk(copy, now), now);
     }
 
     private void Propose(HandOffCommand command, Attempt attempt, MonotonicTime now)

@@ -20,6 +20,10 @@ public abstract record HandOffMessage
 
     /// <summary>The number of the configuration that moves the shard.</summary>
     public ConfigNumber Number { get; }
+
+    /// <summary>Of a question for rows or changes: how many pieces the source may send from there on, counting those
+    /// that it has sent ahead already. 0 asks for exactly one, which is all that an older source ever sends.</summary>
+    internal int Window { get; init; }
 }
 
 /// <summary>Target to source: the rows after <paramref name="After"/>.</summary>

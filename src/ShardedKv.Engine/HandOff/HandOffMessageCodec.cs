@@ -43,11 +43,15 @@ public static class HandOffMessageCodec
         var after = wire.After.Memory;
         var manifest = HandOffManifest.From(wire.Manifest);
         var refusal = (PullRefusal)wire.Refusal;
+        var window = (int)Math.Min(wire.Window, HandOffBounds.WindowPiecesMax);
         return wire.Kind switch
         {
-            Kind.PullRows => new PullRows(shard, number, since, after) { IsBulk = wire.IsBulk },
-            Kind.PullChanges =>
-                new PullChanges(shard, number, since, until, after) { Changed = new Revision(wire.Changed) },
+            Kind.PullRows => new PullRows(shard, number, since, after) { IsBulk = wire.IsBulk, Window = window },
+            Kind.PullChanges => new PullChanges(shard, number, since, until, after)
+            {
+                Changed = new Revision(wire.Changed),
+                Window = window,
+            },
             Kind.CollectRequest => new CollectRequest(shard, number),
             Kind.PulledRows when wire.At >= Math.Max(wire.Since, 1) =>
                 new PulledRows(shard, number, since, after, at, rows, wire.IsEnd),
@@ -110,6 +114,7 @@ public static class HandOffMessageCodec
         wire.Format = 1;
         wire.Shard = message.Shard.Value;
         wire.Number = message.Number.Value;
+        wire.Window = (uint)message.Window;
         return wire;
     }
 }

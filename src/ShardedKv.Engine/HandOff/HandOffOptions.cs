@@ -6,14 +6,14 @@ namespace ShardedKv.Core.HandOff;
 [EditorBrowsable(EditorBrowsableState.Never)]
 public sealed record HandOffOptions
 {
-    /// <summary>Shards fetched at a time that are the group's already, and as many of those that are announced while there are none. Each has one
-    /// question and two entries under way at most, so it bounds memory, too.</summary>
+    /// <summary>Shards fetched at a time that are the group's already, and as many of those that are announced while there are none. Each may have three
+    /// pieces under way, and more within <see cref="HandOffBounds.WindowBytesMax"/>.</summary>
     public int CopiesMax { get; init; } = 4;
 
     /// <summary>Groups told at a time that they may delete a shard.</summary>
     public int CollectsMax { get; init; } = 16;
 
-    /// <summary>After which a question, or an entry that was proposed, is given up.</summary>
+    /// <summary>After which a question, or an entry that was proposed, is given up; later at a distance.</summary>
     public TimeSpan AttemptTimeout { get; init; } = TimeSpan.FromSeconds(1);
 
     /// <summary>Before a question that was refused or lost is asked again; doubles each time.</summary>
@@ -40,7 +40,11 @@ public sealed record HandOffOptions
     /// </summary>
     internal long RowsLagMax { get; init; } = HandOffBounds.RoundEntriesMax / 2;
 
-    /// <summary>The controller makes a move take effect after this time, however little has been copied.</summary>
+    /// <summary>The least that a round trip is taken to last, in milliseconds. The simulator sets it, so that its quick
+    /// networks carry several pieces at a time too.</summary>
+    internal long RoundTripMin { get; init; }
+
+    /// <summary>A copy stops resting before it has lasted this long.</summary>
     internal TimeSpan AnnouncedTimeMax { get; init; } = TimeSpan.FromMinutes(10);
 
     internal void Check()

@@ -6,10 +6,9 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.HandOff;
 
-/// <summary>One shard on its way to this group: what to ask or propose next, and what an answer means. How far it has come is the replicated
-/// cursor, so that another leader goes on from there.</summary>
-internal sealed class ShardCopy(
-    HandOffOptions options, ShardId shard, ConfigNumber number, GroupId from, AskedGroup asked, MonotonicTime begunAt)
+/// <summary>One shard on its way to this group: what to ask or propose next, and what an answer means. How far it has
+/// come is the replicated cursor, so that another leader goes on from there.</summary>
+internal sealed class ShardCopy
 {
     private const int BulkRetriesMax = 4;
 
@@ -18,34 +17,49 @@ internal sealed class ShardCopy(
     /// </summary>
     private const int EagerQuestionsMax = 8;
 
-    private readonly EarlyChanges earlyChanges = new(shard, number, options.RowsLagMax);
+    private readonly HandOffOptions options;
+    private readonly ShardId shard;
+    private readonly ConfigNumber number;
+    private readonly GroupId from;
+    private readonly Queue<HandOffEffect> effects;
+    private readonly EarlyChanges earlyChanges;
+    private readonly PieceWindow window;
+    private readonly PieceQueue pieces;
 
     // What the source said of the frozen shard, and the cursor at which that is true.
     private (HandOffManifest Manifest, CopyCursor At)? whole;
     private CopyCursor? cursor;
-    private long rows;
-    private long bytes;
-    private long? lag;
-    private MonotonicTime askedAt;
     private LogIndex sourceAt;
     private int retries;
     private int eagerQuestions;
+    private bool hasSeveralPieces;
 
-    // The rows behind those that are being logged: asked for already, and their answer if it has come.
-    private (CopyCursor At, PullRows Question, PulledRows? Answer)? ahead;
+    // When the piece that follows the tip was asked for; null if it is not.
+    private MonotonicTime? askedAt;
 
-    // A second piece that is being logged, behind that of the attempt.
-    private Stage? second;
+    // Something has failed, so nothing more is asked until the pieces that are here have been applied.
+    private bool isHeld;
 
-    public ShardId Shard => shard;
+    // Answers were dropped, so the source must not take the next question for one that it has answered.
+    private bool asksAnew;
 
-    public ConfigNumber Number => number;
+    /// <param name="effects">Takes the copy's questions and proposals.</param>
+    public ShardCopy(
+        HandOffOptions options, StagingShard staged, AskedGroup asked, Queue<HandOffEffect> effects, MonotonicTime now)
+    {
+        (this.options, this.effects) = (options, effects);
+        (shard, number, from) = (staged.Shard, staged.Number, staged.From);
+        earlyChanges = new EarlyChanges(shard, number, options.RowsLagMax);
+        Standing = new CopyStanding(options);
+        window = new PieceWindow(options, asked.Distance);
+        pieces = new PieceQueue(window);
+        Attempt = new Attempt(options, asked);
+        Pace = new CopyPace(options, now);
+    }
 
-    public GroupId From => from;
+    public Attempt Attempt { get; }
 
-    public Attempt Attempt { get; } = new(options, asked);
-
-    public CopyPace Pace { get; } = new(options, begunAt);
+    public CopyPace Pace { get; }
 
     /// <summary>The configuration is not in force in this group yet.</summary>
     public bool IsAnnounced { get; private set; } = true;
@@ -64,282 +78,319 @@ internal sealed class ShardCopy(
     /// <summary>No client uses this group, and every node of the cluster knows bulk pieces.</summary>
     public bool MayUseBulk { get; set; }
 
-    public CopyProgress Progress => new(shard, number, from, IsAnnounced, rows, bytes, lag, IsClose);
+    public bool MayProbe { get; init; }
+
+    /// <summary>The copy's share of the bytes that its group may have under way.</summary>
+    public long WindowBytes { get; set; }
+
+    public CopyStanding Standing { get; }
+
+    /// <summary>A copy that cannot reach its source is not close, because it could not fetch the rest.</summary>
+    public CopyProgress Progress => new(
+        shard, number, from, IsAnnounced, Standing.Rows, Standing.Bytes, Standing.Lag,
+        Standing.IsClose && !Attempt.IsRetry && Attempt.Group.Answers)
+    { Headway = Standing.Headway };
 
     /// <summary>Large pieces, each fetched and proposed while the one before it is logged. Clients would wait behind
     /// them, and on a slow network one may take longer than an attempt, so a copy that keeps having to try again stays
     /// with small ones.</summary>
     private bool IsBulk => MayUseBulk && !IsSourceInUse && !Attempt.IsRetry && retries < BulkRetriesMax;
 
-    private bool IsClose => lag <= options.CloseEntriesMax;
+    /// <summary>Where the cursor will be once the pieces that are here have been applied.</summary>
+    private CopyCursor? Tip => pieces.Last?.Next ?? cursor;
 
-    private bool IsRoundEnded => cursor is { Phase: CopyPhase.Changes } && cursor.Until == LogIndex.Zero;
+    private bool IsRoundEnded => Tip is { Phase: CopyPhase.Changes } tip && tip.Until == LogIndex.Zero;
+
+    private bool WantsMore => window.IsFar
+        ? whole is null && !(IsRoundEnded && Standing.IsCaughtUp)
+        : IsBulk && pieces.Last is { Expected: not null, Next.Phase: CopyPhase.Rows };
 
     /// <summary>As the group's store has it.</summary>
-    /// <returns>How long it took to fetch a piece of rows ahead that is there now; null: none came.</returns>
+    /// <returns>The work that went into rows that were fetched ahead and are there now; null if none came.</returns>
     public TimeSpan? Follow(bool isAnnounced, CopyCursor? stored, MonotonicTime now)
     {
-        var moved = !Equals(stored, cursor);
-        TimeSpan? piece = moved && IsOfRows && isAnnounced && Attempt.IsUnderWay && !earlyChanges.IsUnderWay
-            ? TimeSpan.FromMilliseconds(now.Milliseconds - askedAt.Milliseconds)
-            : null;
-        if (!isAnnounced)
+        var (moved, isNew) = (!Equals(stored, cursor), IsAnnounced != isAnnounced);
+        if (!moved && !isNew)
         {
+            return null;
+        }
+
+        var mayRest = IsOfRows && isAnnounced;
+        var work = moved ? pieces.Reached(stored, now) : null;
+        (cursor, IsAnnounced) = (stored, isAnnounced);
+        if (work is null || isNew)
+        {
+            ForgetFrom(0);
             earlyChanges.End();
         }
-        else if (moved)
+
+        if (moved && stored is null)
         {
-            earlyChanges.CursorMoved();
+            Standing.StartedOver();
+            Pace.StartedOver();
         }
 
-        if (stored is null)
+        // The rest is asked for at once when the shard has become the group's.
+        var pauses = !isNew && whole is null && pieces.Count == 0 && IsRoundEnded && Standing.IsCaughtUp;
+        Attempt.Succeed(now, pauses ? TakePause() : default);
+        return mayRest ? work : null;
+    }
+
+    public void Tick(MonotonicTime now)
+    {
+        Attempt.Tick(now);
+        Standing.Tick(now);
+    }
+
+    /// <summary>Begins the next attempt, unless nothing is to be done until the configuration is in force.</summary>
+    public void Next(MonotonicTime now)
+    {
+        if (Attempt.IsRetry)
         {
-            lag = null;
-            if (moved)
+            retries += cursor is null ? 0 : 1;
+            ForgetFrom(0);
+        }
+
+        if (pieces.Count > 0)
+        {
+            Attempt.Begin(now);
+            Advance(mayAsk: true, now);
+        }
+        else if (whole is null)
+        {
+            isHeld = false;
+            Attempt.AwaitAnswer(now);
+            if (askedAt is null)
             {
-                Pace.StartedOver();
+                Probe(now);
+                Ask(now);
             }
         }
-
-        cursor = stored;
-        if (whole is { At: var at } && !at.Equals(cursor) && moved)
+        else if (!IsAnnounced)
         {
-            whole = null;
+            Propose(new Install(shard, number, whole.Value.Manifest), now);
         }
-
-        // A cursor that moves is what was proposed, or what makes it void. The rest is asked for at once when the shard has become the group's.
-        if (moved || IsAnnounced != isAnnounced)
-        {
-            var isNew = IsAnnounced != isAnnounced;
-            IsAnnounced = isAnnounced;
-            Attempt.Succeed(now, isNew || whole is not null || !IsRoundEnded || !IsClose ? default : TakePause());
-        }
-
-        return piece;
     }
 
-    /// <summary>Begins the next attempt.</summary>
-    /// <returns>Null: nothing is to be done until the configuration is in force, or until the rows come that were
-    /// asked for ahead.</returns>
-    public HandOffEffect? Next(MonotonicTime now)
+    /// <summary>Proposes the pieces that the log has room for, and asks for more while they are under way.</summary>
+    public void Advance(bool mayAsk, MonotonicTime now)
     {
-        if (whole is { Manifest: var manifest, At: var at } && at.Equals(cursor))
+        var proposedMax = (IsBulk ? 2 : 1) + window.ExtraAt(now).Logged;
+        while (pieces.NextToPropose(proposedMax, now) is { } piece)
         {
-            if (IsAnnounced)
-            {
-                return null;
-            }
-
-            Attempt.Begin(now);
-            return new ProposeHandOff(new Install(shard, number, manifest));
+            effects.Enqueue(new ProposeHandOff(piece));
         }
 
-        askedAt = now;
-        var isProposed = !Attempt.IsRetry && second is { Expected: var expected } && Equals(expected, cursor);
-        second = null;
-        if (isProposed)
+        var waits = askedAt is not null || isHeld || Attempt.IsRetry || (MayProbe && Attempt.Group.Distance.IsUnsure);
+        if (mayAsk && !waits && pieces.Count > 0 && WantsMore && RoomAt(now) > 0)
         {
-            Attempt.Begin(now);
-            return StageSecond() is { } piece ? new ProposeHandOff(piece) : null;
+            Ask(now);
         }
-
-        var early = ahead;
-        ahead = null;
-        if (early is not null && !Attempt.IsRetry && early.Value.At.Equals(cursor))
-        {
-            Attempt.Begin(now);
-            return early.Value.Answer is { } answer && Answered(answer, now) is { } stage ? new ProposeHandOff(stage) : null;
-        }
-
-        retries += Attempt.IsRetry && cursor is not null ? 1 : 0;
-        return Attempt.Ask(from, cursor switch
-        {
-            null => new PullRows(shard, number, LogIndex.Zero, default),
-            { Phase: CopyPhase.Rows } when earlyChanges.Next(cursor, sourceAt) is { } changes => changes,
-            { Phase: CopyPhase.Rows } => new PullRows(shard, number, cursor.Since, cursor.After) { IsBulk = IsBulk },
-            _ => new PullChanges(shard, number, cursor.Since, cursor.Until, cursor.After) { Changed = cursor.Changed },
-        }, now);
     }
 
-    /// <summary>Asks for the rows that follow a piece which is being proposed.</summary>
-    /// <returns>Null: not now.</returns>
-    public AskGroup? AskAhead(HandOffCommand proposed)
-    {
-        if (!IsBulk || proposed is not Stage { Expected: not null, Next: { Phase: CopyPhase.Rows } next })
-        {
-            return null;
-        }
-
-        var at = next with { After = next.After.ToArray() };
-        ahead = (at, new PullRows(shard, number, at.Since, at.After) { IsBulk = true }, null);
-        return new AskGroup(from, Attempt.Group.Turn, ahead.Value.Question);
-    }
-
-    /// <returns>True if these are the rows that were asked for ahead. They are kept until their turn.</returns>
-    public bool TryKeepAhead(HandOffMessage answer)
-    {
-        if (ahead is not { Question: var question } || answer is not PulledRows pulled
-            || pulled.Since != question.Since || !pulled.After.Span.SequenceEqual(question.After.Span))
-        {
-            return false;
-        }
-
-        ahead = ahead.Value with { Answer = pulled };
-        return true;
-    }
-
-    /// <summary>Makes a piece of the rows that were fetched ahead, to be proposed behind the one that is under way. The
-    /// disks then write one piece while the processors apply another.</summary>
-    /// <returns>Null: not now.</returns>
-    public Stage? StageSecond()
-    {
-        if (second is not null || !IsBulk || !Attempt.IsUnderWay
-            || ahead is not (var at, _, { IsEnd: false, Rows.IsEmpty: false } pulled))
-        {
-            return null;
-        }
-
-        ahead = null;
-        return second = StageRows(pulled, at);
-    }
-
-    /// <returns>True if the command was the second piece. Its failure does not end the attempt of the first.</returns>
-    public bool TryForgetSecond(HandOffCommand failed)
-    {
-        if (!ReferenceEquals(failed, second))
-        {
-            return false;
-        }
-
-        (second, ahead) = (null, null);
-        return true;
-    }
-
-    /// <returns>What to propose; null: nothing.</returns>
-    public HandOffCommand? Answered(HandOffMessage answer, MonotonicTime now)
+    /// <summary>The piece that follows the tip is taken even if it comes early or late: the source may have sent it
+    /// ahead, and on a slow link no answer may ever be in time.</summary>
+    public void Answered(HandOffMessage answer, MonotonicTime now)
     {
         switch (answer)
         {
-            case PulledRows pulled when Asked(pulled):
-                return StageRows(pulled, cursor);
-            case PulledChanges pulled when earlyChanges.HasAsked(pulled):
-                Count(pulled.Rows);
-                return earlyChanges.Take(pulled, cursor!) ?? GoOn(now);
-            case PulledChanges pulled when Asked(pulled):
-                Count(pulled.Rows);
-                return Take(pulled, now);
-            case PullRefused { Reason: PullRefusal.Compacted } refused when cursor is not null && refused.Since == cursor.Since:
-                return new StageAgain(shard, number, cursor);
-            case PullRefused:
-                Attempt.Fail(now);
-                return null;
-            default:
-                return null;
+            case PullRefused refused:
+                Refused(refused, now);
+                break;
+            case PulledRows or PulledChanges when pieces.Bytes >= 2 * HandOffBounds.WindowBytesMax:
+                (askedAt, isHeld, asksAnew) = (null, true, true);
+                break;
+            case PulledRows pulled when Follows(pulled) && earlyChanges.Admits(pulled):
+                Take(pulled, now);
+                break;
+            case PulledChanges pulled when earlyChanges.Asked(pulled) is { } question:
+                Standing.Count(pulled.Rows);
+                Keep(earlyChanges.Take(pulled, Tip!), question, default, now);
+                askedAt = null;
+                break;
+            case PulledChanges pulled when Follows(pulled):
+                Take(pulled, now);
+                break;
         }
     }
 
     /// <param name="reply">Null: refused, or its fate is not known.</param>
-    /// <returns>What to propose instead; null: nothing.</returns>
-    public HandOffCommand? Replied(HandOffCommand command, HandOffReply? reply, MonotonicTime now)
+    public void Replied(HandOffCommand command, HandOffReply? reply, MonotonicTime now)
     {
-        if (command is Install && reply is HandOffRefused { Reason: HandOffRefusal.HashDiffers } && cursor is not null)
+        if (command is Stage stage)
+        {
+            Staged(pieces.PlaceOf(stage), reply is HandOffDone, now);
+        }
+        else if (Attempt.IsUnderWay && cursor is not null
+            && reply is HandOffRefused { Reason: HandOffRefusal.HashDiffers })
         {
             whole = null;
-            return new StageAgain(shard, number, cursor);
+            Propose(new StageAgain(shard, number, cursor), now);
         }
-
-        if (reply is not HandOffDone)
+        else if (Attempt.IsUnderWay && reply is not HandOffDone)
         {
             Attempt.Fail(now);
-            return null;
         }
-
-        return earlyChanges.GoesOnAfter(command) ? GoOn(now) : null;
     }
 
-    /// <param name="at">Where the copy is, or will be, before these rows.</param>
-    private Stage StageRows(PulledRows pulled, CopyCursor? at)
+    private void Staged(int place, bool isApplied, MonotonicTime now)
     {
-        Count(pulled.Rows);
+        if (place < 0)
+        {
+            return;
+        }
+
+        if (!isApplied)
+        {
+            ForgetFrom(place);
+            isHeld = true;
+            if (place == 0)
+            {
+                Attempt.Fail(now);
+            }
+        }
+        else if (pieces.Applied(place, now))
+        {
+            Attempt.Succeed(now);
+        }
+    }
+
+    private void Refused(PullRefused refused, MonotonicTime now)
+    {
+        (askedAt, isHeld, asksAnew) = (null, true, true);
+        if (!Attempt.IsUnderWay || pieces.Count > 0)
+        {
+            return;
+        }
+
+        if (refused.Reason == PullRefusal.Compacted && refused.Since == cursor?.Since)
+        {
+            Propose(new StageAgain(shard, number, cursor), now);
+        }
+        else
+        {
+            Attempt.Fail(now);
+        }
+    }
+
+    private void ForgetFrom(int place)
+    {
+        if (place < pieces.Count)
+        {
+            earlyChanges.ResumeAt(pieces.DropFrom(place));
+        }
+
+        (askedAt, asksAnew) = (null, true);
+        whole = Equals(whole?.At, Tip) ? whole : null;
+    }
+
+    /// <returns>How many more pieces may be under way.</returns>
+    private int RoomAt(MonotonicTime now)
+    {
+        var (least, size) = IsBulk ? (3, HandOffBounds.BulkChunkBytesMax) : (1, HandOffBounds.ChunkBytesMax);
+        var fit = WindowBytes / Math.Max(size, pieces.Bytes / Math.Max(1, pieces.Count));
+        return (int)Math.Max(least, Math.Min(least + window.ExtraAt(now).All, fit)) - pieces.Count;
+    }
+
+    private void Probe(MonotonicTime now)
+    {
+        if (MayProbe && hasSeveralPieces && Attempt.Group.Distance.Probe(shard, number, now) is var (question, command))
+        {
+            effects.Enqueue(new AskGroup(from, Attempt.Group.Turn, question));
+            effects.Enqueue(new ProposeHandOff(command));
+        }
+    }
+
+    private void Ask(MonotonicTime now)
+    {
+        var tip = Tip;
+        HandOffMessage question = tip switch
+        {
+            null => new PullRows(shard, number, LogIndex.Zero, default),
+            { Phase: CopyPhase.Rows } when IsAnnounced && earlyChanges.Next(tip, sourceAt) is { } changes => changes,
+            { Phase: CopyPhase.Rows } => new PullRows(shard, number, tip.Since, tip.After) { IsBulk = IsBulk },
+            _ => new PullChanges(shard, number, tip.Since, tip.Until, tip.After) { Changed = tip.Changed },
+        };
+        var wanted = window.IsFar && !asksAnew ? Math.Min(1 + window.ExtraAt(now).Fetched, RoomAt(now)) : 0;
+        effects.Enqueue(new AskGroup(from, Attempt.Group.Turn, question with { Window = wanted }));
+        (askedAt, asksAnew) = (now, false);
+    }
+
+    private void Propose(HandOffCommand command, MonotonicTime now)
+    {
+        Attempt.Begin(now);
+        effects.Enqueue(new ProposeHandOff(command));
+    }
+
+    private void Take(PulledRows pulled, MonotonicTime now)
+    {
+        Standing.Took(pulled);
         IsSourceInUse = sourceAt != LogIndex.Zero && pulled.At > sourceAt;
         sourceAt = pulled.At;
-        var since = at?.Since ?? pulled.At;
+        hasSeveralPieces |= !pulled.IsEnd;
+        var since = Tip?.Since ?? pulled.At;
         var next = pulled.IsEnd
             ? CopyCursor.ChangesFrom(since)
-            : new CopyCursor(CopyPhase.Rows, since, LogIndex.Zero, pulled.Rows[^1].Key);
-        return new Stage(shard, number, at, With(pulled.Rows, at, next), pulled.Rows, SessionsFrom: null);
+            : new CopyCursor(CopyPhase.Rows, since, LogIndex.Zero, pulled.Rows[^1].Key.ToArray());
+        var work = Math.Max(0, now.Milliseconds - (askedAt ?? now).Milliseconds - window.ToSource);
+        Keep(new Stage(shard, number, Tip, With(pulled.Rows, next), pulled.Rows, SessionsFrom: null), null, work, now);
+        askedAt = earlyChanges.IsUnderWay ? askedAt : null;
+        earlyChanges.TookRows();
     }
 
-    private HandOffCommand? Take(PulledChanges pulled, MonotonicTime now)
+    private void Take(PulledChanges pulled, MonotonicTime now)
     {
-        var next = With(pulled.Rows, cursor, pulled.IsEnd
+        Standing.Took(pulled, now);
+        hasSeveralPieces |= !pulled.IsEnd;
+        askedAt = null;
+        var next = With(pulled.Rows, pulled.IsEnd
             ? CopyCursor.ChangesFrom(pulled.Until)
-            : new CopyCursor(CopyPhase.Changes, pulled.Since, pulled.Until, pulled.Rows[^1].Key));
-        lag = pulled.At.Value - (pulled.IsEnd ? pulled.Until : pulled.Since).Value;
-        if (pulled.Manifest is { } manifest)
+            : new CopyCursor(CopyPhase.Changes, pulled.Since, pulled.Until, pulled.Rows[^1].Key.ToArray()));
+        whole = pulled.Manifest is { } manifest ? (manifest, next) : next.Equals(Tip) ? whole : null;
+        if (next.Equals(Tip))
         {
-            whole = (manifest, next);
+            Attempt.Succeed(now, whole is null ? TakePause() : default);
         }
-
-        if (!next.Equals(cursor))
+        else
         {
-            return new Stage(shard, number, cursor, next, pulled.Rows, pulled.SessionsFrom);
+            Keep(new Stage(shard, number, Tip, next, pulled.Rows, pulled.SessionsFrom), null, default, now);
         }
-
-        if (whole is not null)
-        {
-            return IsAnnounced ? Wait(now) : new Install(shard, number, whole.Value.Manifest);
-        }
-
-        return Wait(now);
     }
 
-    /// <summary>The source serves on, and there is nothing new.</summary>
-    private HandOffCommand? Wait(MonotonicTime now)
+    /// <param name="piece">Null if the source had nothing new, so that the next attempt begins at once.</param>
+    private void Keep(Stage? piece, PullChanges? round, long work, MonotonicTime now)
     {
-        Attempt.Succeed(now, TakePause());
-        return null;
-    }
+        if (piece is null)
+        {
+            Attempt.Succeed(now);
+            return;
+        }
 
-    /// <summary>Ends an attempt that has not moved the cursor, and lets the next one begin at once.</summary>
-    private HandOffCommand? GoOn(MonotonicTime now)
-    {
-        Attempt.Succeed(now);
-        return null;
+        pieces.Add(piece, round, work);
+        Attempt.Begin(now);
     }
 
     /// <summary>The time between two looks at the changes of a source that still serves the shard.</summary>
-    private TimeSpan TakePause()
-    {
-        if (IsAnnounced)
-        {
-            return options.ChangesPause;
-        }
-
-        return ++eagerQuestions <= EagerQuestionsMax ? TimeSpan.Zero : options.RetryPause;
-    }
+    private TimeSpan TakePause() => IsAnnounced ? options.ChangesPause
+        : ++eagerQuestions <= EagerQuestionsMax ? TimeSpan.Zero
+        : options.RetryPause;
 
     /// <summary>With the last change for watchers that is copied once these rows are.</summary>
-    private static CopyCursor With(ImmutableArray<StagedRow> copied, CopyCursor? before, CopyCursor next) =>
-        next with { Changed = (copied.IsEmpty ? null : StoreKeys.ChangesOf(copied[^1].Key.Span)) ?? before?.Changed ?? default };
+    private CopyCursor With(ImmutableArray<StagedRow> copied, CopyCursor next) => next with
+    {
+        Changed = (copied.IsEmpty ? null : StoreKeys.ChangesOf(copied[^1].Key.Span)) ?? Tip?.Changed ?? default,
+    };
 
-    /// <summary>An answer to an earlier question says so.</summary>
-    private bool Asked(PulledRows pulled) =>
-        cursor is null or { Phase: CopyPhase.Rows }
-        && pulled.Since == (cursor?.Since ?? LogIndex.Zero)
-        && pulled.After.Span.SequenceEqual(cursor is null ? [] : cursor.After.Span)
+    private bool Follows(PulledRows pulled) =>
+        Tip is null or { Phase: CopyPhase.Rows }
+        && pulled.Since == (Tip?.Since ?? LogIndex.Zero)
+        && pulled.After.Span.SequenceEqual(Tip is null ? [] : Tip.After.Span)
         && (pulled.IsEnd || !pulled.Rows.IsEmpty);
 
-    private bool Asked(PulledChanges pulled) =>
-        cursor is { Phase: CopyPhase.Changes }
-        && pulled.Since == cursor.Since
-        && pulled.After.Span.SequenceEqual(cursor.After.Span)
-        && (cursor.Until == LogIndex.Zero || pulled.Until == cursor.Until)
+    private bool Follows(PulledChanges pulled) =>
+        Tip is { Phase: CopyPhase.Changes } tip
+        && pulled.Since == tip.Since
+        && pulled.After.Span.SequenceEqual(tip.After.Span)
+        && (tip.Until == LogIndex.Zero || pulled.Until == tip.Until)
         && (pulled.IsEnd || (!pulled.Rows.IsEmpty && pulled.Until > pulled.Since));
-
-    private void Count(ImmutableArray<StagedRow> pulled)
-    {
-        rows += pulled.Length;
-        bytes += pulled.Sum(row => (long)row.SizeInList);
-    }
 }

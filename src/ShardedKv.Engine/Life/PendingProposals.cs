@@ -1,5 +1,6 @@
 using System.Collections.Immutable;
 using System.Runtime.InteropServices;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
 using ShardedKv.Raft;
 
@@ -53,12 +54,15 @@ internal sealed class PendingProposals(LifeOptions options)
     {
         var commands = new List<ReadOnlyMemory<byte>>(Math.Min(buffered.Count, Options.EntryCommandsMax));
         var (reading, mayBeTooMany) = (0, buffered.Count > Options.EntryReadingCommandsMax);
-        var size = 0L;
+        var (size, handOffs) = (0L, 0);
         foreach (var (_, command) in buffered)
         {
             size += command.Length;
             reading += mayBeTooMany && LogRoom.ReadsValues(command) ? 1 : 0;
-            if (commands.Count == Options.EntryCommandsMax || reading > Options.EntryReadingCommandsMax
+
+            // A group takes only one piece of a shard's copy from each entry.
+            handOffs += HandOffCommandCodec.IsHandOff(command.Span) ? 1 : 0;
+            if (commands.Count == Options.EntryCommandsMax || reading > Options.EntryReadingCommandsMax || handOffs > 1
                 || (commands.Count > 0 && size > Options.EntryBytesMax))
             {
                 break;

@@ -184,6 +184,9 @@ public sealed class ReplicaLife
         }
     }
 
+    /// <summary>As in <see cref="LifeOptions"/>, within the memory that the node has left.</summary>
+    internal long ProposalBytesMax => parts.Options.ProposalBytesMax;
+
     /// <summary>While it is on, submitted commands are buffered and make no entry.</summary>
     internal void HoldCommands(bool isOn)
     {

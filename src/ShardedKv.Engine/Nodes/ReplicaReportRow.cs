@@ -38,4 +38,9 @@ internal sealed record SizeRow(int Shard, long Bytes, long? Keys = null);
 /// <param name="Number">Of the configuration that gives the shard to the group.</param>
 /// <param name="Rows">That were copied since this replica leads; 0 where it does not.</param>
 /// <param name="IsClose">What is missing is copied in a moment.</param>
-internal sealed record CopyRow(int Shard, long Number, int From, bool IsAnnounced, long Rows, long Bytes, bool IsClose);
+internal sealed record CopyRow(int Shard, long Number, int From, bool IsAnnounced, long Rows, long Bytes, bool IsClose)
+{
+    /// <summary>Changes whenever the copy gets further than before. Null in reports of programs that do not count it.
+    /// </summary>
+    public long? Headway { get; init; }
+}

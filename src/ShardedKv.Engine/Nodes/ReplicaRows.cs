@@ -25,6 +25,9 @@ internal static class ReplicaRows
             EmptyAt = row.IsClear && row.Serving.IsEmpty ? new ConfigNumber(row.Configuration) : null,
             CopiesFor = new ConfigNumber(row.Copies.Select(copy => copy.Number).DefaultIfEmpty().Max()),
             Close = leads ? [.. row.Copies.Where(copy => copy.IsClose).Select(PreCopyOf)] : [],
+            Copies = leads
+                ? [.. row.Copies.Select(copy => new CopyFacts(PreCopyOf(copy), copy.Bytes, copy.Headway ?? copy.Bytes))]
+                : [],
             ShardBytes = leads
                 ? [.. row.Sizes.Select(size => KeyValuePair.Create(new ShardId(size.Shard), size.Bytes))]
                 : [],
@@ -78,7 +81,8 @@ internal static class ReplicaRows
             progress?.IsAnnounced ?? false,
             progress?.Rows ?? 0,
             progress?.Bytes ?? 0,
-            progress?.IsClose ?? false);
+            progress?.IsClose ?? false)
+        { Headway = progress?.Headway ?? 0 };
     }
 
     private static string Word(ReplicaRole role) => role switch

@@ -28,7 +28,7 @@ internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptio
     public void Tick(MonotonicTime now)
     {
         source.Tick(now);
-        target.Tick(now);
+        target.Tick(life.ProposalBytesMax, now);
     }
 
     /// <param name="by">The group that has sent it.</param>
@@ -36,7 +36,7 @@ internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptio
     {
         if (message is PullRows or PullChanges or CollectRequest)
         {
-            effects.Enqueue(source.Asked(origin, by, message));
+            Emit(source.Asked(origin, by, message, now));
         }
         else
         {
@@ -49,7 +49,7 @@ internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptio
         target.Answered(new PullRefused(question.Shard, question.Number, LogIndex.Zero, PullRefusal.NotLeader), now);
 
     /// <summary>Ends a <see cref="ReadShard{TOrigin}"/>.</summary>
-    public void Read(HandOffMessage? answer, MonotonicTime now) => source.Read(answer, now);
+    public void Read(HandOffMessage? answer, MonotonicTime now) => Emit(source.Read(answer, now));
 
     public void Proposed(ProposalTag tag, ProposeCommand proposal) => proposed.Add(tag, proposal);
 
@@ -79,4 +79,12 @@ internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptio
     /// <summary>A <see cref="ProposeCommand"/> is for the group itself.</summary>
     public bool TryNextEffect(MonotonicTime now, [NotNullWhen(true)] out LifeEffect? effect) =>
         effects.TryDequeue(out effect) || target.TryNextEffect(now, out effect);
+
+    private void Emit(LifeEffect? effect)
+    {
+        if (effect is not null)
+        {
+            effects.Enqueue(effect);
+        }
+    }
 }

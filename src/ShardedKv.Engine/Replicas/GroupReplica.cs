@@ -362,7 +362,7 @@ internal sealed class GroupReplica<TOrigin>
     public void HandOffNotSent(HandOffMessage question) => handOffs.NotSent(question, now);
 
     /// <summary>Ends a <see cref="ReadShard{TOrigin}"/>.</summary>
-    /// <param name="answer">What was sent; its rows are not looked at. Null: nothing was.</param>
+    /// <param name="answer">What was sent; of its rows only the last key is kept. Null: nothing was.</param>
     public void ShardRead(HandOffMessage? answer) => handOffs.Read(answer, now);
 
     /// <summary>Hands leadership over, if the replica leads and the other one is fit to lead. It goes on leading when that does not come about.</summary>

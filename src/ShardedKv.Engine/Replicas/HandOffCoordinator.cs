@@ -16,7 +16,7 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
     /// <summary>Without a request for this long, a group has no clients that a copy could hinder.</summary>
     private const long UseLasts = 200;
 
-    private readonly HandOffDriver driver = new(options);
+    private readonly HandOffDriver driver = new(options) { MeasuresDistance = true };
 
     // Null: another replica leads.
     private HandOffView? view;
@@ -51,8 +51,10 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
         }
     }
 
-    public void Tick(MonotonicTime now)
+    /// <param name="proposalBytesMax">What the replica's proposals may take. Half of it is left to clients.</param>
+    public void Tick(long proposalBytesMax, MonotonicTime now)
     {
+        driver.RoomBytes = proposalBytesMax / 2;
         if (view is not null)
         {
             NoteUse(now);

@@ -69,18 +69,6 @@ public sealed class ControllerDirectorTests
         Assert.Null(controller.Next(facts: Told([FeatureLevels.ConditionalDeletes, .. nodes.Skip(1).Select(_ => FeatureLevels.Known)])));
     }
 
-    [Fact]
-    public void What_is_planned_is_published_after_a_time_however_far_copies_are()
-    {
-        var controller = new ControllerUnderTest();
-        controller.Submit(JoinOf([4, 5, 6]));
-        StepsTo<PlanConfiguration>(controller);
-        var limit = controller.Settings().PlanTimeLimit;
-
-        Assert.Null(controller.Next(facts: new ControllerFacts { PlanAge = limit - TimeSpan.FromTicks(1) }));
-        Assert.IsType<PutConfiguration>(controller.Next(facts: new ControllerFacts { PlanAge = limit }));
-    }
-
     /// <summary>Sizes change while copies are under way; the plan that copies follow does not.</summary>
     [Fact]
     public void A_plan_is_published_as_it_was_made()

@@ -188,12 +188,13 @@ public sealed class CopyTests
     private sealed class Story
     {
         private readonly RandomCommands commands;
-        private readonly ShardCopy copy =
-            new(new HandOffOptions(), Shard, Two, new GroupId(1), new AskedGroup(), default);
+        private readonly Queue<HandOffEffect> effects = [];
+        private readonly ShardCopy copy;
         private long restored;
 
         public Story(ulong seed)
         {
+            copy = new(new HandOffOptions(), new(Shard, Two, new GroupId(1), null), new AskedGroup(), effects, default);
             Random = new SeededRandom(seed);
             commands = new RandomCommands(Random);
             for (var entries = Random.Next(30); entries > 0; entries--)
@@ -272,23 +273,26 @@ public sealed class CopyTests
         {
             var view = Target.Machine.HandOffs;
             copy.Follow(view.Configuration.Number < Two, view.Staging.FirstOrDefault()?.Copy, default);
-            if (copy.Next(default) is not { } next)
+            copy.Next(default);
+            while (effects.TryDequeue(out var next))
             {
-                return;
-            }
-
-            var command = next switch
-            {
-                AskGroup asked => copy.Answered(Source.Answer(asked.Question, Random.Chance(30) ? 1 + Random.Next(3) : int.MaxValue), default),
-                ProposeHandOff propose => propose.Command,
-                _ => null,
-            };
-            if (command is not null && !Random.Chance(20))
-            {
-                HashesDiffered += Target.Apply(command) == nameof(HandOffRefusal.HashDiffers) ? 1 : 0;
-                if (Random.Chance(20))
+                if (next is not ProposeHandOff { Command: var command })
                 {
-                    Target.Apply(command);
+                    var entriesMax = Random.Chance(30) ? 1 + Random.Next(3) : int.MaxValue;
+                    copy.Answered(Source.Answer(((AskGroup)next).Question, entriesMax), default);
+                    copy.Advance(mayAsk: false, default);
+                }
+                else if (Random.Chance(20))
+                {
+                    copy.Replied(command, null, default);
+                }
+                else
+                {
+                    HashesDiffered += Target.Apply(command) == nameof(HandOffRefusal.HashDiffers) ? 1 : 0;
+                    if (Random.Chance(20))
+                    {
+                        Target.Apply(command);
+                    }
                 }
             }
 

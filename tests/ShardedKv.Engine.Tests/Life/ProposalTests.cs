@@ -1,4 +1,5 @@
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Sessions;
 using ShardedKv.Raft;
@@ -181,6 +182,23 @@ public sealed class ProposalTests
         }
 
         Assert.Equal([3, 1, 3, 1], lengths);
+    }
+
+    [Fact]
+    public void Two_pieces_of_a_copy_never_share_an_entry()
+    {
+        var life = Leader();
+        life.Submit(new ProposalTag(1), new byte[] { 1 });
+        Drive.Drain(life);
+        var piece = HandOffCommandCodec.Encode(new Stage(new(0), new(2), null, CopyCursor.ChangesFrom(new(5)), [], null));
+        life.Submit(new ProposalTag(2), piece);
+        life.Submit(new ProposalTag(3), new byte[] { 3 });
+        life.Submit(new ProposalTag(4), piece);
+
+        life.JournalWritten(new PersistToken(3));
+
+        var write = Assert.Single(Drive.Drain(life).OfType<WriteJournal>());
+        Assert.Equal(2, Commands(Assert.Single(write.Event.Entries)).Count());
     }
 
     [Fact]

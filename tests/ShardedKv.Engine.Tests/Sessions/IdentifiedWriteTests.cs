@@ -5,7 +5,6 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Sessions;
-using ShardedKv.Engine.HandOff;
 using ShardedKv.Engine.Sessions;
 using ShardedKv.Engine.Tests.Groups;
 using ShardedKv.Engine.Tests.HandOff;
@@ -191,20 +190,18 @@ public sealed class IdentifiedWriteTests
         var before = source.Apply(Identified(1, new Append(key, Text("a"))));
         source.At(MovingGroup.Configuration(2, 2, 1));
         target.At(MovingGroup.Configuration(2, 2, 1));
-        var copy = new ShardCopy(
-            new HandOffOptions(), new ShardId(0), new ConfigNumber(2), new GroupId(1), new AskedGroup(), default);
-        while (target.Machine.HandOffs.Staging.FirstOrDefault() is { } staging)
+        var driver = new HandOffDriver(new HandOffOptions());
+        while (!target.Machine.HandOffs.Staging.IsEmpty)
         {
-            copy.Follow(false, staging.Copy, default);
-            var command = copy.Next(default) switch
+            driver.Follow(target.Machine.HandOffs, null, default);
+            Assert.True(driver.TryNextEffect(out var effect));
+            if (effect is AskGroup asked)
             {
-                AskGroup asked => copy.Answered(source.Answer(asked.Question), default),
-                ProposeHandOff propose => propose.Command,
-                var other => throw new InvalidOperationException($"{other}"),
-            };
-            if (command is not null)
+                driver.Answered(source.Answer(asked.Question), default);
+            }
+            else
             {
-                target.Apply(command);
+                target.Apply(((ProposeHandOff)effect).Command);
             }
         }
 

@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
+using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Integrity;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Sessions;
@@ -27,6 +29,9 @@ internal sealed class HandOffCheck(DiskRegistry disks)
     // Some group has begun to serve them.
     private readonly HashSet<ShardId> _begun = [];
 
+    // The copies that have had all rows of their shard.
+    private readonly HashSet<(ShardId Shard, ConfigNumber Number, GroupId To)> _copied = [];
+
     private int _differing;
 
     /// <summary>Hand-offs that came to their end: a shard is served by another group than before.</summary>
@@ -42,6 +47,9 @@ internal sealed class HandOffCheck(DiskRegistry disks)
             _frozenAt.TryAdd((frozen.Shard, frozen.LostAt), TimeOf(frozen.Shard, frozen.Generation, disk, machine));
         }
 
+        _copied.UnionWith(machine.HandOffs.Staging
+            .Where(staged => staged.Copy?.Phase == CopyPhase.Changes)
+            .Select(staged => (staged.Shard, staged.Number, disk.Group)));
         var before = _groups.TryGetValue(disk.Group, out var known) ? known : [];
         _groups[disk.Group] = after;
         foreach (var shard in after)
@@ -65,6 +73,20 @@ internal sealed class HandOffCheck(DiskRegistry disks)
         foreach (var status in before.Concat(after).Select(status => status.Shard).Distinct())
         {
             Judge(disk, status);
+        }
+    }
+
+    /// <summary>The controller has published a configuration, which freezes the shards that it moves. None of their
+    /// copies may be far behind.</summary>
+    public void Published(Configuration before, Configuration next)
+    {
+        foreach (var shard in next.Shards.Except(before.Shards))
+        {
+            if (!_copied.Contains((shard.Shard, next.Number, shard.Group)))
+            {
+                throw new PropertyViolation(
+                    Property.HandOff, $"{next.Number} freezes {shard.Shard} before {shard.Group} has copied its rows");
+            }
         }
     }
 

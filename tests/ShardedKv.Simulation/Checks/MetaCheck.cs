@@ -49,6 +49,10 @@ internal sealed class MetaCheck(HandOffCheck handOffs)
             CheckConfigurations(before, state);
             CheckGroups(before, state);
             CheckLevel(before, state);
+            if (IsOn && !before.Configurations.IsEmpty && state.Configurations.Length > before.Configurations.Length)
+            {
+                handOffs.Published(before.LastConfiguration(), state.LastConfiguration());
+            }
         }
 
         MembersCheck.Placed(state);

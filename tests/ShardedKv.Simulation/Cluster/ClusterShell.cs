@@ -359,6 +359,9 @@ internal sealed class ClusterShell
             case ClusterEffect.Arrived:
                 _node.Directory.IsNew = false;
                 break;
+            case ClusterEffect.Warn warn:
+                _world.Trace.Line($"{_node.Name}", warn.Text);
+                break;
             case ClusterEffect.Explain explain:
                 _world.Trace.Line($"{_node.Name}", explain.Text);
                 _world.Skew?.Moves.Add((_world.Time.Now, explain.Text));

@@ -52,6 +52,7 @@ internal sealed class RealCluster
             new BootstrapRecord(default, []), "", scenario.Shards, scenario.Groups, scenario.Replicas, scenario.Limits)
         {
             PlanTimeLimit = profile.PlanTimeLimit,
+            PlanTimeLimitMin = TimeSpan.FromSeconds(2),
             ReplaceAfter = members.ReplaceAfter,
             AwayAfter = TimeSpan.FromSeconds(1),
             SettledAfter = TimeSpan.FromSeconds(1),

@@ -5,7 +5,7 @@ namespace ShardedKv.Simulation.Scenarios;
 
 /// <summary>What happens in a world that runs the real meta group.</summary>
 /// <param name="OperationPause">The longest time between two cluster operations.</param>
-/// <param name="PlanTimeLimit">After this time, the controller publishes a plan whose copies are not complete.</param>
+/// <param name="PlanTimeLimit">The controller gives up a plan whose copies make no progress for this long.</param>
 /// <param name="SaveErrorPercent">Of the attempts to save the bootstrap record or the meta group's state.</param>
 /// <param name="FoundsUnderFaults">Whether the scenario's faults also hit the founding of the cluster.</param>
 internal sealed record ClusterProfile(

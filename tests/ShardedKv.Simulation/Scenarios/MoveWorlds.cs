@@ -36,6 +36,9 @@ internal static class MoveWorlds
                 ChangesPause = TimeSpan.FromMilliseconds(random.Pick([20, 200])),
                 AnnouncedBytesPerSecond = random.Pick([500, 1 << 20]),
                 CloseEntriesMax = random.Pick([1, 256]),
+
+                // In half of these worlds a copy has several pieces in flight, as it has at a distance.
+                RoundTripMin = seed % 2 == 0 ? 200 : 0,
             },
         };
         var identified = random.Pick([0, 40]);

@@ -1,0 +1,34 @@
+using ShardedKv.Core.Controller;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Controller;
+
+/// <summary>Decides when an operation is given up because its copies get no nearer to their end, and says why.
+/// </summary>
+internal static class StalledCopies
+{
+    /// <param name="behind">The copies that are not close; at least one.</param>
+    /// <returns>Null if the operation goes on.</returns>
+    public static string? Reason(
+        List<(PreCopy Copy, GroupId From)> behind, DirectorSettings settings, ControllerFacts facts)
+    {
+        var limit = settings.PlanTimeLimit > settings.PlanTimeLimitMin
+            ? settings.PlanTimeLimit
+            : settings.PlanTimeLimitMin;
+        if (facts.PlanAge - facts.HeadwayAt < limit)
+        {
+            return null;
+        }
+
+        // A copy that receives nothing may only be waiting for the turn of one that does.
+        var (copy, from) = behind.MaxBy(each => facts.ReceivedAt.GetValueOrDefault(each.Copy));
+        var check = $"Check that both groups have a leader, that these can reach each other, and that {copy.To} has "
+            + "disk space";
+        var (problem, advice) = !facts.ReceivedAt.TryGetValue(copy, out var receivedAt) ? ("could not begin", check)
+            : facts.PlanAge - receivedAt > limit / 2 ? ("has stopped", check)
+            : ("does not catch up, because the shard is written faster than it is copied",
+                "Try again when there are fewer writes, or raise sharded-kv.hand-off.ahead-bytes-per-second");
+        return $"the copy of {copy.Shard} from {from} to {copy.To} {problem}. It was given up after "
+            + $"{(long)limit.TotalSeconds} s without progress, and no shard has moved. {advice}";
+    }
+}

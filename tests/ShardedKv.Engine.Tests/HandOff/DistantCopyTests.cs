@@ -1,0 +1,139 @@
+using ShardedKv.Core.HandOff;
+
+namespace ShardedKv.Engine.Tests.HandOff;
+
+/// <summary>A copy keeps as many pieces in flight as a distant link holds, and no more.</summary>
+public sealed class DistantCopyTests
+{
+    private const int ValueBytes = 50_000;
+
+    /// <summary>The rate is that of the last 20 of 45 MB, when the window has opened.</summary>
+    [Theory]
+    [InlineData(100, 100, 30), InlineData(100, 25, 20), InlineData(150, 100, 20), InlineData(100, 5, 4)]
+    public void A_copy_fills_a_distant_link_within_its_bounds(int roundTrip, double link, double megabytesPerSecond)
+    {
+        var move = Filled(new DistantMove { RoundTrip = roundTrip, MegabytesPerSecond = link }, megabytes: 45);
+
+        move.RunUntil(() => move.Driver.Progress is [{ Bytes: >= 25_000_000 }]);
+        var opened = move.Milliseconds;
+        move.RunUntil(() => move.Driver.Progress is [{ Bytes: >= 45_000_000 }]);
+
+        Assert.InRange(20_000 / (move.Milliseconds - opened), megabytesPerSecond, 2 * link);
+        Assert.InRange(move.BytesUnderWayMax, 0, HandOffBounds.WindowBytesMax);
+        Assert.InRange(move.BytesSent, 45_000_000, 46_000_000);
+        Assert.InRange(move.LogQueueMax, 0, 2 * roundTrip);
+        move.Finish();
+    }
+
+    [Fact]
+    public void An_older_source_sends_one_piece_in_each_round_trip()
+    {
+        var move = Filled(new DistantMove { IsSourceOlder = true }, megabytes: 10);
+
+        move.RunUntil(() => move.IsClose);
+
+        Assert.InRange(move.Milliseconds, 0, 2_200);
+        Assert.InRange(move.BytesSent, 10_000_000, 10_100_000);
+        move.Finish();
+    }
+
+    [Fact]
+    public void A_node_with_little_memory_has_less_under_way()
+    {
+        var move = Filled(new DistantMove(), megabytes: 20);
+        move.Driver.RoomBytes = 4_000_000;
+
+        move.RunUntil(() => move.IsClose);
+
+        Assert.InRange(move.BytesUnderWayMax, 3_000_000, 4_000_000);
+    }
+
+    /// <summary>With rests of six times the round trips, this would take 20 s.</summary>
+    [Fact]
+    public void Beside_clients_a_copy_does_not_rest_for_the_time_on_the_network()
+    {
+        var move = Filled(new DistantMove(), megabytes: 5);
+        move.Driver.IsBesideClients = true;
+
+        move.RunUntil(() => move.IsClose);
+
+        Assert.InRange(move.Milliseconds, 0, 5_000);
+    }
+
+    [Fact]
+    public void A_copy_goes_on_where_every_piece_takes_longer_than_the_timeout()
+    {
+        var move = Filled(new DistantMove { RoundTrip = 300, MegabytesPerSecond = 0.2 }, megabytes: 1);
+
+        move.RunUntil(() => move.IsClose);
+
+        move.Finish();
+    }
+
+    [Fact]
+    public void A_copy_catches_up_with_five_megabytes_of_writes_in_a_second()
+    {
+        var move = Filled(new DistantMove(), megabytes: 5);
+        var key = 0;
+        move.EachTick = () => move.Put(key++, 100_000);
+
+        move.RunUntil(() => move.IsClose || move.Milliseconds > 6_000);
+
+        Assert.True(move.IsClose);
+        move.Finish();
+    }
+
+    [Fact]
+    public void A_copy_that_cannot_reach_its_source_any_more_is_not_close()
+    {
+        var move = Filled(new DistantMove(), megabytes: 1);
+        move.RunUntil(() => move.IsClose);
+        var brokenAt = move.Milliseconds;
+
+        move.Loses = () => true;
+        move.RunUntil(() => move.Milliseconds > brokenAt + 3_000);
+
+        Assert.False(move.IsClose);
+    }
+
+    [Theory]
+    [InlineData(1), InlineData(2), InlineData(3), InlineData(4), InlineData(5), InlineData(6)]
+    public void Lost_pieces_and_new_leaders_lose_no_write(int seed)
+    {
+        const int Keys = 300;
+        var random = new Random(seed);
+        var move = new DistantMove(new HandOffOptions { RowsLagMax = 20, AnnouncedRest = 0 }) { PieceBytes = 500 };
+        for (var key = 0; key < Keys; key++)
+        {
+            move.Put(key, 100);
+        }
+
+        move.Loses = () => random.Next(25) == 0;
+        move.EachTick = () =>
+        {
+            if (random.Next(8) == 0)
+            {
+                move.Put(random.Next(Keys), 100);
+            }
+
+            if (random.Next(1_000) == 0)
+            {
+                move.Driver.Lost();
+            }
+        };
+
+        move.RunUntil(() => move.IsClose);
+
+        move.Finish();
+    }
+
+    private static DistantMove Filled(DistantMove move, int megabytes)
+    {
+        for (var key = 0; key < megabytes * 1_000_000 / ValueBytes; key++)
+        {
+            move.Put(key, ValueBytes);
+        }
+
+        return move;
+    }
+}

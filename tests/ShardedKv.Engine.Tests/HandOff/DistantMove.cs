@@ -1,0 +1,158 @@
+using ShardedKv.Core.HandOff;
+using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Tests.Groups;
+using ShardedKv.Engine.Tests.Replicas;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Tests.HandOff;
+
+/// <summary>Moves s0 from g1 to g2 in virtual time. The source is one round trip away from the target's leader, and so
+/// are its followers.</summary>
+internal sealed class DistantMove
+{
+    private const int Tick = 20;
+
+    private readonly MovingGroup source = new MovingGroup(1).At(MovingGroup.Configuration(1, 1));
+    private readonly MovingGroup target = new MovingGroup(2).At(MovingGroup.Configuration(1, 1));
+    private readonly ReplicaUnderTest sourceLeader = new();
+    private readonly PriorityQueue<Action, (double At, int Order)> events = new();
+    private readonly double[] linkFreeAt = new double[2];
+    private int order;
+    private int writes;
+    private double now;
+    private double nextTick;
+    private long bytesUnderWay;
+
+    public DistantMove(HandOffOptions? options = null) =>
+        Driver = new(options ?? new()) { KnowsBulkPieces = true, MeasuresDistance = true };
+
+    public HandOffDriver Driver { get; }
+
+    public int RoundTrip { get; init; } = 100;
+
+    public double MegabytesPerSecond { get; init; } = 100;
+
+    /// <summary>Of the rows in a piece that is not a bulk piece.</summary>
+    public int PieceBytes { get; init; } = HandOffBounds.ChunkBytesMax;
+
+    /// <summary>It ignores the window of a question.</summary>
+    public bool IsSourceOlder { get; init; }
+
+    /// <summary>Decides whether an answer or a proposal is lost.</summary>
+    public Func<bool> Loses { get; set; } = () => false;
+
+    public Action EachTick { get; set; } = () => { };
+
+    public double Milliseconds => now;
+
+    public long BytesSent { get; private set; }
+
+    public long BytesUnderWayMax { get; private set; }
+
+    /// <summary>The longest time for which a client's write would have waited behind pieces, in milliseconds.</summary>
+    public double LogQueueMax { get; private set; }
+
+    public bool IsClose => Driver.Progress is [{ IsClose: true }];
+
+    private MonotonicTime Now => new((long)nextTick - Tick);
+
+    public void Put(int key, int bytes) => Assert.IsType<Done>(
+        source.Apply(GroupUnderTest.Put(++writes, $"k{key:D5}", $"{writes}".PadRight(bytes, 'v'))));
+
+    public void RunUntil(Func<bool> condition)
+    {
+        while (!condition())
+        {
+            Assert.True(now < 300_000, "the move does not end");
+            if (events.TryPeek(out _, out var next) && next.At < nextTick)
+            {
+                now = next.At;
+                events.Dequeue()();
+            }
+            else
+            {
+                (now, nextTick) = (nextTick, nextTick + Tick);
+                EachTick();
+                Follow();
+                Driver.Tick(Now);
+            }
+
+            while (Driver.TryNextEffect(out var effect))
+            {
+                CarryOut(effect);
+            }
+        }
+    }
+
+    /// <summary>Freezes the shard, and checks that it arrives as it is without being copied again.</summary>
+    public void Finish()
+    {
+        EachTick = () => { };
+        source.At(MovingGroup.Configuration(2, 2));
+        target.At(MovingGroup.Configuration(2, 2));
+        RunUntil(() => !target.Machine.HandOffs.Serving.IsEmpty);
+        Assert.Equal(source.Hash(0, 1), target.Hash(0, 2));
+    }
+
+    private void Follow() => Driver.Follow(target.Machine.HandOffs, MovingGroup.Configuration(2, 2), Now);
+
+    private void At(double time, Action action) => events.Enqueue(action, (time, order++));
+
+    /// <returns>When the last byte has left.</returns>
+    private double Send(int link, int bytes) =>
+        linkFreeAt[link] = Math.Max(now, linkFreeAt[link]) + (bytes / MegabytesPerSecond / 1_000);
+
+    private void CarryOut(HandOffEffect effect)
+    {
+        if (effect is AskGroup ask)
+        {
+            var question = HandOffMessageCodec.Decode(HandOffMessageCodec.Encode(ask.Question));
+            At(now + (RoundTrip / 2), () => Serve(IsSourceOlder ? question with { Window = 0 } : question));
+            return;
+        }
+
+        var command = ((ProposeHandOff)effect).Command;
+        Assert.IsNotType<StageAgain>(command);
+        var bytes = (command as Stage)?.Rows.Sum(row => row.SizeInList) ?? 0;
+        if (Loses())
+        {
+            At(now, () => Driver.Replied(command, null, Now));
+            return;
+        }
+
+        LogQueueMax = Math.Max(LogQueueMax, linkFreeAt[1] - now);
+        At(Send(1, bytes) + RoundTrip, () =>
+        {
+            bytesUnderWay -= bytes;
+            var reply = Assert.Single(target.Apply(HandOffCommandCodec.Encode(command)));
+            Driver.Replied(command, (HandOffReply)reply, Now);
+            Follow();
+        });
+    }
+
+    /// <summary>A real replica decides what is read. Its own log is not the shard's, which is looked up here.</summary>
+    private void Serve(HandOffMessage question)
+    {
+        sourceLeader.Replica.Receive("target", target.Group, question);
+        while (sourceLeader.Replica.TryNextEffect(out var effect))
+        {
+            var answer = (effect as AnswerGroup<string>)?.Answer;
+            if (effect is ReadShard<string> { Question: var asked })
+            {
+                var log = source.Log.Skip((int)((asked as PullChanges)?.Since.Value ?? 0)).ToArray();
+                answer = source.Machine.Answer(asked, source.Store.Snapshot(), log, PieceBytes);
+                sourceLeader.Replica.ShardRead(answer);
+            }
+
+            if (answer is not null && !Loses())
+            {
+                var bytes = ((answer as PulledRows)?.Rows ?? (answer as PulledChanges)?.Rows ?? [])
+                    .Sum(row => row.SizeInList);
+                BytesSent += bytes;
+                BytesUnderWayMax = Math.Max(BytesUnderWayMax, bytesUnderWay += bytes);
+                At(Send(0, bytes) + (RoundTrip / 2), () => Driver.Answered(answer, Now));
+            }
+        }
+    }
+}
