@@ -9,9 +9,9 @@ internal sealed class Attempt(HandOffOptions options, AskedGroup group)
 {
     private const int DoublingsMax = 16;
 
-    /// <summary>A connection that was idle needs several round trips for one piece. A try gets so many beyond its
-    /// timeout, but no more than so many timeouts.</summary>
-    private const int RoundTripsAllowed = 4;
+    /// <summary>A connection that was idle needs several round trips for one piece. So a try lasts so many times the
+    /// distance if that is longer than its timeout, but no more than so many timeouts.</summary>
+    private const int RoundTripsAllowed = 6;
 
     private MonotonicTime? givenUpAt;
     private MonotonicTime wakeAt;
@@ -34,7 +34,7 @@ internal sealed class Attempt(HandOffOptions options, AskedGroup group)
     {
         var distance = TimeSpan.FromMilliseconds(group.Distance.ToSource + group.Distance.ThroughLog);
         var allowance = RoundTripsAllowed * (distance < options.AttemptTimeout ? distance : options.AttemptTimeout);
-        givenUpAt = After(now, options.AttemptTimeout + allowance);
+        givenUpAt = After(now, allowance > options.AttemptTimeout ? allowance : options.AttemptTimeout);
         asked = null;
     }
 

@@ -25,6 +25,7 @@ internal sealed class ShardCopy
     private readonly EarlyChanges earlyChanges;
     private readonly PieceWindow window;
     private readonly PieceQueue pieces;
+    private readonly StrayPieces strays = new();
 
     // What the source said of the frozen shard, and the cursor at which that is true.
     private (HandOffManifest Manifest, CopyCursor At)? whole;
@@ -43,7 +44,6 @@ internal sealed class ShardCopy
     // Answers were dropped, so the source must not take the next question for one that it has answered.
     private bool asksAnew;
 
-    /// <param name="effects">Takes the copy's questions and proposals.</param>
     public ShardCopy(
         HandOffOptions options, StagingShard staged, AskedGroup asked, Queue<HandOffEffect> effects, MonotonicTime now)
     {
@@ -211,6 +211,14 @@ internal sealed class ShardCopy
             case PulledChanges pulled when Follows(pulled):
                 Take(pulled, now);
                 break;
+            default:
+                strays.Keep(answer, Tip, WindowBytes - pieces.Bytes);
+                return;
+        }
+
+        if (answer is not PullRefused && strays.TakeAt(Tip) is { } next)
+        {
+            Answered(next, now);
         }
     }
 
@@ -235,12 +243,7 @@ internal sealed class ShardCopy
 
     private void Staged(int place, bool isApplied, MonotonicTime now)
     {
-        if (place < 0)
-        {
-            return;
-        }
-
-        if (!isApplied)
+        if (place >= 0 && !isApplied)
         {
             ForgetFrom(place);
             isHeld = true;
@@ -249,7 +252,7 @@ internal sealed class ShardCopy
                 Attempt.Fail(now);
             }
         }
-        else if (pieces.Applied(place, now))
+        else if (place >= 0 && pieces.Applied(place, now))
         {
             Attempt.Succeed(now);
         }

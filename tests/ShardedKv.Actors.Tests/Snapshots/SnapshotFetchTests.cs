@@ -23,6 +23,7 @@ public sealed class SnapshotFetchTests : IAsyncLifetime
     {
         ChunkBytes = SnapshotManifest.ChunkBytesMin,
         WindowChunks = 4,
+        SharedChunks = 0,
         Retry = TimeSpan.FromMilliseconds(100),
         TriesMax = 600,
         DamagedMax = 2,
