@@ -32,7 +32,7 @@ internal sealed class Attempt(HandOffOptions options, AskedGroup group)
 
     public void Begin(MonotonicTime now)
     {
-        var distance = TimeSpan.FromMilliseconds(group.Distance.ToSource + group.Distance.ThroughLog);
+        var distance = TimeSpan.FromMilliseconds(group.Distance.Certain);
         var allowance = RoundTripsAllowed * (distance < options.AttemptTimeout ? distance : options.AttemptTimeout);
         givenUpAt = After(now, allowance > options.AttemptTimeout ? allowance : options.AttemptTimeout);
         asked = null;

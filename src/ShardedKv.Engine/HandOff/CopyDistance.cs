@@ -34,6 +34,10 @@ internal sealed class CopyDistance
     /// <summary>More probes are wanted, and they must not wait behind pieces.</summary>
     public bool IsUnsure => probes < FirstProbes && !IsKnownNear;
 
+    /// <summary>The sum of both round trips once several probes have been sent, and 0 before. A single one may have
+    /// waited for a lost message to be repeated.</summary>
+    public long Certain => IsUnsure ? 0 : ToSource + ThroughLog;
+
     private bool IsFar => source.Shortest + log.Shortest >= FarFrom;
 
     private bool IsKnownNear => source.IsCurrent && log.IsCurrent && !IsFar;

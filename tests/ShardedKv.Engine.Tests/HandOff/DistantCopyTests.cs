@@ -1,4 +1,5 @@
 using ShardedKv.Core.HandOff;
+using ShardedKv.Engine.HandOff;
 
 namespace ShardedKv.Engine.Tests.HandOff;
 
@@ -125,6 +126,23 @@ public sealed class DistantCopyTests
         move.RunUntil(() => move.IsClose);
 
         move.Finish();
+    }
+
+    /// <summary>The group could not tell that an earlier piece of the round is missing.</summary>
+    [Fact]
+    public void The_last_piece_of_a_round_of_early_changes_waits_until_the_others_are_applied()
+    {
+        var cursor = new CopyCursor(CopyPhase.Rows, new(5), default, new byte[] { 2, 1 });
+        var first = new Stage(new(0), new(2), cursor, cursor, [], null);
+        var last = first with { Next = cursor with { Since = new(9) } };
+        var pieces = new PieceQueue(new PieceWindow(new HandOffOptions(), new CopyDistance()));
+        pieces.Add(first, null, 0);
+        pieces.Add(last, null, 0);
+
+        Assert.Same(first, pieces.NextToPropose(8, default));
+        Assert.Null(pieces.NextToPropose(8, default));
+        pieces.Applied(0, default);
+        Assert.Same(last, pieces.NextToPropose(8, default));
     }
 
     private static DistantMove Filled(DistantMove move, int megabytes)
