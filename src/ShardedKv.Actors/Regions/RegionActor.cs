@@ -177,7 +177,8 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
                 _hosted = hosted;
                 break;
             case PeerLinks links:
-                (_links, _network) = (links.Links, links.Network);
+                _links = links.Links;
+                _network = links.Network;
                 break;
             case PeerLost lost:
                 _router.NodeLost(lost.Node, _clock.Now);

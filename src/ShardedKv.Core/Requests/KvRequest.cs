@@ -59,7 +59,7 @@ public abstract record KvRequest
     internal virtual ReadTier? ReadAt => null;
 
     /// <summary>The same read of one shard at another tier. Other requests return themselves.</summary>
-    internal virtual KvRequest At(ReadTier tier) => this;
+    internal virtual KvRequest WithTier(ReadTier tier) => this;
 
     /// <summary>This request, if one row in a replica's memory can answer it; otherwise null.</summary>
     internal virtual Get? AsPlainRead => null;
@@ -169,7 +169,7 @@ public sealed record Get(Key Key) : KvRequest(Key)
 
     internal override ReadTier? ReadAt => Tier;
 
-    internal override KvRequest At(ReadTier tier) => this with { Tier = tier };
+    internal override KvRequest WithTier(ReadTier tier) => this with { Tier = tier };
 
     internal override Get? AsPlainRead => Holding is null ? this : null;
 

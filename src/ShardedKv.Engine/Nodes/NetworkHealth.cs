@@ -84,7 +84,7 @@ internal sealed class NetworkHealth
         ? ""
         : $" directly, so their messages go through {string.Join(" and ", fault.Relays)}";
 
-    private static bool HasMajority(Placement placement, ICollection<NodeName> nodes) =>
+    private static bool HasMajority(Placement placement, List<NodeName> nodes) =>
         2 * placement.Staying.Count(replica => nodes.Contains(replica.Node)) > placement.Staying.Count();
 
     private bool HasLasted(Fault fault) => _now.Milliseconds - fault.Since.Milliseconds >= Lasting.TotalMilliseconds;

@@ -226,7 +226,7 @@ internal sealed class ShardCaller<TClient>(
     {
         if (read.Request.ReadAt is ReadTier.BoundedTier bound && bound.StalenessMax <= Links.Fit(TimeSpan.Zero, 3))
         {
-            read.Request = read.Request.At(ReadTier.Linearizable);
+            read.Request = read.Request.WithTier(ReadTier.Linearizable);
             sessions.TryEncode(read, routes.Meta.FeatureLevel, now);
         }
     }

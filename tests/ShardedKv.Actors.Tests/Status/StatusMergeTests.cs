@@ -214,7 +214,7 @@ public sealed class StatusMergeTests
         ImmutableSortedDictionary<NodeName, LinkState> LinksOf(NodeName from) =>
             names.Where(to => to != from).ToImmutableSortedDictionary(
                 to => to,
-                to => names[..2].Contains(from) && names[..2].Contains(to)
+                to => from != names[2] && to != names[2]
                     ? new LinkState(names[2], null, false)
                     : new LinkState(null, null, true));
     }

@@ -16,7 +16,7 @@ internal sealed record GetShardKeys(ImmutableArray<Key> Keys, ReadTier Tier, int
 
     internal override ReadTier? ReadAt => Tier;
 
-    internal override KvRequest At(ReadTier tier) => this with { Tier = tier };
+    internal override KvRequest WithTier(ReadTier tier) => this with { Tier = tier };
 
     internal override bool IsLongRead => Keys.Length > FewKeysMax;
 

@@ -12,7 +12,7 @@ internal sealed record ScanShard(Scan Scan, RoutingRange Shard, int BytesMax) : 
 
     internal override ReadTier? ReadAt => Scan.Tier;
 
-    internal override KvRequest At(ReadTier tier) => this with { Scan = Scan with { Tier = tier } };
+    internal override KvRequest WithTier(ReadTier tier) => this with { Scan = Scan with { Tier = tier } };
 
     internal override int NeededLevel => Scan.NeededLevel;
 
