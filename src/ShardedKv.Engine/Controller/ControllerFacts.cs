@@ -28,7 +28,7 @@ public sealed record ControllerFacts
     /// <summary>The plan's age when one of its copies last came nearer to its end.</summary>
     internal TimeSpan HeadwayAt { get; init; }
 
-    /// <summary>The plan's age when each of its copies last received anything. One that never has is left out.</summary>
+    /// <summary>The plan's age when each of its copies last received anything, if it ever has.</summary>
     internal IReadOnlyDictionary<PreCopy, TimeSpan> ReceivedAt { get; init; } =
         ImmutableDictionary<PreCopy, TimeSpan>.Empty;
 

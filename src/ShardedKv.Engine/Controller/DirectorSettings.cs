@@ -15,7 +15,7 @@ public sealed record DirectorSettings(
     /// then stay where they are.</summary>
     public TimeSpan PlanTimeLimit { get; init; } = TimeSpan.FromMinutes(10);
 
-    /// <summary>Stands in for a shorter <see cref="PlanTimeLimit"/>, because a copy that is healthy may have to wait for
+    /// <summary>Stands in for a shorter <see cref="PlanTimeLimit"/>, because a healthy copy may have to wait for
     /// an election, and is reported with a delay.</summary>
     internal TimeSpan PlanTimeLimitMin { get; init; } = TimeSpan.FromSeconds(15);
 

@@ -91,8 +91,8 @@ internal static class OperationDirector
         Configuration last, Configuration planned, ControllerFacts facts) =>
         [
             .. planned.Shards.Zip(last.Shards)
-                .Where(shard => shard.First != shard.Second)
-                .Select(shard => (new PreCopy(shard.First.Shard, planned.Number, shard.First.Group), shard.Second.Group))
+                .Where(pair => pair.First != pair.Second)
+                .Select(pair => (new PreCopy(pair.First.Shard, planned.Number, pair.First.Group), pair.Second.Group))
                 .Where(move => !facts.Close.Contains(move.Item1)),
         ];
 

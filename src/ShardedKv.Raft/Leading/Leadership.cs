@@ -275,7 +275,8 @@ internal sealed class Leadership
     private void AdoptMembership(LogIndex next) => Followers.Adopt(_state.Members.Current, member => new Progress(
         member,
         next,
-        new InFlight(_state.Options.InFlightAppendsMax, _state.Options.InFlightBytesMax, _state.Options.AppendEntriesMax),
+        new InFlight(
+            _state.Options.InFlightAppendsMax, _state.Options.InFlightBytesMax, _state.Options.AppendEntriesMax),
         _state.Ticks));
 
     /// <summary>Raft §5.3, end: one question per conflicting term, not per entry.</summary>

@@ -1,4 +1,3 @@
-using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Controller;
 using ShardedKv.Core.Meta;
 using ShardedKv.Engine.Controller;
@@ -33,7 +32,9 @@ public sealed class StalledMoveTests
 
     [Fact]
     public void A_copy_that_stops_is_given_up_ten_minutes_later() => Assert.Contains(
-        "has stopped", GivenUpAt(15, minute => (Math.Min(minute, 5), Math.Min(minute, 5), 1_000)), StringComparison.Ordinal);
+        "has stopped",
+        GivenUpAt(15, minute => (Math.Min(minute, 5), Math.Min(minute, 5), 1_000)),
+        StringComparison.Ordinal);
 
     [Fact]
     public void A_copy_whose_lag_does_not_shrink_is_given_up() => Assert.Contains(

@@ -134,7 +134,7 @@ public sealed class GeneratedCodecTests
     [Fact]
     public void Fields_of_a_newer_version_are_skipped()
     {
-        const string unknown = "800107 8A0101FF";
+        const string unknown = "F00107 FA0101FF";
 
         var pull = HandOffMessageCodec.Decode(Bytes(SmallestPull + unknown));
         var header = BackupHeader.Decode(Bytes(SmallestHeader + unknown));

@@ -190,7 +190,8 @@ public sealed class ProposalTests
         var life = Leader();
         life.Submit(new ProposalTag(1), new byte[] { 1 });
         Drive.Drain(life);
-        var piece = HandOffCommandCodec.Encode(new Stage(new(0), new(2), null, CopyCursor.ChangesFrom(new(5)), [], null));
+        var stage = new Stage(new(0), new(2), null, CopyCursor.ChangesFrom(new(5)), [], null);
+        var piece = HandOffCommandCodec.Encode(stage);
         life.Submit(new ProposalTag(2), piece);
         life.Submit(new ProposalTag(3), new byte[] { 3 });
         life.Submit(new ProposalTag(4), piece);
