@@ -62,7 +62,8 @@ internal sealed class DistantCluster(BankNode[] nodes, string folder, Story stor
     public Task<KvReply> AskAsync(BankNode node, KvRequest request, TimeSpan? deadline = null) =>
         _clients[node.Number - 1].Store.AskAsync(request, deadline ?? TimeSpan.FromSeconds(10), stop);
 
-    /// <summary>Waits until no shard is on its way and no leader has changed for three seconds.</summary>
+    /// <summary>Waits until no shard is on its way, no link is relayed, and no leader has changed for three seconds.
+    /// </summary>
     public Task<ClusterStatus> SettleAsync()
     {
         var (leaders, since) = ("", Stopwatch.StartNew());
@@ -75,7 +76,7 @@ internal sealed class DistantCluster(BankNode[] nodes, string folder, Story stor
             }
 
             return since.Elapsed.TotalSeconds >= 3 && StatusClient.HasLeaders(status) && status.PendingOperations == 0
-                && Settling.Missing(status, status.ConfigurationNumber, []) is null;
+                && status.LinkWarnings is null && Settling.Missing(status, status.ConfigurationNumber, []) is null;
         });
     }
 
