@@ -109,6 +109,15 @@ tests:
       - { eval_time: 10m, expr: *firing, exp_samples: [] }
       - { eval_time: 14m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvNodeMissing"}', value: 1 }] }
 
+  - name: a link is relayed for a moment, and later stays broken
+    interval: 1m
+    input_series:
+      - *led
+      - { series: 'shardedkv_peer_relayed{node="skv-0",peer="skv-1"}', values: '0x3 1 0x5 1x10' }
+    promql_expr_test:
+      - { eval_time: 10m, expr: *firing, exp_samples: [] }
+      - { eval_time: 18m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvLinkBroken"}', value: 1 }] }
+
   - name: a node keeps restarting
     interval: 1m
     input_series:

@@ -87,6 +87,17 @@ groups:
             Start the node. If its pod is pending, `kubectl describe pod` says why; each pod needs a machine of its own.
             If it is running, check the network between the nodes.
 
+      - alert: SkvLinkBroken
+        expr: count by (peer) (shardedkv_peer_relayed > 0)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} nodes reach {{ $labels.peer }} only through other nodes."
+          description: >-
+            Check the network between the nodes; `skv health` names the link. Until it is repaired, the loss of a node
+            that relays the traffic can stop groups.
+
       - alert: SkvNodeRestarts
         expr: resets(shardedkv_log_batches_total[1h]) > 3
         for: 1m

@@ -58,9 +58,12 @@ internal sealed class LinkEnd
 
     public PeerTrust Trust => _who.Trust;
 
+    /// <summary>When something last came without relays; monotonic milliseconds.</summary>
+    public long DirectHeardAt => Math.Max(_heardAt, _ways.HeardAt);
+
     private bool IsUp => _ways.Current is not null;
 
-    private long HeardAt => Math.Max(Math.Max(_heardAt, _routing.HeardAt), _ways.HeardAt);
+    private long HeardAt => Math.Max(DirectHeardAt, _routing.HeardAt);
 
     public PeerWire.Hello OwnHello() => _self.Hello(_peerLink, _quarantine.Uid) with
     {
@@ -73,13 +76,10 @@ internal sealed class LinkEnd
     /// when its node actor hears who this is.</summary>
     private void Hello()
     {
-        if (_ways.Current is { } way)
+        _ways.Relayed?.Say(OwnHello());
+        if (_ways.Direct is { } way)
         {
             way.Say(OwnHello());
-            if (way is RelayedWay)
-            {
-                _ways.Direct?.Say(OwnHello());
-            }
         }
         else if (!_options.IsClient && _search.IsDue(_ways.MayDial, _options.Clock()))
         {
@@ -207,7 +207,13 @@ internal sealed class LinkEnd
         _ways.Hear(hello.Identity.LinkAddress);
         if (!_ways.Has(connection))
         {
-            if (_ways.HasOlder(connection))
+            if (_ways.Relayed is not null && hello.Link != _peerLink)
+            {
+                // The peer has restarted before its relays could report that it was gone.
+                Lose();
+                Judge(hello);
+            }
+            else if (_ways.HasOlder(connection))
             {
                 LoseDirect();
                 Judge(hello);
@@ -231,7 +237,7 @@ internal sealed class LinkEnd
     {
         // The peer's former end may still be heard through a slow relay after the new one has connected.
         var isOther = hello.Link != _peerLink && IsUp;
-        if ((isOther && _options.Clock() - _ways.HeardAt < WayChoice.Grace.TotalMilliseconds)
+        if ((isOther && _options.Clock() - DirectHeardAt < WayChoice.Grace.TotalMilliseconds)
             || Judge(hello) != ClaimVerdict.IsNode)
         {
             return false;
@@ -386,6 +392,7 @@ internal sealed class LinkEnd
         }
 
         _ways.Close();
+        _search.Lost(_options.Clock());
         _routing.Look();
     }
 

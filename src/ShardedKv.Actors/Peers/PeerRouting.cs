@@ -69,7 +69,7 @@ internal sealed class PeerRouting(
         }
 
         var now = Now;
-        MonotonicTime? heardAt = ways.Direct is null ? null : new MonotonicTime(ways.HeardAt);
+        MonotonicTime? heardAt = ways.Direct is null ? null : new MonotonicTime(end.DirectHeardAt);
         var step = _choice.Look(options.Network.Now, now, heardAt, new MonotonicTime(HeardAt), isUrgent);
         foreach (var route in step.Probes)
         {

@@ -92,8 +92,9 @@ internal static class StatusVerb
             var body = await verb.GetAsync(arguments, cluster, ClusterRoutes.Status.Path, cancellation)
                 .ConfigureAwait(false);
             var (status, isJson) = (StatusJson.Read(body.Span), verb.WantsJson(arguments));
+            var patience = new[] { OtherViews.WaitMax, verb.Timeout(arguments) }.Min();
             var views = name is "status" or "nodes" && !isJson
-                ? await OtherViews.AskAsync(cluster, status, OtherViews.WaitMax, cancellation).ConfigureAwait(false)
+                ? await OtherViews.AskAsync(cluster, status, patience, cancellation).ConfigureAwait(false)
                 : new OtherViews(status, []);
             var (text, code) = table(views, arguments);
             await Output.TextAsync(isJson ? Json(body, name) : text).ConfigureAwait(false);

@@ -64,7 +64,9 @@ internal sealed class ReportVerb
     /// <exception cref="UsageException">No node has answered with a success.</exception>
     public Task<ReadOnlyMemory<byte>> GetAsync(
         ParseResult arguments, ClusterHttp cluster, string target, CancellationToken cancellation) =>
-        GetAsync(cluster, target, DurationOption.Read("--timeout", arguments.GetValue(_timeout)!), cancellation);
+        GetAsync(cluster, target, Timeout(arguments), cancellation);
+
+    public TimeSpan Timeout(ParseResult arguments) => DurationOption.Read("--timeout", arguments.GetValue(_timeout)!);
 
     /// <exception cref="UsageException">No node has answered with a success.</exception>
     public static async Task<ReadOnlyMemory<byte>> GetAsync(

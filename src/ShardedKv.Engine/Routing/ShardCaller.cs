@@ -78,8 +78,8 @@ internal sealed class ShardCaller<TClient>(
                 Redirect(request, notLeader.Hint, now);
                 break;
             case TooStale stale:
-                request.WasTooStale = true;
                 TightenBound(request, now);
+                request.WasTooStale = true;
                 Redirect(request, stale.Hint ?? leaders.Of(request.Group), now);
                 QuestionSessionToken(request, now);
                 break;
@@ -221,10 +221,12 @@ internal sealed class ShardCaller<TClient>(
     }
 
     /// <summary>A replica needs two round trips to learn how recent it is, so it can never meet a bound that is about
-    /// as short. Such a read goes on as a linearizable one, which meets every bound.</summary>
+    /// as short. After its second refusal such a read goes on as a linearizable one, which meets every bound.</summary>
+    /// <remarks>This does not go by the measured round trips, because they lag behind a link that slows down.</remarks>
     private void TightenBound(PendingRequest<TClient> read, MonotonicTime now)
     {
-        if (read.Request.ReadAt is ReadTier.BoundedTier bound && bound.StalenessMax <= Links.Fit(TimeSpan.Zero, 3))
+        if (read is { WasTooStale: true, Request.ReadAt: ReadTier.BoundedTier bound }
+            && bound.StalenessMax <= 3 * FittedWaits.RoundTripMax)
         {
             read.Request = read.Request.WithTier(ReadTier.Linearizable);
             sessions.TryEncode(read, routes.Meta.FeatureLevel, now);

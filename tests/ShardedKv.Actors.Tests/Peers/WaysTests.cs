@@ -16,10 +16,7 @@ public sealed class WaysTests
     [Fact]
     public async Task Where_no_nodes_links_can_be_reached_Akka_Remote_carries_the_traffic_and_the_status_says_so()
     {
-        using var nobody = new TcpListener(IPAddress.Loopback, 0);
-        nobody.Start();
-        var port = ((IPEndPoint)nobody.LocalEndpoint).Port;
-        nobody.Stop();
+        var port = ClosedPort();
         await using var cluster = await TestCluster.StartAsync(2, groups: 1, settings: $"links.public-port = {port}", remoting: true);
 
         await WriteAndReadAsync(cluster);
@@ -28,6 +25,23 @@ public sealed class WaysTests
         Assert.All(status.Nodes, node => Assert.Contains(
             $"through Akka.Remote, which is slower: Cannot connect to a node at 127.0.0.1:{port}",
             node.Detour, StringComparison.Ordinal));
+    }
+
+    /// <summary>A relay is found sooner than Akka.Remote is tried.</summary>
+    [Fact]
+    [Trait("Category", "Long")]
+    public async Task Nodes_that_only_Akka_Remote_connects_do_not_stay_relayed()
+    {
+        await using var cluster = new TestCluster(3, 1, $"links.public-port = {ClosedPort()}", remoting: true);
+        await cluster.StartAllAsync();
+        await WriteAndReadAsync(cluster);
+
+        await cluster.StopAsync(1);
+        cluster.Start(1);
+
+        await TestCluster.UntilAsync(async () =>
+            await cluster[0].StatusAsync(TestCluster.Patience) is { LinkWarnings: null } status
+            && status.Nodes.All(node => node.Reachable));
     }
 
     [Fact]
@@ -74,6 +88,13 @@ public sealed class WaysTests
     private sealed class Listener(List<RemotingLifecycleEvent> heard) : UntypedActor
     {
         protected override void OnReceive(object message) => heard.Add((RemotingLifecycleEvent)message);
+    }
+
+    private static int ClosedPort()
+    {
+        using var nobody = new TcpListener(IPAddress.Loopback, 0);
+        nobody.Start();
+        return ((IPEndPoint)nobody.LocalEndpoint).Port;
     }
 
     private static async Task WriteAndReadAsync(TestCluster cluster)

@@ -2,7 +2,6 @@ using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
-using ShardedKv.Engine.Tests.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.Routing;
@@ -55,16 +54,18 @@ public sealed class ReadRoutingTests
 
     [Theory]
     [InlineData(100, true), InlineData(5_000, false)]
-    public void A_bound_that_the_distance_rules_out_is_met_by_a_linearizable_read(int milliseconds, bool isTightened)
+    public void A_short_bound_that_is_missed_twice_is_met_by_a_linearizable_read(int milliseconds, bool isTightened)
     {
         var bench = At(N2, leader: N1);
-        bench.Router.Links = Distances.Of(150);
         var read = Get(ReadTier.Bounded(TimeSpan.FromMilliseconds(milliseconds)));
 
         bench.Reply(bench.AcceptOne("a", read, Deadline), new TooStale(null));
+        var second = Assert.Single(bench.Effects());
+        Assert.Equal(read, RequestCodec.Decode(second.Request.Bytes));
+        bench.Reply(second, new TooStale(null));
+        bench.Pass(TimeSpan.FromMilliseconds(200));
 
         var again = Assert.Single(bench.Effects());
-        Assert.Equal(N1, again.Target);
         Assert.Equal(isTightened ? Get(ReadTier.Linearizable) : read, RequestCodec.Decode(again.Request.Bytes));
     }
 

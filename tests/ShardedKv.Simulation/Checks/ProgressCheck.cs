@@ -68,7 +68,7 @@ internal sealed class ProgressCheck(World world, LinkMesh mesh)
         // A short deadline or a bound on staleness can be less than a round trip.
         var (sent, changedAt) = (world.Time.Now, _changedAt);
         if (sent < changedAt + TakesEffectAfter || deadline != world.Scenario.Load.Deadline
-            || request.ReadAt is ReadTier.BoundedTier || !Served().Contains(region))
+            || !Served().Contains(region))
         {
             return null;
         }
