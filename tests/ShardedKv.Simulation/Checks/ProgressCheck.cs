@@ -65,7 +65,7 @@ internal sealed class ProgressCheck(World world, LinkMesh mesh)
     /// <returns>Takes the reply; null if the request is allowed to fail.</returns>
     public Action<KvReply>? Asked(SimulatedRegion region, KvRequest request, TimeSpan deadline)
     {
-        // A short deadline or a bound on staleness can be less than a round trip.
+        // A short deadline can be less than a round trip.
         var (sent, changedAt) = (world.Time.Now, _changedAt);
         if (sent < changedAt + TakesEffectAfter || deadline != world.Scenario.Load.Deadline
             || !Served().Contains(region))

@@ -71,10 +71,8 @@ internal sealed class MixedLoad(World world, MixedProfile profile)
 
     private void CheckNobodyStarved(Judgement judgement)
     {
-        // A bound on staleness that is shorter than a round trip cannot be met.
         var starved = judgement.History.FirstOrDefault(exchange =>
-            exchange.Deadline == world.Scenario.Load.Deadline && !exchange.IsDefinite
-            && exchange.Request.ReadAt is not ReadTier.BoundedTier);
+            exchange.Deadline == world.Scenario.Load.Deadline && !exchange.IsDefinite);
         if (profile.IsCalm && starved is not null)
         {
             throw new PropertyViolation(Property.Starvation, $"nothing fails, and yet {starved}");
