@@ -28,6 +28,9 @@ internal sealed class Attempt(HandOffOptions options, AskedGroup group)
     /// <summary>The try before this one has failed.</summary>
     public bool IsRetry => failures > 0;
 
+    /// <summary>When the pause before the next try ends, or has ended.</summary>
+    public long DueAt => wakeAt.Milliseconds;
+
     public bool IsDue(MonotonicTime now) => !IsUnderWay && now >= wakeAt;
 
     public void Begin(MonotonicTime now)

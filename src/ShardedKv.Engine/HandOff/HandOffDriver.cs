@@ -187,6 +187,7 @@ public sealed class HandOffDriver
     {
         limit.Tick(now);
         PumpCopies(now);
+        PumpCaughtUp(now);
         var collects = duties.Values.Count(duty => duty.Attempt.IsUnderWay);
         foreach (var (duty, attempt) in duties.Values.Where(duty => duty.Attempt.IsDue(now)))
         {
@@ -204,10 +205,9 @@ public sealed class HandOffDriver
     private void PumpCopies(MonotonicTime now)
     {
         var final = copies.Values.Count(copy => copy.Attempt.IsUnderWay && !copy.IsAnnounced);
-        var all = copies.Values.Count(copy => copy.Attempt.IsUnderWay);
-        var due = copies.Values.Where(copy => copy.Attempt.IsDue(now))
+        var all = copies.Values.Count(copy => copy.Attempt.IsUnderWay && !OnlyKeepsUp(copy));
+        var due = copies.Values.Where(copy => copy.Attempt.IsDue(now) && !OnlyKeepsUp(copy))
             .OrderBy(copy => copy.IsAnnounced).ThenBy(copy => !copy.Attempt.Group.Answers).ThenBy(copy => copy.IsNew).ToList();
-        var sharing = Math.Clamp(copies.Values.Count(copy => !copy.Standing.IsCaughtUp), 1, options.CopiesMax);
         foreach (var copy in due)
         {
             if (!MayAsk(copy, now) || (copy.IsAnnounced ? all : final) >= options.CopiesMax)
@@ -215,12 +215,39 @@ public sealed class HandOffDriver
                 continue;
             }
 
-            copy.MayUseBulk = KnowsBulkPieces && !IsBesideClients;
-            copy.WindowBytes = Math.Min(HandOffBounds.WindowBytesMax, RoomBytes) / sharing;
-            copy.Next(now);
+            Next(copy, now);
             all += copy.Attempt.IsUnderWay ? 1 : 0;
             final += copy.Attempt.IsUnderWay && !copy.IsAnnounced ? 1 : 0;
         }
+    }
+
+    /// <summary>Copies that have caught up ask for changes until the last copy has, too. At a distance they would take
+    /// every turn, so they have their own. The one that has waited longest goes first, or it could fall far behind
+    /// while it still counts as close.</summary>
+    private void PumpCaughtUp(MonotonicTime now)
+    {
+        var free = options.CopiesMax - copies.Values.Count(copy => copy.Attempt.IsUnderWay && OnlyKeepsUp(copy));
+        var due = copies.Values.Where(copy => copy.Attempt.IsDue(now) && OnlyKeepsUp(copy) && MayAsk(copy, now));
+        foreach (var copy in due.OrderBy(copy => copy.Attempt.DueAt))
+        {
+            if (free <= 0)
+            {
+                break;
+            }
+
+            Next(copy, now);
+            free -= copy.Attempt.IsUnderWay ? 1 : 0;
+        }
+    }
+
+    private static bool OnlyKeepsUp(ShardCopy copy) => copy.IsAnnounced && copy.Standing.IsCaughtUp;
+
+    private void Next(ShardCopy copy, MonotonicTime now)
+    {
+        var sharing = Math.Clamp(copies.Values.Count(other => !other.Standing.IsCaughtUp), 1, options.CopiesMax);
+        copy.MayUseBulk = KnowsBulkPieces && !IsBesideClients;
+        copy.WindowBytes = Math.Min(HandOffBounds.WindowBytesMax, RoomBytes) / sharing;
+        copy.Next(now);
     }
 
     private bool MayAsk(ShardCopy copy, MonotonicTime now) =>

@@ -7,7 +7,8 @@ namespace ShardedKv.Core.HandOff;
 public sealed record HandOffOptions
 {
     /// <summary>Shards fetched at a time that are the group's already, and as many of those that are announced while there are none. Each may have three
-    /// pieces under way, and more within <see cref="HandOffBounds.WindowBytesMax"/>.</summary>
+    /// pieces under way, and more within <see cref="HandOffBounds.WindowBytesMax"/>. Beside them, as many that have
+    /// caught up ask for changes.</summary>
     public int CopiesMax { get; init; } = 4;
 
     /// <summary>Groups told at a time that they may delete a shard.</summary>

@@ -84,6 +84,24 @@ public sealed class DistantCopyTests
         move.Finish();
     }
 
+    [Theory]
+    [InlineData(16, false), InlineData(16, true), InlineData(64, false), InlineData(64, true)]
+    public void Many_shards_for_one_group_all_catch_up_and_keep_up(int shards, bool isWritten)
+    {
+        var move = Filled(new DistantMove(shards: shards) { RoundTrip = 150 }, megabytes: 2);
+        var key = 0;
+        move.EachTick = isWritten ? () => move.Put(key++, 100) : move.EachTick;
+
+        move.RunUntil(() => move.IsClose || move.Milliseconds > shards * 500);
+        Assert.True(move.IsClose);
+        var closeAt = move.Milliseconds;
+        move.Asked.Clear();
+        move.RunUntil(() => move.Milliseconds > closeAt + (shards * 100));
+
+        Assert.Equal(shards, move.Asked.Count);
+        move.Finish();
+    }
+
     [Fact]
     public void A_copy_that_cannot_reach_its_source_any_more_is_not_close()
     {

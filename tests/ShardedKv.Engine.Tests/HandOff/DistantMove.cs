@@ -1,3 +1,4 @@
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Replicas;
@@ -7,14 +8,15 @@ using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Tests.HandOff;
 
-/// <summary>Moves s0 from g1 to g2 in virtual time. The source is one round trip away from the target's leader, and so
-/// are its followers.</summary>
+/// <summary>Moves all shards from g1 to g2 in virtual time. The source is one round trip away from the target's leader,
+/// and so are its followers.</summary>
 internal sealed class DistantMove
 {
     private const int Tick = 20;
 
-    private readonly MovingGroup source = new MovingGroup(1).At(MovingGroup.Configuration(1, 1));
-    private readonly MovingGroup target = new MovingGroup(2).At(MovingGroup.Configuration(1, 1));
+    private readonly MovingGroup source;
+    private readonly MovingGroup target;
+    private readonly Configuration moved;
     private readonly ReplicaUnderTest sourceLeader = new();
     private readonly PriorityQueue<Action, (double At, int Order)> events = new();
     private readonly double[] linkFreeAt = new double[2];
@@ -24,8 +26,13 @@ internal sealed class DistantMove
     private double nextTick;
     private long bytesUnderWay;
 
-    public DistantMove(HandOffOptions? options = null) =>
+    public DistantMove(HandOffOptions? options = null, int shards = 1)
+    {
+        var before = MovingGroup.Configuration(1, [.. Enumerable.Repeat(1, shards)]);
+        moved = MovingGroup.Configuration(2, [.. Enumerable.Repeat(2, shards)]);
+        (source, target) = (new MovingGroup(1).At(before), new MovingGroup(2).At(before));
         Driver = new(options ?? new()) { KnowsBulkPieces = true, MeasuresDistance = true };
+    }
 
     public HandOffDriver Driver { get; }
 
@@ -53,7 +60,10 @@ internal sealed class DistantMove
     /// <summary>The longest time for which a client's write would have waited behind pieces, in milliseconds.</summary>
     public double LogQueueMax { get; private set; }
 
-    public bool IsClose => Driver.Progress is [{ IsClose: true }];
+    /// <summary>The shards that the source was asked about.</summary>
+    public HashSet<int> Asked { get; } = [];
+
+    public bool IsClose => Driver.Progress is [_, ..] copies && copies.All(copy => copy.IsClose);
 
     private MonotonicTime Now => new((long)nextTick - Tick);
 
@@ -85,17 +95,19 @@ internal sealed class DistantMove
         }
     }
 
-    /// <summary>Freezes the shard, and checks that it arrives as it is without being copied again.</summary>
+    /// <summary>Freezes the shards, and checks that they arrive as they are without being copied again.</summary>
     public void Finish()
     {
         EachTick = () => { };
-        source.At(MovingGroup.Configuration(2, 2));
-        target.At(MovingGroup.Configuration(2, 2));
-        RunUntil(() => !target.Machine.HandOffs.Serving.IsEmpty);
-        Assert.Equal(source.Hash(0, 1), target.Hash(0, 2));
+        source.At(moved);
+        target.At(moved);
+        RunUntil(() => target.Machine.HandOffs.Serving.Length == moved.Shards.Length);
+        Assert.All(
+            Enumerable.Range(0, moved.Shards.Length),
+            shard => Assert.Equal(source.Hash(shard, 1), target.Hash(shard, 2)));
     }
 
-    private void Follow() => Driver.Follow(target.Machine.HandOffs, MovingGroup.Configuration(2, 2), Now);
+    private void Follow() => Driver.Follow(target.Machine.HandOffs, moved, Now);
 
     private void At(double time, Action action) => events.Enqueue(action, (time, order++));
 
@@ -105,8 +117,14 @@ internal sealed class DistantMove
 
     private void CarryOut(HandOffEffect effect)
     {
+        if (effect is AskGroup { Question: CollectRequest })
+        {
+            return;
+        }
+
         if (effect is AskGroup ask)
         {
+            Asked.Add(ask.Question.Shard.Value);
             var question = HandOffMessageCodec.Decode(HandOffMessageCodec.Encode(ask.Question));
             At(now + (RoundTrip / 2), () => Serve(IsSourceOlder ? question with { Window = 0 } : question));
             return;
