@@ -243,8 +243,10 @@ internal sealed class ClusterNode<TAsker>
                 effects.Enqueue(new ClusterEffect.Explain(reason));
             }
 
+            // The replacement of a node is refused whenever the node comes back, which is no failure.
             if (step is ControllerStep.Propose { Command: FinishOperation { Outcome: OperationRefused refused } finish }
-                && finish.Operation != warnedOf)
+                && finish.Operation != warnedOf
+                && Meta?.OperationOf(finish.Operation)?.Body is not Drain { Retirement: not null })
             {
                 warnedOf = finish.Operation;
                 effects.Enqueue(new ClusterEffect.Warn($"Operation {finish.Operation} has failed: {refused.Reason}"));

@@ -58,10 +58,12 @@ public static class GroupPlanner
 
     /// <summary>While no operation is pending. The id is of the next group's number and of nobody's epoch: what two directors submit, or one for two nodes
     /// that come at once, is one operation.</summary>
-    /// <remarks>It waits for nodes that are away. A group that was formed on them could be given shards and have no majority to serve them.</remarks>
+    /// <remarks>It waits for nodes that are away. A group that was formed on them could be given shards and have no majority to serve them.
+    /// It also waits until the copies of a failed join are dropped, or each new try would add to them.</remarks>
     internal static SubmitOperation? Next(MetaState state, DirectorSettings settings, ControllerFacts facts)
     {
         if (!settings.GroupsAuto || facts.SteadyFor < settings.GrowsAfter
+            || facts.CopiesFor > state.LastConfiguration().Number
             || Missing(state, settings.ReplicationFactor, facts) is not { } join
             || new NodeLoads(state, settings, facts).Usable.Length < join.Replicas
             || OperationRules.FaultOnSubmission(state, join) is not null)

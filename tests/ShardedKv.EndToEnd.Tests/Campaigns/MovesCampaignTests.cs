@@ -36,12 +36,12 @@ public class MovesCampaignTests(ITestOutputHelper output)
         using var folder = new TestFolder(Environment.GetEnvironmentVariable("SKV_CAMPAIGN_DIRECTORY"));
         try
         {
-            // Some moves come into force before their copies are close: what is missing is copied while the shard is frozen.
+            // A move waits until its copies have caught up. They do not rest, so that a busy machine gets there too.
             await using var nodes = await TestNodes.StartAsync(folder.Path, Nodes, $$"""
                 sharded-kv {
                   groups = 3
                   shards = {{(Minutes is null ? 16 : 64)}}
-                  hand-off { ahead-rest = 1, ahead-time-max = 20s }
+                  hand-off { ahead-rest = 0 }
                 }
                 """);
             await RunAsync(nodes, seed, time);

@@ -88,6 +88,23 @@ public sealed class StalledMoveTests
         Assert.Equal(isCancelled ? null : new JoinAuto(1, 3), GroupPlanner.Missing(grown.State, 3));
     }
 
+    [Fact]
+    public void The_copies_of_a_failed_join_are_dropped_before_it_is_tried_again()
+    {
+        var grown = new ControllerUnderTest(nodes: 3, groups: 2);
+        var settings = grown.Settings() with { GroupsAuto = true };
+        for (var step = 0; step < 3; step++)
+        {
+            grown.Meta.Apply(ControllerDirector.Next(grown.State, settings, ControllerFacts.None)!);
+        }
+
+        var facts = new ControllerFacts { CopiesFor = grown.State.Planned!.Number };
+        grown.Meta.Apply(grown.Next(facts: facts with { PlanAge = settings.PlanTimeLimit })!);
+
+        grown.Meta.Apply(Assert.IsType<PutConfiguration>(ControllerDirector.Next(grown.State, settings, facts)));
+        Assert.IsType<SubmitOperation>(ControllerDirector.Next(grown.State, settings, facts));
+    }
+
     private string GivenUpAt(int minute, Func<int, (long Bytes, long Headway, long Size)> copy)
     {
         while (Outcome is OperationPending && ++minutes < 60)
