@@ -41,6 +41,12 @@ public sealed class HandOffDriver
     /// <summary>What the node's memory allows all copies together to have under way.</summary>
     internal long RoomBytes { get; set; } = long.MaxValue;
 
+    /// <summary>As <see cref="SlowFollowers"/> says. Beside clients it has no effect: the copy rests anyway, and their
+    /// writes alone could keep a follower behind for ever.</summary>
+    internal bool HasSlowFollower { get; set; }
+
+    internal bool HasCopies => copies.Count > 0;
+
     /// <summary>In the order of number and shard.</summary>
     public ImmutableArray<CopyProgress> Progress =>
         copies.Count == 0 ? [] : [.. copies.Values.Select(copy => copy.Progress)];
@@ -251,7 +257,9 @@ public sealed class HandOffDriver
     }
 
     private bool MayAsk(ShardCopy copy, MonotonicTime now) =>
-        !copy.IsAnnounced || (limit.Allows && (!copy.IsOfRows || rest.Allows(now)));
+        !copy.IsAnnounced || (limit.Allows && (!copy.IsOfRows || MayAskForRows(now)));
+
+    private bool MayAskForRows(MonotonicTime now) => rest.Allows(now) && (IsBesideClients || !HasSlowFollower);
 
     private void Answered(ShardCopy copy, HandOffMessage answer, MonotonicTime now)
     {

@@ -10,6 +10,18 @@ internal static class Compaction
     /// <summary>A sleeping group compacts its log as soon as this much would go.</summary>
     private const long AtRestBytesMin = 4096;
 
+    /// <summary>A follower that lacks less is not far behind, however short the tail is.</summary>
+    private const long FarBehindBytesMin = 1 << 20;
+
+    /// <summary>A follower with the log up to <paramref name="match"/> can still catch up from it, but has used up a
+    /// quarter of the tail. The rest is for the entries that are under way.</summary>
+    public static bool IsFarBehind(CompactionOptions options, LogSizes log, LogIndex commit, LogIndex match)
+    {
+        var last = LogIndex.Min(commit, log.Last);
+        return match >= log.Start && match < last
+            && log.Between(match, last) > Math.Max(FarBehindBytesMin, options.TailBytesMax / 4);
+    }
+
     /// <summary>The limits for a sleeping group. Its replicas have all caught up, so none of them needs a tail, and a
     /// node may hold the logs of a thousand such groups.</summary>
     public static CompactionOptions AtRest(CompactionOptions options) =>

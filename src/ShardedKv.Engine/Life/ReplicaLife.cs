@@ -187,6 +187,10 @@ public sealed class ReplicaLife
     /// <summary>As in <see cref="LifeOptions"/>, within the memory that the node has left.</summary>
     internal long ProposalBytesMax => parts.Options.ProposalBytesMax;
 
+    /// <inheritdoc cref="Compaction.IsFarBehind"/>
+    internal bool IsFarBehind(LogIndex match) =>
+        parts.Options.Compaction is { } limits && Compaction.IsFarBehind(limits, parts.Log, Status.Commit, match);
+
     /// <summary>While it is on, submitted commands are buffered and make no entry.</summary>
     internal void HoldCommands(bool isOn)
     {

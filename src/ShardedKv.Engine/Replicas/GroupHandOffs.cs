@@ -28,7 +28,7 @@ internal sealed class GroupHandOffs<TOrigin>(ReplicaLife life, GroupReplicaOptio
     public void Tick(MonotonicTime now)
     {
         source.Tick(now);
-        target.Tick(life.ProposalBytesMax, now);
+        target.Tick(life, now);
     }
 
     /// <param name="by">The group that has sent it.</param>

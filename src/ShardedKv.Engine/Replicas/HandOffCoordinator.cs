@@ -5,6 +5,7 @@ using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
 using ShardedKv.Core.Life;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.HandOff;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Replicas;
@@ -17,6 +18,7 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
     private const long UseLasts = 200;
 
     private readonly HandOffDriver driver = new(options) { MeasuresDistance = true };
+    private readonly SlowFollowers followers = new();
 
     // Null: another replica leads.
     private HandOffView? view;
@@ -51,10 +53,12 @@ internal sealed class HandOffCoordinator(HandOffOptions options)
         }
     }
 
-    /// <param name="proposalBytesMax">What the replica's proposals may take. Half of it is left to clients.</param>
-    public void Tick(long proposalBytesMax, MonotonicTime now)
+    /// <param name="life">Half of what its proposals may take is left to clients.</param>
+    public void Tick(ReplicaLife life, MonotonicTime now)
     {
-        driver.RoomBytes = proposalBytesMax / 2;
+        driver.RoomBytes = life.ProposalBytesMax / 2;
+        driver.HasSlowFollower =
+            driver.HasCopies && followers.AreWaitedFor(life.Status.Followers, life.IsFarBehind, now);
         if (view is not null)
         {
             NoteUse(now);

@@ -102,6 +102,38 @@ public sealed class DistantCopyTests
         move.Finish();
     }
 
+    [Theory]
+    [InlineData(false), InlineData(true)]
+    public void A_copy_waits_for_a_slow_follower_unless_clients_use_the_group(bool isBesideClients)
+    {
+        var move = Filled(new DistantMove(), megabytes: 5);
+        move.RunUntil(() => move.BytesSent > 0);
+
+        (move.Driver.HasSlowFollower, move.Driver.IsBesideClients) = (true, isBesideClients);
+        move.RunUntil(() => move.Milliseconds > 8_000);
+        Assert.Equal(isBesideClients, move.IsClose);
+
+        move.Driver.HasSlowFollower = false;
+        move.RunUntil(() => move.IsClose);
+        move.Finish();
+    }
+
+    [Fact]
+    public void A_follower_is_waited_for_only_while_it_is_far_behind_and_takes_entries()
+    {
+        var followers = new SlowFollowers();
+
+        Assert.False(IsWaitedFor(match: 1, at: 0));
+        Assert.True(IsWaitedFor(match: 2, at: 100));
+        Assert.True(IsWaitedFor(match: 2, at: 2_000));
+        Assert.False(IsWaitedFor(match: 2, at: 2_100));
+        Assert.True(IsWaitedFor(match: 3, at: 2_200));
+        Assert.False(IsWaitedFor(match: 10, at: 2_300));
+
+        bool IsWaitedFor(long match, long at) => followers.AreWaitedFor(
+            [new(new(1), new(match)), new(new(2), new(10 + at))], index => index.Value < 10, new(at));
+    }
+
     [Fact]
     public void A_copy_that_cannot_reach_its_source_any_more_is_not_close()
     {
