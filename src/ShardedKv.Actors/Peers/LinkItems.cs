@@ -66,6 +66,7 @@ internal static class LinkItems
                 Via = link.Value.Via?.Value ?? "",
                 RoundTripMs = (int)(link.Value.RoundTrip?.TotalMilliseconds ?? -1),
                 CanRelay = link.Value.CanRelay,
+                IsCut = link.Value.IsCut,
             }),
         },
     };
@@ -76,5 +77,6 @@ internal static class LinkItems
             link => new LinkState(
                 link.Via.Length == 0 ? null : new NodeName(link.Via),
                 link.RoundTripMs < 0 ? null : TimeSpan.FromMilliseconds(link.RoundTripMs),
-                link.CanRelay));
+                link.CanRelay)
+            { IsCut = link.IsCut });
 }

@@ -1,5 +1,6 @@
 using Akka.Actor;
 using Akka.Event;
+using Google.Protobuf;
 using ShardedKv.Actors.Peers.Wire;
 using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
@@ -13,6 +14,10 @@ internal sealed class PeerRouting(
 {
     /// <summary>A timer may be early by the clock that the choice goes by.</summary>
     private const double TimerSlack = 1.1;
+
+    /// <summary>A link with a wrong MTU carries only small packets. So a direct way has to carry more than the largest
+    /// packet before it is used again.</summary>
+    private static readonly ByteString Padding = ByteString.CopyFrom(new byte[10 * 1024]);
 
     private readonly WayChoice _choice = new(
         options.Peer, options.Settings.HelloInterval, options.Settings.SilenceMax, new MonotonicTime(options.Clock()));
@@ -125,7 +130,9 @@ internal sealed class PeerRouting(
         var isInUse = route == (_choice.Relayed ?? Route.Direct);
         var hasNews = isInUse && map.Version != _reportTold && !options.Self.IsClient;
         var report = hasNews ? LinkItems.Report(map) : null;
-        Send(route, new LinkItem { Kind = LinkItemKind.Probe, Stamp = now.Milliseconds, Report = report });
+        var probe = new LinkItem { Kind = LinkItemKind.Probe, Stamp = now.Milliseconds, Report = report };
+        probe.Batch = route.IsDirect && !isInUse ? Padding : ByteString.Empty;
+        Send(route, probe);
     }
 
     private void TakeReport(LinkReport? report)

@@ -10,9 +10,12 @@ internal sealed record LinkState(NodeName? Via, TimeSpan? RoundTrip, bool CanRel
 {
     private static readonly TimeSpan Noise = TimeSpan.FromMilliseconds(2);
 
+    /// <summary>The link is relayed, and there is no direct connection that could soon take over.</summary>
+    public bool IsCut { get; init; }
+
     /// <summary>Whether the other nodes should hear of the change. Small changes of the round trip are no news.
     /// </summary>
     public bool DiffersFrom(LinkState told) => RoundTrip is { } now && told.RoundTrip is { } before
-        ? Via != told.Via || CanRelay != told.CanRelay || (now - before).Duration() > Noise + (before / 8)
+        ? this with { RoundTrip = before } != told || (now - before).Duration() > Noise + (before / 8)
         : this != told;
 }

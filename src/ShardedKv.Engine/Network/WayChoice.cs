@@ -54,6 +54,7 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
             _relayed?.Route.Relays[0],
             way.RoundTrip is { } time ? TimeSpan.FromMilliseconds(time) : null,
             CanRelay: _relayed is null && !_isSearching)
+        { IsCut = _relayed is not null && _direct is null }
         : null;
 
     /// <param name="directHeardAt">When anything last arrived directly; null if there is no direct connection.</param>

@@ -30,8 +30,10 @@ internal sealed class NetworkHealth
 
     /// <summary>Names a relay that a group's majority needs, and that a rollout must therefore not stop. It is null if
     /// there is none.</summary>
-    public string? Fragility => _faults.Values.Where(HasLasted).SelectMany(fault => fault.Relays).Distinct().Order()
-        .Select(LossOf).FirstOrDefault(loss => loss is not null);
+    /// <remarks>A link without a connection counts at once, because the restart of one of its ends makes it look new.
+    /// </remarks>
+    public string? Fragility => _faults.Values.Where(fault => fault.IsCut || HasLasted(fault))
+        .SelectMany(fault => fault.Relays).Distinct().Order().Select(LossOf).FirstOrDefault(loss => loss is not null);
 
     /// <summary>Call on each tick.</summary>
     public void Look(MetaState meta, LinkMap map, MonotonicTime now)
@@ -49,9 +51,10 @@ internal sealed class NetworkHealth
         {
             foreach (var other in running.Skip(place + 1).Where(other => IsBroken(one, other)))
             {
-                NodeName?[] relays = [map.Between(one, other)?.Via, map.Between(other, one)?.Via];
+                LinkState?[] ends = [map.Between(one, other), map.Between(other, one)];
+                var relays = ends.Select(end => end?.Via).OfType<NodeName>().Distinct();
                 var since = before.GetValueOrDefault((one, other))?.Since ?? now;
-                _faults.Add((one, other), new Fault([.. relays.OfType<NodeName>().Distinct()], since));
+                _faults.Add((one, other), new Fault([.. relays], since, ends.Any(end => end?.IsCut == true)));
             }
         }
     }
@@ -128,5 +131,5 @@ internal sealed class NetworkHealth
     }
 
     /// <param name="Relays">The first relay of each end; none if the ends do not reach each other at all.</param>
-    private sealed record Fault(List<NodeName> Relays, MonotonicTime Since);
+    private sealed record Fault(List<NodeName> Relays, MonotonicTime Since, bool IsCut);
 }

@@ -190,11 +190,12 @@ public sealed class StatusMergeTests
 
     /// <param name="count">A fourth node could relay in place of the third.</param>
     [Theory]
-    [InlineData(3, 9_999, null), InlineData(4, 10_000, null)]
-    [InlineData(3, 10_000, "the loss of n3 would stop g1, g2, because other nodes reach each other only through it")]
-    public void A_relayed_link_halts_a_rollout_only_if_it_lasts_and_a_majority_needs_its_relay(
-        int count, long time, string? fragility)
+    [InlineData(3, 9_999, false, false), InlineData(4, 10_000, false, false), InlineData(4, 0, true, false)]
+    [InlineData(3, 10_000, false, true), InlineData(3, 0, true, true)]
+    public void A_relayed_link_halts_a_rollout_only_if_it_is_cut_or_lasts_and_a_majority_needs_its_relay(
+        int count, long time, bool isCut, bool halts)
     {
+        const string Loss = "the loss of n3 would stop g1, g2, because other nodes reach each other only through it";
         NodeName[] names = [.. Enumerable.Range(1, count).Select(number => new NodeName($"n{number}"))];
         var meta = Meta() with
         {
@@ -208,14 +209,14 @@ public sealed class StatusMergeTests
         network.Look(meta, map, new MonotonicTime(0));
         network.Look(meta, map with { }, new MonotonicTime(time));
 
-        Assert.Equal(fragility, network.Fragility);
+        Assert.Equal(halts ? Loss : null, network.Fragility);
         Assert.Equal(["n1 and n2 cannot reach each other directly, so their messages go through n3"], network.Warnings);
 
         ImmutableSortedDictionary<NodeName, LinkState> LinksOf(NodeName from) =>
             names.Where(to => to != from).ToImmutableSortedDictionary(
                 to => to,
                 to => from != names[2] && to != names[2]
-                    ? new LinkState(names[2], null, false)
+                    ? new LinkState(names[2], null, false) { IsCut = isCut }
                     : new LinkState(null, null, true));
     }
 
