@@ -215,7 +215,7 @@ public sealed class StatusMergeTests
         ImmutableSortedDictionary<NodeName, LinkState> LinksOf(NodeName from) =>
             names.Where(to => to != from).ToImmutableSortedDictionary(
                 to => to,
-                to => from != names[2] && to != names[2]
+                to => names.Take(2).Contains(from) && names.Take(2).Contains(to)
                     ? new LinkState(names[2], null, false) { IsCut = isCut }
                     : new LinkState(null, null, true));
     }
