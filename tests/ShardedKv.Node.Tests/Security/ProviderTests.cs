@@ -224,5 +224,20 @@ public sealed class ProviderTests(SecuredNodes nodes) : IAsyncLifetime
         return new JsonWebTokenHandler { SetDefaultTimesOnTokenCreation = false }.CreateToken(token);
     }
 
-    private async Task<int> StatusAsync(string token) => (await nodes.SendAsync(token, "GET /metrics")).Status;
+    /// <summary>On a busy machine the provider can miss the node's time limit. The node then answers 503 until its next
+    /// fetch, and a client tries again.</summary>
+    private async Task<int> StatusAsync(string token)
+    {
+        using var patience = new CancellationTokenSource(6 * ProviderKeys.FetchPause);
+        while (true)
+        {
+            var status = (await nodes.SendAsync(token, "GET /metrics")).Status;
+            if (status != 503 || patience.IsCancellationRequested)
+            {
+                return status;
+            }
+
+            await Task.Delay(TimeSpan.FromSeconds(1));
+        }
+    }
 }
