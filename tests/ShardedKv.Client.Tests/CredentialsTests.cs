@@ -159,7 +159,7 @@ public sealed class CredentialsTests : IAsyncLifetime
         var response = context.Response;
         switch (context.Request.Path.Value!.Replace("/second", "", StringComparison.Ordinal))
         {
-            case "/healthz/live":
+            case "/healthz/live" or "/healthz/ready":
                 return Task.CompletedTask;
             case "/v1/addresses":
                 return response.WriteAsync($$"""{"addresses":["{{_server.Address}}second"]}""");

@@ -131,7 +131,7 @@ public sealed class ShortcutTests : IAsyncLifetime
         }
 
         // On a slow machine the client also asks for the list of nodes, and whether the node is alive.
-        Assert.Equal(["/v1/kv"], _network.Paths.Except(["/v1/addresses", "/healthz/live"]));
+        Assert.Equal(["/v1/kv"], _network.Paths.Except(["/v1/addresses", "/healthz/live", "/healthz/ready"]));
     }
 
     [Fact]

@@ -24,13 +24,18 @@ internal sealed class CallBatches(NodeHttp http, NodeOffers offers, TimeProvider
 
     public bool AreTaken => offers.TakesCalls && time.GetTimestamp() >= Volatile.Read(ref _refusedUntil);
 
+    /// <param name="alone">The call as a request of its own.</param>
     /// <returns>Null if nothing was done, and the call has to be sent by itself.</returns>
     /// <exception cref="OperationCanceledException">The caller gave up.</exception>
     public async Task<NodeAnswer?> SendAsync(
-        BatchedCall call, bool isShortcut, TimeSpan answerTime, CancellationToken cancellation)
+        BatchedCall call, NodeRequest alone, TimeSpan answerTime, CancellationToken cancellation)
     {
         // Encoded now, because a caller that has given up may reuse the memory of its value.
-        var waiting = new WaitingCall(call.Encode()) { IsShortcut = isShortcut };
+        var waiting = new WaitingCall(call.Encode())
+        {
+            IsShortcut = alone.IsShortcut,
+            Alternatives = alone.Alternatives,
+        };
         lock (_gate)
         {
             _gathered.Add(waiting);
@@ -179,6 +184,7 @@ internal sealed class CallBatches(NodeHttp http, NodeOffers offers, TimeProvider
         {
             IsRepeatable = true,
             IsShortcut = batch.TrueForAll(static call => call.IsShortcut),
+            Alternatives = batch.TrueForAll(static call => call.Alternatives.Count > 0) ? batch[0].Alternatives : [],
             ReadStream = (body, cancellation) => ReadAnswersAsync(body, batch, cancellation),
         };
         var answer = await http.SendAsync(offers.Node, request, NodeHttp.AnswerTimeMax, default).ConfigureAwait(false);
@@ -205,6 +211,8 @@ internal sealed class CallBatches(NodeHttp http, NodeOffers offers, TimeProvider
         public byte[] Bytes => bytes;
 
         public bool IsShortcut { get; init; }
+
+        public required IReadOnlyList<Uri> Alternatives { get; init; }
 
         public Tally? Tally { get; set; }
     }

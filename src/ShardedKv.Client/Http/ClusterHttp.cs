@@ -46,7 +46,7 @@ internal sealed class ClusterHttp : IDisposable
         for (var asked = 1; ; asked++)
         {
             var isLast = unasked.Count == 0 || (unasked is [var last] && last == node);
-            var attempt = new Attempt(node, patience - time.GetElapsedTime(began), isLast);
+            var attempt = new Attempt(node, patience - time.GetElapsedTime(began), isLast) { Unasked = unasked };
             var verdict = await ask(attempt).ConfigureAwait(false);
             if (verdict is Verdict<T>.Settled)
             {
@@ -116,7 +116,10 @@ internal sealed class ClusterHttp : IDisposable
                     return new Verdict<NodeAnswer>.Elsewhere("the timeout expired");
                 }
 
-                var answer = await _shortcuts.SendAsync(attempt.Node, next, attempt.Left, cancellation).ConfigureAwait(false);
+                var mayLeave = !attempt.IsLast && request is { TakesTimeout: true, IsPolled: false };
+                var sent = mayLeave ? next with { Alternatives = attempt.Unasked } : next;
+                var answer = await _shortcuts.SendAsync(attempt.Node, sent, attempt.Left, cancellation)
+                    .ConfigureAwait(false);
                 next = request;
                 Updates.After(attempt.Node, answer);
                 if (answer is NodeAnswer.Answered && !_waitsForConnection)

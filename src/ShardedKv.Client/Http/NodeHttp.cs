@@ -20,21 +20,12 @@ internal sealed class NodeHttp : IDisposable
     /// <summary>How long a long answer may pause: a node that is gone sends no more bytes, and does not say so.</summary>
     public static readonly TimeSpan SilenceMax = TimeSpan.FromSeconds(30);
 
-    /// <summary>After so long without an answer, and so long again, a node is asked whether it lives.</summary>
-    private static readonly TimeSpan AliveInterval = TimeSpan.FromSeconds(2);
-
-    /// <summary>A node that lives says so at once, whatever else it is at.</summary>
-    private static readonly TimeSpan AliveTimeMax = TimeSpan.FromSeconds(1);
-
-    /// <summary>Replaces both of those for a shortcut. Together they are as long as the others take to elect a leader.
-    /// </summary>
-    private static readonly TimeSpan ShortcutAliveTime = TimeSpan.FromMilliseconds(500);
-
     /// <summary>The longest answer that is held in memory: eight MiB of values of many keys, of signs that JSON writes as six each.</summary>
     public const int AnswerBytesMax = 64 * 1024 * 1024;
 
     private readonly HttpClient _http;
     private readonly HttpClient? _blockingHttp;
+    private readonly NodeChecks _checks;
     private readonly ITokenSource? _tokens;
     private readonly Func<int, string>? _accessAdvice;
     private readonly string? _tlsAdvice;
@@ -45,6 +36,7 @@ internal sealed class NodeHttp : IDisposable
     {
         _http = NodeHandlers.ClientOf(options);
         _blockingHttp = NodeHandlers.BlockingClientOf(options);
+        _checks = new NodeChecks(TransmitAsync);
         _accessAdvice = options?.AccessAdvice;
         _tlsAdvice = options?.TrustedAuthorities is null ? options?.TlsAdvice : null;
         _tokens = options?.Credentials?.Open(
@@ -116,7 +108,9 @@ internal sealed class NodeHttp : IDisposable
             var sending = request.ReadStream is { } read
                 ? StreamAsync(message, read, time.Token)
                 : TransmitAsync(message, time.Token);
-            using var response = await (request.IsRead || request.IsRepeatable ? WhileAliveAsync(node, request, sending, time) : sending).ConfigureAwait(false);
+            using var response = await (request.IsRead || request.IsRepeatable
+                ? _checks.WaitAsync(node, request, sending, answerTime, time)
+                : sending).ConfigureAwait(false);
             if (request.ReadStream is not null && IsStream(response))
             {
                 return new NodeAnswer.Answered((int)response.StatusCode, default);
@@ -260,47 +254,6 @@ internal sealed class NodeHttp : IDisposable
         {
             response.Dispose();
             throw;
-        }
-    }
-
-    /// <summary>A process that stands still, or is cut off, keeps its connections and says nothing: others can answer meanwhile.</summary>
-    private async Task<HttpResponseMessage> WhileAliveAsync(
-        Uri node, NodeRequest request, Task<HttpResponseMessage> sending, CancellationTokenSource time)
-    {
-        var (interval, patience) = request.IsShortcut ? (ShortcutAliveTime, ShortcutAliveTime) : (AliveInterval, AliveTimeMax);
-        while (!sending.IsCompleted)
-        {
-            await ((Task)sending).WaitAsync(interval, BlockingCall.Time)
-                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
-
-            // The answer may come at any moment, also while the node is asked whether it lives.
-            if (!sending.IsCompleted && !await IsAliveAsync(node, patience, time.Token).ConfigureAwait(false)
-                && !sending.IsCompleted)
-            {
-                // CancelAsync needs the thread pool, which a blocking call must do without.
-                time.Cancel();
-            }
-
-            // A node that has just been found alive is slow, and more checks would only add to its load.
-            (interval, patience) = (AliveInterval, AliveTimeMax);
-        }
-
-        return await sending.ConfigureAwait(false);
-    }
-
-    private async Task<bool> IsAliveAsync(Uri node, TimeSpan patience, CancellationToken cancellation)
-    {
-        using var time = CancellationTokenSource.CreateLinkedTokenSource(cancellation);
-        using var timer = BlockingCall.CancelAfter(time, patience);
-        try
-        {
-            using var live = new HttpRequestMessage(HttpMethod.Get, NodeAddress.Resolve(node, NodeRoutes.Live.Path));
-            using var answer = await TransmitAsync(live, time.Token).ConfigureAwait(false);
-            return true;
-        }
-        catch (Exception failure) when (failure is OperationCanceledException or HttpRequestException)
-        {
-            return false;
         }
     }
 

@@ -47,6 +47,10 @@ internal sealed record NodeRequest(HttpMethod Method, string Target, ReadOnlyMem
     /// <summary>It goes to its key's leader only to save a hop, so it soon gives up on a node that is silent.</summary>
     public bool IsShortcut { get; init; }
 
+    /// <summary>The nodes that would be asked next. A request that may be sent again stops waiting at a node that is
+    /// not ready, if one of these is.</summary>
+    public IReadOnlyList<Uri> Alternatives { get; init; } = [];
+
     /// <summary>The request to the store, if it goes to the shard of its key.</summary>
     public KvRequest? Keyed { get; init; }
 

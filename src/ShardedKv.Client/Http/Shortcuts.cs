@@ -71,7 +71,7 @@ internal sealed class Shortcuts
                 && batches is { AreTaken: true } && left > TimeSpan.Zero && !cancellation.IsCancellationRequested
                 && CallOf(request, left) is { } call)
             {
-                answer = await batches.SendAsync(call, request.IsShortcut, left, cancellation).ConfigureAwait(false);
+                answer = await batches.SendAsync(call, request, left, cancellation).ConfigureAwait(false);
                 left -= Stopwatch.GetElapsedTime(began);
             }
 

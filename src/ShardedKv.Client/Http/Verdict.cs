@@ -22,4 +22,8 @@ internal abstract record Verdict<T>
 
 /// <param name="Left">Of the caller's time.</param>
 /// <param name="IsLast">Every node that was given has been asked, this one included.</param>
-internal sealed record Attempt(Uri Node, TimeSpan Left, bool IsLast);
+internal sealed record Attempt(Uri Node, TimeSpan Left, bool IsLast)
+{
+    /// <summary>The nodes whose turn is still to come. <see cref="Node"/> may be among them.</summary>
+    public IReadOnlyList<Uri> Unasked { get; init; } = [];
+}
