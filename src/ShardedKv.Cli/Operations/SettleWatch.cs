@@ -81,6 +81,14 @@ internal sealed class SettleWatch(
         }
 
         var pending = status.Operations?.FirstOrDefault(operation => operation.Description == description);
-        return pending is null ? null : $"waiting for {MessageText.Cell(pending.WaitingFor)}";
+        if (pending is not null)
+        {
+            return $"waiting for {MessageText.Cell(pending.WaitingFor)}";
+        }
+
+        // A node that the cluster has refused, or that is cut off, never lists the change.
+        var fault = status.Nodes.FirstOrDefault(node => node.Self)?.Fault;
+        return "waiting for the cluster to confirm the change"
+            + (fault is null ? "" : $"; {Outage.Reporter(status)}: {MessageText.Cell(fault)}");
     }
 }

@@ -44,6 +44,29 @@ public class SettlingTests
     }
 
     [Fact]
+    public async Task A_wait_at_a_node_that_does_not_list_the_change_says_so_with_the_nodes_fault()
+    {
+        await using var node = await ControllerInProcess.StartAsync();
+        var change = new TaskCompletionSource<long>(TaskCreationOptions.RunContinuationsAsynchronously);
+        node.Status = _ =>
+        {
+            change.TrySetResult(3);
+            return Statuses.Settled with { Nodes = [Statuses.Settled.Nodes[0] with { Fault = "it is too old" }] };
+        };
+        using var lines = new StringWriter();
+        using var cluster = new ClusterHttp(new([node.Address]));
+
+        var view = new ProgressLines(lines, new HastyClock());
+        await new SettleWatch(new StatusReader(cluster), view, TimeProvider.System)
+            .RunAsync(change.Task, new ShardsSettled([]), TimeSpan.FromSeconds(60), CancellationToken.None);
+
+        Assert.StartsWith(
+            "moved: nothing yet; waiting for the cluster to confirm the change; n1: it is too old",
+            lines.ToString(),
+            StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_wait_that_is_over_says_what_is_missing()
     {
         await using var node = await ControllerInProcess.StartAsync();
@@ -90,6 +113,16 @@ public class SettlingTests
         using var cluster = new ClusterHttp(new([node.Address]));
         await new SettleWatch(new StatusReader(cluster), new ProgressLines(lines, new StoppedClock()), TimeProvider.System)
             .RunAsync(Task.FromResult(3L), awaited ?? new ShardsSettled([]), patience, CancellationToken.None);
+    }
+
+    /// <summary>A line of progress is due whenever it is read.</summary>
+    private sealed class HastyClock : TimeProvider
+    {
+        private long _minutes;
+
+        public override long TimestampFrequency => 1;
+
+        public override long GetTimestamp() => 60 * Interlocked.Increment(ref _minutes);
     }
 
     /// <summary>With a real clock, a slow machine would print lines of progress before the last one.</summary>
