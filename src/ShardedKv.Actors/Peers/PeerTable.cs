@@ -11,6 +11,10 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
 {
     private const int NamedMax = 10;
 
+    /// <summary>It only helps a node that has met no other since its start.</summary>
+    private const string BootstrapHint =
+        " (if the cluster has other nodes by now, name one in sharded-kv.bootstrap.nodes or in discovery)";
+
     /// <summary>An ordinary first connection is made sooner.</summary>
     private static readonly TimeSpan ConnectingMax = TimeSpan.FromSeconds(2);
 
@@ -42,7 +46,7 @@ internal sealed class PeerTable(NodeClock clock, NodeName self = default)
     public string? Isolation => There.Count == 0 && Silent(ConnectingMax).Intersect(AllNodes).Any()
         ? "this node cannot reach "
             + string.Join(", ", Nodes.Take(NamedMax).Select(p => $"{p.Key} at {p.Value.Address}"))
-            + " (if the cluster has other nodes by now, name one in sharded-kv.bootstrap.nodes or in discovery)"
+            + (Nodes.Any(p => p.Value.SpeaksFrom is not null) ? "" : BootstrapHint)
         : null;
 
     /// <summary>From any thread.</summary>

@@ -68,6 +68,11 @@ internal static class HealthVerb
         var faults = nodes.Select(node => FaultOf(status, node, heard[node.Name].FirstOrDefault()));
         var (code, text) = Verdict(status, [.. faults.OfType<string>()], nodes.Length, views.Running);
         await Output.TextAsync(text).ConfigureAwait(false);
+        var answered = answers.Where(one => one.Second is NodeAnswer.Answered).Select(one => one.First.Name);
+        if (Outage.Help([first, .. views.Others], answered) is { } help)
+        {
+            await Output.LineAsync(help).ConfigureAwait(false);
+        }
 
         // A node that has not found its cluster yet lists no nodes, not even itself.
         if (nodes.Length == 0

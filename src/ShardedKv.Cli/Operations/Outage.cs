@@ -41,6 +41,22 @@ internal static class Outage
         return lines;
     }
 
+    /// <summary>Points to the manual if no sign of life is known of a majority of some group.</summary>
+    /// <param name="views">Every status that this machine has got.</param>
+    /// <param name="answered">The nodes that have answered this machine in any other way.</param>
+    /// <returns>Null if every group has a leader or a living majority, or if other advice applies.</returns>
+    public static string? Help(IReadOnlyList<ClusterStatus> views, IEnumerable<string> answered)
+    {
+        var alive = views.SelectMany(view => view.Nodes).Where(node => node.Reachable).Select(node => node.Name)
+            .Concat(answered).ToHashSet();
+        var lacksMajority = views.SelectMany(view => view.Groups).GroupBy(group => group.Group).Any(rows => rows.All(
+            group => group is { LeaderNode: null, Replicas.IsEmpty: false } && !HasMajority(group, alive.Contains)));
+        return lacksMajority && !views.Any(view => HasYielded(view) || view.Recovery is not null)
+            ? "This machine cannot reach a majority either. If the missing nodes cannot come back, "
+                + "see the manual's page on faults, and do not wipe any node."
+            : null;
+    }
+
     /// <summary>The cluster's nodes that the reporting node does not reach.</summary>
     public static string[] Missing(ClusterStatus status) =>
         [.. status.Nodes.Where(node => node is { Reachable: false, IsDrained: false }).Select(node => node.Name)];
@@ -80,8 +96,11 @@ internal static class Outage
         return line;
     }
 
-    private static bool HasMajorities(ClusterStatus status, IEnumerable<string> down) => status.Groups.All(group =>
-        2 * group.Replicas.Count(replica => !down.Contains(replica.Node)) > group.Replicas.Length);
+    private static bool HasMajorities(ClusterStatus status, IEnumerable<string> down) =>
+        status.Groups.All(group => HasMajority(group, node => !down.Contains(node)));
+
+    private static bool HasMajority(GroupRow group, Func<string, bool> isUp) =>
+        2 * group.Replicas.Count(replica => isUp(replica.Node)) > group.Replicas.Length;
 
     private static string Listed(string[] names, string conjunction) =>
         names.Length == 1 ? names[0] : $"{string.Join(", ", names[..^1])} {conjunction} {names[^1]}";

@@ -219,6 +219,28 @@ public class HealthVerbTests
             "no, running but not reachable from n3", StatusTable.Nodes(alone, ["n1"]), StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task Health_points_to_the_manual_when_skv_reaches_no_majority_either()
+    {
+        await using var node = await ControllerInProcess.StartAsync();
+        string[] names = ["n1", "n2", "n3"];
+        node.Status = _ => Leaderless with
+        {
+            Nodes = [.. names.Select(name => new NodeRow(name, null, null, name == "n1", name == "n1"))],
+            Groups = Leaderless.Groups.SetItem(1, Leaderless.Groups[1] with
+            {
+                Replicas = [.. names.Select((name, id) => new ReplicaRow(id, name, null, null, null, null))],
+            }),
+        };
+        using var skv = new Skv();
+
+        var (code, output, _) = await skv.RunAsync(["health", "--timeout", "60s", "--address", node.HttpAddress]);
+
+        Assert.Equal(4, code);
+        Assert.Contains("see the manual's page on faults", output, StringComparison.Ordinal);
+        Assert.DoesNotMatch("down|dead|recover", output);
+    }
+
     /// <summary>The first group has these replicas.</summary>
     private static ClusterStatus With(params ReplicaRow[] replicas) =>
         Statuses.Settled with { Groups = [Statuses.Settled.Groups[0], Statuses.Settled.Groups[1] with { Replicas = [.. replicas] }, Statuses.Settled.Groups[2]] };

@@ -33,6 +33,28 @@ public class OutageTests
         Assert.Equal(advice is null ? null : advice + rest, Outage.Lines(status).SingleOrDefault());
     }
 
+    /// <param name="seen">The nodes that a second node reaches, which has answered this machine.</param>
+    /// <param name="answered">The nodes that have only said whether they are ready.</param>
+    [Theory]
+    [InlineData("", "", true), InlineData("2", "", true), InlineData("", "2", true)]
+    [InlineData("23", "", false), InlineData("2", "3", false)]
+    public void Health_points_to_the_manual_only_if_no_majority_is_known_to_be_alive(
+        string seen, string answered, bool points)
+    {
+        var help = Outage.Help([ViewOf("1"), ViewOf(seen)], answered.Select(n => $"n{n}"));
+
+        Assert.Equal(points, help is not null);
+
+        static ClusterStatus ViewOf(string reached) => Statuses.Settled with
+        {
+            Nodes = [.. "12345".Select(n => new NodeRow($"n{n}", null, null, reached.Contains(n), false))],
+            Groups =
+            [
+                new(1, null, 2, 7, 6, [.. "12345".Select(n => new ReplicaRow(n, $"n{n}", null, null, null, null))]),
+            ],
+        };
+    }
+
     [Theory]
     [InlineData("groups"), InlineData("shards"), InlineData("shards --json")]
     public async Task A_node_that_knows_no_cluster_yet_gives_an_error_and_no_empty_list(string words)

@@ -21,6 +21,23 @@ public sealed class UnreachedPeerTests
         Assert.StartsWith("this node cannot reach n2 at host2:9080", peers.Isolation, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public void Only_a_node_that_has_met_no_peer_is_told_to_check_its_bootstrap_setting()
+    {
+        var (time, peer) = (new SetTime(), new NodeName("n2"));
+        var peers = new PeerTable(new NodeClock(time));
+        peers.Add(peer, ActorRefs.Nobody, "host2:9080");
+        time.Seconds = 3;
+        var before = peers.Isolation;
+
+        peers.Seen(new PeerIdentity(peer, default, null, "host2:9080", ""));
+        peers.Lost(peer);
+        time.Seconds = 6;
+
+        Assert.Contains("sharded-kv.bootstrap.nodes", before, StringComparison.Ordinal);
+        Assert.Equal("this node cannot reach n2 at host2:9080", peers.Isolation);
+    }
+
     private sealed class SetTime : TimeProvider
     {
         public long Seconds { get; set; }
