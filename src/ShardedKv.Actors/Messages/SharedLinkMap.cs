@@ -10,9 +10,18 @@ internal sealed class SharedLinkMap(NodeName self)
 {
     private LinkMap _map = new(self);
 
+    /// <summary>Raised on the thread that has changed <see cref="LinkMap.RoutesVersion"/>.</summary>
+    public event Action? RoutesChanged;
+
     public LinkMap Now => Volatile.Read(ref _map);
 
     /// <param name="change">May be called more than once.</param>
-    public void Change(Func<LinkMap, LinkMap> change) =>
-        ImmutableInterlocked.Update(ref _map, change);
+    public void Change(Func<LinkMap, LinkMap> change)
+    {
+        var before = Now.RoutesVersion;
+        if (ImmutableInterlocked.Update(ref _map, change) && Now.RoutesVersion != before)
+        {
+            RoutesChanged?.Invoke();
+        }
+    }
 }

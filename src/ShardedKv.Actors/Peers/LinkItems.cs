@@ -69,7 +69,20 @@ internal static class LinkItems
                 IsCut = link.Value.IsCut,
             }),
         },
+        Detours =
+        {
+            map.Detours.Select(detour => new ReportedDetour
+            {
+                Node = detour.Key.Value,
+                Relays = { detour.Value.Relays.Select(relay => relay.Value) },
+            }),
+        },
     };
+
+    public static ImmutableSortedDictionary<NodeName, Route> ReadDetours(LinkReport report) =>
+        report.Detours.DistinctBy(detour => detour.Node).ToImmutableSortedDictionary(
+            detour => new NodeName(detour.Node),
+            detour => new Route([.. detour.Relays.Select(relay => new NodeName(relay))]));
 
     public static ImmutableSortedDictionary<NodeName, LinkState> Read(LinkReport report) =>
         report.Links.DistinctBy(link => link.Node).ToImmutableSortedDictionary(

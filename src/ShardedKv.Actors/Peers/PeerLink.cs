@@ -1,24 +1,30 @@
 using Akka.Actor;
+using Akka.Event;
 using Akka.Remote;
+using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Threads;
 using ShardedKv.Core.Configurations;
 
 namespace ShardedKv.Actors.Peers;
 
 /// <summary>
-/// One end of the only path between two nodes. It knows who speaks there (<see cref="LinkEnd"/>), looks after the ways
-/// to it (<see cref="PeerWays"/>, <see cref="PeerRouting"/>), and sends what everybody here has for it
-/// (<see cref="PeerPost"/>).
+/// One end of the only path between two nodes. It knows who speaks there (<see cref="PeerAdmission"/>), looks after the
+/// ways to it (<see cref="LinkEnd"/>, <see cref="PeerWays"/>, <see cref="PeerRouting"/>), and sends what everybody here
+/// has for it (<see cref="PeerPost"/>).
 /// </summary>
 internal sealed class PeerLink : UntypedActor, IWithTimers
 {
     private readonly LinkEnd _end;
     private readonly TimeSpan _helloInterval;
+    private readonly SharedLinkMap _network;
+    private readonly Action _lookAtRoutes;
     private BackupTicks? _backupHellos;
 
     public PeerLink(PeerLinkOptions options)
     {
-        _helloInterval = options.Settings.HelloInterval;
+        var link = Self;
+        (_helloInterval, _network) = (options.Settings.HelloInterval, options.Network);
+        _lookAtRoutes = () => link.Tell(RoutesChanged.Instance, ActorRefs.NoSender);
         _end = new LinkEnd(options, Context, time => Timers.StartSingleTimer(Due.Route, Due.Route, time));
     }
 
@@ -32,6 +38,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         Context.System.EventStream.Subscribe(Self, typeof(DisassociatedEvent));
         Context.System.EventStream.Subscribe(Self, typeof(QuarantinedEvent));
         Timers.StartPeriodicTimer(Due.Hello, Due.Hello, TimeSpan.Zero, _helloInterval);
+        _network.RoutesChanged += _lookAtRoutes;
 
         // The peer closes a silent link, and a new connection needs the thread pool.
         var link = Self;
@@ -41,6 +48,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
     protected override void PostStop()
     {
         _backupHellos?.Stop();
+        _network.RoutesChanged -= _lookAtRoutes;
         Context.System.EventStream.Unsubscribe(Self);
         try
         {
@@ -60,7 +68,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
             _end.Routing.Look(isUrgent: true);
         }
 
-        if (_end.Post.TryTake(message, _end.Trust))
+        if (_end.Post.TryTake(message, _end.Admission.Trust))
         {
             return;
         }
@@ -75,11 +83,11 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
                 _end.Post.Send();
                 break;
             case PeerWire.Hello hello:
-                _end.Greet(hello);
+                _end.Admission.Greet(hello);
                 _end.Routing.Look();
                 break;
             case ConnectionSpeaks speaks:
-                _end.Greet(speaks.Connection, speaks.Hello);
+                _end.Admission.Greet(speaks.Connection, speaks.Hello);
                 _end.Routing.Look();
                 break;
             case RelayHop hop:
@@ -93,7 +101,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
                 _end.Receive(arrived.Item);
                 _end.Post.Send();
                 break;
-            case Due.Route:
+            case Due.Route or RoutesChanged:
                 _end.Routing.Look();
                 _end.Post.Send();
                 break;
@@ -106,7 +114,7 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
                 Timers.StartSingleTimer(Due.Dial, Due.Dial, _end.Ways.RetryIn);
                 break;
             case Due.Dial:
-                _end.Ways.Dial(_end.OwnHello());
+                _end.Ways.Dial(_end.Hellos.Own());
                 break;
             case Due.Hello:
                 _backupHellos?.TimerHasTicked();
@@ -116,19 +124,19 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
                 _end.Take(hosted);
                 break;
             case IdentityIs or DiskIs or LeadsAre:
-                _end.Describe(message);
+                _end.Hellos.Describe(message);
                 break;
             case ExpectPeer expect:
                 _end.Take(expect);
                 break;
             case PeerIsAt found:
-                _end.Take(found);
+                _end.Hellos.Take(found);
                 break;
             case DisassociatedEvent gone:
                 _end.Take(gone);
                 break;
             case QuarantinedEvent quarantined:
-                _end.Take(quarantined);
+                _end.Hellos.Take(quarantined);
                 break;
             default:
                 Unhandled(message);
@@ -142,5 +150,11 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
         Hello,
         Dial,
         Route,
+    }
+
+    /// <summary>From another link of the node, which may outlive this one.</summary>
+    private sealed class RoutesChanged : IDeadLetterSuppression
+    {
+        public static readonly RoutesChanged Instance = new();
     }
 }

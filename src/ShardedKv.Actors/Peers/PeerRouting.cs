@@ -85,6 +85,10 @@ internal sealed class PeerRouting(
         {
             lookAfter(WayChoice.SearchPause * TimerSlack);
         }
+        else if (step.HoldsNews)
+        {
+            lookAfter(WayChoice.NewsPause * TimerSlack);
+        }
 
         if (step.SwitchTo is { } next)
         {
@@ -139,8 +143,8 @@ internal sealed class PeerRouting(
     {
         if (report is not null && _isUnderstood && _isTrusted && !options.IsClient)
         {
-            var links = LinkItems.Read(report);
-            options.Network.Change(map => map.WithReport(options.Peer, links));
+            var (links, detours) = (LinkItems.Read(report), LinkItems.ReadDetours(report));
+            options.Network.Change(map => map.WithReport(options.Peer, links, detours));
             _reportHeld = report.Version;
         }
     }
@@ -164,7 +168,7 @@ internal sealed class PeerRouting(
     {
         if (item.Hello is not null)
         {
-            if (!end.Admit(HelloCodec.Read(item.Hello)))
+            if (!end.Admission.Admit(HelloCodec.Read(item.Hello)))
             {
                 return;
             }
@@ -193,7 +197,7 @@ internal sealed class PeerRouting(
         {
             Use(route);
         }
-        else if (_foundHello is { } hello && end.Admit(hello))
+        else if (_foundHello is { } hello && end.Admission.Admit(hello))
         {
             HeardAt = options.Clock();
             Use(route);
@@ -241,7 +245,7 @@ internal sealed class PeerRouting(
         }
 
         // The other end may not know this one yet.
-        item.Hello = HelloCodec.Write(end.OwnHello());
+        item.Hello = HelloCodec.Write(end.Hellos.Own());
         LinkItems.Send(options, route, item);
     }
 

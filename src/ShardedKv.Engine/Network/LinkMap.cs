@@ -5,14 +5,24 @@ namespace ShardedKv.Engine.Network;
 
 /// <summary>What one node knows of the links between nodes: its own, and those that each reachable peer has reported.
 /// Client nodes appear in no map but their own.</summary>
+/// <remarks>Routes are built as in a path-vector protocol: a node puts a neighbour in front of that neighbour's own
+/// route. So it needs no report of a node that it does not reach yet, and a long route is found in one search.
+/// </remarks>
 internal sealed record LinkMap(NodeName Self)
 {
     /// <summary>The nodes that this node reaches.</summary>
     public ImmutableSortedDictionary<NodeName, LinkState> Own { get; private init; } =
         ImmutableSortedDictionary<NodeName, LinkState>.Empty;
 
-    /// <summary>Increases with each change of <see cref="Own"/>.</summary>
+    /// <summary>The best route to each node for which this one cannot relay directly.</summary>
+    public ImmutableSortedDictionary<NodeName, Route> Detours { get; private init; } =
+        ImmutableSortedDictionary<NodeName, Route>.Empty;
+
+    /// <summary>Increases with each change of <see cref="Own"/> or <see cref="Detours"/>.</summary>
     public long Version { get; private init; } = 1;
+
+    /// <summary>Increases only with the changes that affect routes. The peers hear of those at once.</summary>
+    public long RoutesVersion { get; private init; }
 
     /// <summary>The longest round trip from this node to a node that it reaches; zero if none is measured.</summary>
     public TimeSpan RoundTripMax => Own.Values.Max(link => link.RoundTrip) ?? TimeSpan.Zero;
@@ -20,13 +30,15 @@ internal sealed record LinkMap(NodeName Self)
     /// <summary>The same between any two nodes, as far as they have reported their links.</summary>
     public TimeSpan LongestRoundTrip { get; private init; }
 
-    private ImmutableSortedDictionary<NodeName, ImmutableSortedDictionary<NodeName, LinkState>> Reports { get; init; } =
-        ImmutableSortedDictionary<NodeName, ImmutableSortedDictionary<NodeName, LinkState>>.Empty;
+    private ImmutableSortedDictionary<NodeName, Report> Reports { get; init; } =
+        ImmutableSortedDictionary<NodeName, Report>.Empty;
+
+    private IEnumerable<NodeName> Neighbours => Own.Where(link => link.Value.CanRelay).Select(link => link.Key);
 
     /// <returns>The nodes that <paramref name="node"/> reaches; null if that is not known, because this node does not
     /// reach it or it runs an earlier release.</returns>
     public ImmutableSortedDictionary<NodeName, LinkState>? LinksOf(NodeName node) =>
-        node == Self ? Own : Reports.GetValueOrDefault(node);
+        node == Self ? Own : Reports.GetValueOrDefault(node)?.Links;
 
     /// <returns>Null if <paramref name="from"/> does not reach <paramref name="to"/>, or that is not known.</returns>
     public LinkState? Between(NodeName from, NodeName to) => LinksOf(from)?.GetValueOrDefault(to);
@@ -40,60 +52,61 @@ internal sealed record LinkMap(NodeName Self)
         {
             return told is null && !Reports.ContainsKey(peer)
                 ? this
-                : Measured(this with { Own = Own.Remove(peer), Reports = Reports.Remove(peer), Version = Version + 1 });
+                : Followed(this with { Own = Own.Remove(peer), Reports = Reports.Remove(peer), Version = Version + 1 });
         }
 
         return told is null || link.DiffersFrom(told)
-            ? Measured(this with { Own = Own.SetItem(peer, link), Version = Version + 1 })
+            ? Followed(this with { Own = Own.SetItem(peer, link), Version = Version + 1 })
             : this;
     }
 
-    public LinkMap WithReport(NodeName peer, ImmutableSortedDictionary<NodeName, LinkState> links) =>
-        Measured(this with { Reports = Reports.SetItem(peer, links) });
+    /// <param name="detours">The peer's <see cref="Detours"/>.</param>
+    public LinkMap WithReport(
+        NodeName peer,
+        ImmutableSortedDictionary<NodeName, LinkState> links,
+        ImmutableSortedDictionary<NodeName, Route>? detours = null) =>
+        Followed(this with { Reports = Reports.SetItem(peer, new Report(links, detours ?? Detours.Clear())) });
 
     /// <summary>The best relayed route through each neighbour: fewest relays first, then by round trip.</summary>
-    public IReadOnlyList<Route> RoutesTo(NodeName peer)
-    {
-        List<(Route Route, TimeSpan Time)> routes = [];
-        HashSet<NodeName> seen = [Self, peer];
-        List<(NodeName Node, ImmutableArray<NodeName> Relays, TimeSpan Time)> reached = [(peer, [], TimeSpan.Zero)];
-
-        // The search goes backwards from the peer, so for a dead one it ends after the first step.
-        for (var relays = 1; relays <= Route.RelaysMax && reached.Count > 0; relays++)
-        {
-            var nearer = reached;
-            reached = [];
-            foreach (var node in Reports.Keys.Where(node => !seen.Contains(node)))
-            {
-                var onward = nearer.Where(next => Between(node, next.Node) is { CanRelay: true })
-                    .Select(next => (next.Relays, Time: next.Time + TimeOf(node, next.Node)))
-                    .ToList();
-                if (onward.Count > 0)
-                {
-                    var best = onward.MinBy(next => next.Time);
-                    reached.Add((node, best.Relays.Insert(0, node), best.Time));
-                    seen.Add(node);
-                }
-            }
-
-            routes.AddRange(reached.Where(first => Between(Self, first.Node) is { CanRelay: true })
-                .Select(first => (Route: new Route(first.Relays), Time: first.Time + TimeOf(Self, first.Node)))
-                .OrderBy(route => route.Time));
-        }
-
-        return routes.ConvertAll(route => route.Route);
-    }
+    public IReadOnlyList<Route> RoutesTo(NodeName peer) =>
+    [
+        .. from first in Neighbours
+           where first != peer
+           let onward = Reports.GetValueOrDefault(first)?.RouteTo(peer)
+           where onward is not null && onward.Relays.Length < Route.RelaysMax && !onward.Relays.Contains(Self)
+           orderby onward.Relays.Length, TimeOf(Self, first) + TimeOf(first, onward.Relays.FirstOrDefault(peer))
+           select new Route(onward.Relays.Insert(0, first)),
+    ];
 
     /// <summary>Whether a node on the route is known to have lost the next one.</summary>
     public bool IsBroken(Route route, NodeName peer) => route.Relays.Prepend(Self)
         .Zip(route.Relays.Append(peer))
         .Any(hop => LinksOf(hop.First) is { } links && !links.ContainsKey(hop.Second));
 
-    private static LinkMap Measured(LinkMap map) => map with
+    /// <summary>Works out what follows from the links and reports of this map's successor.</summary>
+    private LinkMap Followed(LinkMap next)
     {
-        LongestRoundTrip = map.Reports.Values.Append(map.Own).SelectMany(links => links.Values)
-            .Max(link => link.RoundTrip) ?? TimeSpan.Zero,
-    };
+        var detours = next.Reports.Values.SelectMany(report => report.Links.Keys.Concat(report.Detours.Keys))
+            .Except(next.Neighbours.Append(Self))
+            .SelectMany(peer => next.RoutesTo(peer).Take(1).Select(route => KeyValuePair.Create(peer, route)))
+            .ToImmutableSortedDictionary();
+        var hasNews = !detours.SequenceEqual(Detours) || !next.Neighbours.SequenceEqual(Neighbours);
+        return next with
+        {
+            Detours = detours,
+            Version = hasNews ? Version + 1 : next.Version,
+            RoutesVersion = hasNews ? RoutesVersion + 1 : RoutesVersion,
+            LongestRoundTrip = next.Reports.Values.Select(report => report.Links).Append(next.Own)
+                .SelectMany(links => links.Values).Max(link => link.RoundTrip) ?? TimeSpan.Zero,
+        };
+    }
 
     private TimeSpan TimeOf(NodeName from, NodeName to) => Between(from, to)?.RoundTrip ?? TimeSpan.Zero;
+
+    private sealed record Report(
+        ImmutableSortedDictionary<NodeName, LinkState> Links, ImmutableSortedDictionary<NodeName, Route> Detours)
+    {
+        public Route? RouteTo(NodeName peer) =>
+            Links.GetValueOrDefault(peer) is { CanRelay: true } ? Route.Direct : Detours.GetValueOrDefault(peer);
+    }
 }

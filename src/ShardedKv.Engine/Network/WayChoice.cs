@@ -7,7 +7,8 @@ namespace ShardedKv.Engine.Network;
 /// <remarks>The way in use is probed. When an echo is overdue, routes through other nodes are probed too, and one is
 /// taken only if it answers while the way in use still does not. So a peer that is dead or slow changes nothing.
 /// </remarks>
-/// <param name="interval">How often <see cref="Look"/> is called at least.</param>
+/// <param name="interval">How often <see cref="Look"/> is called at least. It is also called when
+/// <see cref="LinkMap.RoutesVersion"/> changes.</param>
 /// <param name="silenceMax">How long a direct connection may be without an echo.</param>
 internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silenceMax, MonotonicTime start)
 {
@@ -17,6 +18,9 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
 
     /// <summary>The time between two searches for a route.</summary>
     public static readonly TimeSpan SearchPause = TimeSpan.FromMilliseconds(ProbedWay.Patience);
+
+    /// <summary>The least time between two probes that tell the peer of changed routes.</summary>
+    public static readonly TimeSpan NewsPause = TimeSpan.FromMilliseconds(UrgentProbeInterval);
 
     private const int RoutesProbedMax = 3;
 
@@ -31,7 +35,10 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
     private ProbedWay? _direct;
     private ProbedWay? _relayed;
     private (Route Route, long Stamp, long At)? _found;
-    private long _searchAt = start.Milliseconds + FirstDialTime;
+    private Route? _bestSearched;
+    private long _dialsUntil = start.Milliseconds + FirstDialTime;
+    private long _searchAt;
+    private long _routesTold;
     private long _trial = TrialMin;
     private long? _returnedAt;
     private int _routesTried;
@@ -81,20 +88,32 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
 
         List<Route> probes = [];
         var pause = isUrgent ? UrgentProbeInterval : (long)interval.TotalMilliseconds / 2;
-        ProbeIfDue(_direct, now, pause, probes);
-        ProbeIfDue(_relayed, now, pause, probes);
-        var isLost = false;
-        var searches = _isSearching && _found is null && now >= _searchAt;
-        if (searches)
+        var inUse = _relayed ?? _direct;
+        var hasNews = inUse is not null && !_isSearching && map.RoutesVersion != _routesTold;
+        ProbeIfDue(_relayed is null ? null : _direct, now, pause, probes);
+        if (ProbeIfDue(inUse, now, hasNews ? UrgentProbeInterval : pause, probes))
+        {
+            (_routesTold, hasNews) = (map.RoutesVersion, false);
+        }
+
+        var (searches, isLost) = (false, false);
+        if (_isSearching && _found is null && now >= _dialsUntil)
         {
             var routes = map.RoutesTo(peer);
-            Search([.. routes.Where(route => route != Relayed)], now, probes);
-            isLost = routes.Count == 0 && _direct is null && Relayed is { } used && map.IsBroken(used, peer);
+            searches = SearchIfDue([.. routes.Where(route => route != Relayed)], now, probes);
+            isLost = searches && routes.Count == 0 && _direct is null
+                && Relayed is { } used && map.IsBroken(used, peer);
         }
 
         var isDirectDead = _relayed is not null && _direct?.WaitedFor(now) > silenceMax.TotalMilliseconds;
         _direct = isDirectDead ? null : _direct;
-        return new WayStep(probes) { ClosesDirect = isDirectDead, IsPeerLost = isLost, HasSearched = searches };
+        return new WayStep(probes)
+        {
+            ClosesDirect = isDirectDead,
+            IsPeerLost = isLost,
+            HasSearched = searches,
+            HoldsNews = hasNews,
+        };
     }
 
     /// <returns>Whether to look again after <see cref="Grace"/>.</returns>
@@ -149,24 +168,36 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
     public void Reset(MonotonicTime now)
     {
         (_direct, _relayed, _found, _isSearching, _routesTried) = (null, null, null, false, 0);
-        _searchAt = now.Milliseconds + ProbedWay.Patience;
+        _dialsUntil = now.Milliseconds + ProbedWay.Patience;
     }
 
-    private static void ProbeIfDue(ProbedWay? way, long now, long pause, List<Route> probes)
+    private static bool ProbeIfDue(ProbedWay? way, long now, long pause, List<Route> probes)
     {
-        if (way is not null && (way.ProbedAt is not { } last || now - last >= pause))
+        if (way is null || now - way.ProbedAt < pause)
         {
-            way.Probed(now);
-            probes.Add(way.Route);
+            return false;
         }
+
+        way.Probed(now);
+        probes.Add(way.Route);
+        return true;
     }
 
-    /// <summary>Probes the best routes first, and the others in turn if those do not answer.</summary>
-    private void Search(List<Route> routes, long now, List<Route> probes)
+    /// <summary>Probes the best routes first, and the others in turn if those do not answer. A new best route does not
+    /// wait for its turn.</summary>
+    private bool SearchIfDue(List<Route> routes, long now, List<Route> probes)
     {
-        _routesTried = _routesTried < routes.Count ? _routesTried : 0;
+        var isNew = routes.Count > 0 && routes[0] != _bestSearched;
+        if (!isNew && now < _searchAt)
+        {
+            return false;
+        }
+
+        _bestSearched = routes.FirstOrDefault();
+        _routesTried = !isNew && _routesTried < routes.Count ? _routesTried : 0;
         probes.AddRange(routes.Skip(_routesTried).Take(RoutesProbedMax));
         _routesTried += RoutesProbedMax;
         _searchAt = now + ProbedWay.Patience;
+        return true;
     }
 }

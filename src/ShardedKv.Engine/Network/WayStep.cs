@@ -13,6 +13,10 @@ internal sealed record WayStep(IReadOnlyList<Route> Probes)
     /// <summary>Look again after <see cref="WayChoice.SearchPause"/>, when new reports may show a route.</summary>
     public bool HasSearched { get; init; }
 
+    /// <summary>Look again after <see cref="WayChoice.NewsPause"/>, when the peer may be told of changed routes.
+    /// </summary>
+    public bool HoldsNews { get; init; }
+
     /// <summary>The relays have lost the peer too, so there is no need to wait for its silence.</summary>
     public bool IsPeerLost { get; init; }
 }

@@ -1,4 +1,3 @@
-using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
@@ -132,25 +131,61 @@ public sealed class WayChoiceTests
     [Fact]
     public void Routes_with_fewer_relays_come_first_and_a_dead_node_has_none()
     {
-        var map = MapOf("a-p", "p-q", "q-r", "r-b", "a-x", "x-b");
+        var map = MapOf("a-p", "p-q", "q-b", "a-x", "x-b");
 
-        Assert.Equal(["x", "p, then q, then r"], map.RoutesTo(B).Select(route => route.ToString()));
+        Assert.Equal(["x", "p, then q"], map.RoutesTo(B).Select(route => route.ToString()));
         Assert.Empty(map.RoutesTo(new NodeName("dead")));
     }
 
+    [Fact]
+    public void The_report_of_a_neighbour_shows_a_route_of_up_to_four_relays()
+    {
+        var map = MapOf("a-p", "p-q", "q-r", "r-s", "s-b", "b-c");
+
+        Assert.Equal("p, then q, then r, then s", Assert.Single(map.RoutesTo(B)).ToString());
+        Assert.Empty(map.RoutesTo(new NodeName("c")));
+    }
+
+    [Fact]
+    public void A_new_route_is_probed_without_waiting_for_the_next_search()
+    {
+        _map = MapOf("a-x");
+        RunUntil(10_000);
+        _roundTrips.Remove(Route.Direct);
+        RunUntil(11_050);
+
+        (_map, _lookAt) = (MapOf("a-x", "x-b"), _now);
+        RunUntil(12_000);
+
+        Assert.Equal([(ViaX, 11_270)], _switches);
+    }
+
+    [Fact]
+    public void The_peer_hears_of_changed_routes_within_a_tenth_of_a_second()
+    {
+        RunUntil(10_050);
+        _map = _map.With(new NodeName("x"), null);
+
+        var steps = new long[] { 10_050, 10_100, 10_200 }.Select(time =>
+            _choice.Look(_map, new MonotonicTime(time), new MonotonicTime(_heardAt), default, isUrgent: false));
+
+        Assert.Equal([(0, true), (1, false), (0, false)], steps.Select(step => (step.Probes.Count, step.HoldsNews)));
+    }
+
+    /// <summary>The map of a, after all neighbours have exchanged their reports until nothing changes.</summary>
     private static LinkMap MapOf(params string[] links)
     {
         var works = new LinkState(null, TimeSpan.FromMilliseconds(10), CanRelay: true);
-        var map = new LinkMap(new NodeName("a"));
-        var ends = links.Select(link => link.Split('-')).SelectMany(pair => new[] { pair, [pair[1], pair[0]] });
-        foreach (var node in ends.GroupBy(pair => new NodeName(pair[0]), pair => new NodeName(pair[1])))
+        var ends = links.Select(link => link.Split('-').Select(name => new NodeName(name)).ToArray())
+            .SelectMany(pair => new[] { (Node: pair[0], Peer: pair[1]), (Node: pair[1], Peer: pair[0]) })
+            .ToList();
+        var maps = ends.Select(end => end.Node).Distinct().ToDictionary(node => node, node => new LinkMap(node));
+        foreach (var (node, peer) in Enumerable.Repeat(ends, links.Length + 1).SelectMany(round => round))
         {
-            map = node.Key == map.Self
-                ? node.Aggregate(map, (own, peer) => own.With(peer, works))
-                : map.WithReport(node.Key, node.ToImmutableSortedDictionary(peer => peer, _ => works));
+            maps[node] = maps[node].With(peer, works).WithReport(peer, maps[peer].Own, maps[peer].Detours);
         }
 
-        return map;
+        return maps[new NodeName("a")];
     }
 
     private void RunUntil(long end, bool renews = false)

@@ -12,10 +12,6 @@ namespace ShardedKv.Simulation.Checks;
 /// the last change of the faults. Who is connected follows from the faults alone.</summary>
 internal sealed class ProgressCheck(World world, LinkMesh mesh)
 {
-    /// <summary>A way over more links is found one relay after the other, and may take the <see cref="Window"/> too.
-    /// Requests wait for it, and must succeed all the same.</summary>
-    private const int QuickLinksMax = 3;
-
     private static readonly TimeSpan TakesEffectAfter = TimeSpan.FromSeconds(5);
 
     /// <summary>For so long after that, the faults stay until each request that has begun is answered.</summary>
@@ -38,13 +34,12 @@ internal sealed class ProgressCheck(World world, LinkMesh mesh)
     {
         world.Time.After(TakesEffectAfter, () =>
         {
-            SendMessages(linksMax: QuickLinksMax);
+            SendMessages();
             if (world.Scenario.Failover is null)
             {
                 BeginErrands();
             }
         });
-        world.Time.After(TakesEffectAfter + Window, () => SendMessages(linksMax: int.MaxValue));
         world.Time.Every(LookInterval, () =>
         {
             if (_open.Find(work => work.Due < world.Time.Now).What is { } late)
@@ -87,11 +82,11 @@ internal sealed class ProgressCheck(World world, LinkMesh mesh)
 
     /// <summary>A request is tried until its deadline, so only a single message shows that a way is there in time.
     /// </summary>
-    private void SendMessages(int linksMax)
+    private void SendMessages()
     {
         foreach (var host in mesh.Hosts)
         {
-            foreach (var node in NodesReachedBy(host, linksMax).Where(node => node != host))
+            foreach (var node in NodesReachedBy(host).Where(node => node != host))
             {
                 Send(host, node);
                 if (host >= world.Nodes.Count)
@@ -143,12 +138,12 @@ internal sealed class ProgressCheck(World world, LinkMesh mesh)
         2 * group.Replicas.Count(replica => nodes.Contains(world.NodeOf(replica.Node).Number)) > group.Replicas.Length);
 
     /// <summary>A link counts only if it works in both directions, and client nodes pass nothing on.</summary>
-    private SortedSet<int> NodesReachedBy(int host, int linksMax = int.MaxValue)
+    private SortedSet<int> NodesReachedBy(int host)
     {
         var running = world.Nodes.Where(node => node != mesh.Faults.Dead).Select(node => node.Number).ToList();
         SortedSet<int> reached = [];
         List<int> last = host == mesh.Faults.Dead?.Number ? [] : [host];
-        for (var links = 0; links < linksMax && last.Count > 0; links++)
+        while (last.Count > 0)
         {
             last = [.. running.Except(reached).Where(node => last.Exists(other => Works(node, other)))];
             reached.UnionWith(last);

@@ -7,11 +7,13 @@ namespace ShardedKv.Simulation.Links;
 internal sealed class LinkHost
 {
     private readonly SortedDictionary<int, SimulatedLink> _links = [];
+    private readonly World _world;
+    private LinkMap _map;
 
     public LinkHost(World world, LinkMesh mesh, int number)
     {
         (Number, IsClient) = (number, number >= world.Nodes.Count);
-        Map = new LinkMap(mesh.NameOf(number));
+        (_world, _map) = (world, new LinkMap(mesh.NameOf(number)));
         foreach (var peer in mesh.Hosts.Where(peer => peer != number && (!IsClient || peer < world.Nodes.Count)))
         {
             _links[peer] = new SimulatedLink(world, mesh, this, peer);
@@ -27,7 +29,20 @@ internal sealed class LinkHost
 
     public bool IsUp { get; set; } = true;
 
-    public LinkMap Map { get; set; }
+    /// <summary>Every link looks at a change of the routes.</summary>
+    public LinkMap Map
+    {
+        get => _map;
+        set
+        {
+            if (value.RoutesVersion != _map.RoutesVersion)
+            {
+                _world.Time.After(TimeSpan.Zero, LookAtRoutes);
+            }
+
+            _map = value;
+        }
+    }
 
     public IEnumerable<SimulatedLink> Links => _links.Values;
 
@@ -44,6 +59,14 @@ internal sealed class LinkHost
         else if (!IsClient)
         {
             LinkTo(item.Path[place + 1]).Relay(item);
+        }
+    }
+
+    private void LookAtRoutes()
+    {
+        foreach (var link in Links.Where(_ => IsUp))
+        {
+            link.Look();
         }
     }
 }

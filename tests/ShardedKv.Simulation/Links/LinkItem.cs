@@ -14,7 +14,8 @@ internal abstract record LinkItem(LinkHost Sender)
     /// <param name="IsChosen">The sender has just changed to the route that this takes.</param>
     public sealed record Hello(LinkHost Sender, bool IsChosen) : LinkItem(Sender);
 
-    /// <param name="Report">The sender's map, of which only its own links are read; null if there is no news.</param>
+    /// <param name="Report">The sender's map, of which only its own links and detours are read; null if there is no
+    /// news.</param>
     public sealed record Probe(LinkHost Sender, long Stamp, LinkMap? Report) : LinkItem(Sender);
 
     public sealed record Echo(LinkHost Sender, long Stamp, long ReportHeld) : LinkItem(Sender);

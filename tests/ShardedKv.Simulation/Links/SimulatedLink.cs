@@ -6,7 +6,7 @@ using ShardedKv.Simulation.Network;
 namespace ShardedKv.Simulation.Links;
 
 /// <summary>One end of a link. It gives the product's <see cref="WayChoice"/> and <see cref="LinkMap"/> the inputs
-/// that LinkEnd and PeerRouting give them, in the same order.</summary>
+/// that LinkEnd, PeerAdmission and PeerRouting give them, in the same order.</summary>
 internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, int peer)
 {
     public static readonly TimeSpan HelloInterval = TimeSpan.FromSeconds(1);
@@ -98,6 +98,10 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
         if (step.HasSearched && !IsToClient)
         {
             LookAfter(WayChoice.SearchPause * 1.1);
+        }
+        else if (step.HoldsNews)
+        {
+            LookAfter(WayChoice.NewsPause * 1.1);
         }
 
         if (step.SwitchTo is { } next)
@@ -244,7 +248,7 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
     {
         if (report is not null && _met is not null)
         {
-            (host.Map, _reportHeld) = (host.Map.WithReport(Peer, report.Own), report.Version);
+            (host.Map, _reportHeld) = (host.Map.WithReport(Peer, report.Own, report.Detours), report.Version);
         }
     }
 

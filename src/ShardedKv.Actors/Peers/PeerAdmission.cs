@@ -1,0 +1,206 @@
+using Akka.Actor;
+using Akka.Event;
+using ShardedKv.Core.Bootstrap;
+using ShardedKv.Engine.Network;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Actors.Peers;
+
+/// <summary>Judges the hellos that reach a link, and opens the way on which the peer has spoken. For the link's actor
+/// alone.</summary>
+/// <remarks>A hello names node, incarnation and cluster. Nothing is taken from a peer that has not said hello, or whose
+/// incarnation the cluster does not know as the peer.</remarks>
+internal sealed class PeerAdmission(
+    PeerLinkOptions options,
+    IActorContext context,
+    LinkEnd end,
+    PeerWays ways,
+    OwnHellos hellos,
+    Delivery delivery,
+    ILoggingAdapter log)
+{
+    private readonly PeerAtLink _who = new(options.Settings.HelloInterval, log);
+    private readonly OneWayConnection _oneWay = new(2 * options.Settings.SilenceMax);
+
+    public PeerTrust Trust => _who.Trust;
+
+    public void Expect(KnownPeer known)
+    {
+        _who.Expect(hellos.Self.Identity, known);
+        delivery.Trust = _who.Trust;
+    }
+
+    /// <summary>The link is down, so the peer has to say hello again.</summary>
+    public void Forget()
+    {
+        hellos.KnownLink = 0;
+        _who.Lost();
+        delivery.Trust = _who.Trust;
+    }
+
+    /// <summary>Answers a hello that came through Akka.Remote.</summary>
+    public void Greet(PeerWire.Hello hello)
+    {
+        var verdict = Judge(hello);
+        if (verdict == ClaimVerdict.IsSecond)
+        {
+            context.Sender.Tell(hellos.Self.HelloOfTheFirst(_who.Holder), context.Self);
+        }
+
+        if (verdict != ClaimVerdict.IsNode)
+        {
+            return;
+        }
+
+        ways.Hear(hello.Identity.LinkAddress);
+        if (ways.IsConnected)
+        {
+            return;
+        }
+
+        var (now, isHeard) = (options.Clock(), hello.KnownLink == options.Link);
+        end.HeardByRemoting(now);
+        Meet(hello);
+        ways.Dial(hellos.Own());
+        if (!isHeard)
+        {
+            context.Sender.Tell(hellos.Own(), context.Self);
+        }
+
+        if (!ways.OpenRemoting(hello, context.Sender, now))
+        {
+            return;
+        }
+
+        if (_oneWay.IsFoundBy(isHeard, now))
+        {
+            log.Warning(
+                "This node receives messages from node {0}, but that node receives none from this one; reconnecting",
+                options.Peer);
+            hellos.Reconnect();
+        }
+
+        See(hello);
+    }
+
+    public void Greet(PeerConnection connection, PeerWire.Hello hello)
+    {
+        if (connection.IsOwn && hello.Identity.Node != options.Peer)
+        {
+            ways.Mistake();
+        }
+
+        switch (Judge(hello))
+        {
+            case ClaimVerdict.IsNode:
+                break;
+            case ClaimVerdict.IsSecond:
+                // It ends by itself, as nobody lets it in: ended here at once, it might not hear this.
+                connection.Say(hellos.Self.HelloOfTheFirst(_who.Holder));
+                return;
+            default:
+                connection.Dispose();
+                return;
+        }
+
+        ways.Hear(hello.Identity.LinkAddress);
+        if (!ways.Has(connection))
+        {
+            if (ways.Relayed is not null && hello.Link != hellos.KnownLink)
+            {
+                // The peer has restarted before its relays could report that it was gone.
+                end.Lose();
+                Judge(hello);
+            }
+            else if (ways.HasOlder(connection))
+            {
+                end.LoseDirect();
+                Judge(hello);
+            }
+
+            Meet(hello);
+            ways.Add(connection);
+            connection.Admit(context.Self, delivery);
+            if (!connection.IsOwn)
+            {
+                connection.Say(hellos.Own());
+                ways.Dial(hellos.Own());
+            }
+        }
+
+        See(hello);
+    }
+
+    /// <summary>Takes a hello that came through relays.</summary>
+    public bool Admit(PeerWire.Hello hello)
+    {
+        // The peer's former end may still be heard through a slow relay after the new one has connected.
+        var isOther = hello.Link != hellos.KnownLink && end.IsUp;
+        if ((isOther && options.Clock() - end.DirectHeardAt < WayChoice.Grace.TotalMilliseconds)
+            || Judge(hello) != ClaimVerdict.IsNode)
+        {
+            return false;
+        }
+
+        if (isOther)
+        {
+            end.Lose();
+            Judge(hello);
+        }
+
+        ways.Hear(hello.Identity.LinkAddress);
+        Meet(hello);
+        See(hello);
+        return true;
+    }
+
+    /// <summary>Whether who says this is the node at the other end. Null: it cannot be.</summary>
+    private ClaimVerdict? Judge(PeerWire.Hello hello)
+    {
+        if (hello.Identity.Node != options.Peer)
+        {
+            log.Warning(
+                "Rejected a handshake from a node named {0} on the link to {1}", hello.Identity.Node, options.Peer);
+            return null;
+        }
+
+        if (hello.First is { } first)
+        {
+            context.Parent.Tell(new NameTaken(first, options.Peer));
+            return null;
+        }
+
+        var verdict = _who.Meet(
+            hellos.Self.Identity, hello.Identity, new MonotonicTime(end.HeardAt), new MonotonicTime(options.Clock()));
+        delivery.Trust = _who.Trust;
+        if (verdict == ClaimVerdict.IsNode)
+        {
+            hellos.Quarantine.Heard(hello.QuarantinedUid);
+        }
+
+        return verdict;
+    }
+
+    /// <summary>What waits for a former start of the peer's end is answered by nobody.</summary>
+    private void Meet(PeerWire.Hello hello)
+    {
+        if (hello.Link != hellos.KnownLink)
+        {
+            hellos.KnownLink = hello.Link;
+            end.Post.Reset();
+            end.Routing.Reset();
+        }
+    }
+
+    private void See(PeerWire.Hello hello)
+    {
+        end.Routing.Heard(hello, _who.Trust);
+        hellos.Search.Heard(hello.Disk.IsStopping);
+        context.Parent.Tell(new PeerSeen(hello.Identity)
+        {
+            Disk = hello.Disk,
+            Leads = _who.Trust == PeerTrust.All ? hello.Leads : [],
+            Detour = ways.Current is RemotingWay ? ways.Failure : null,
+        });
+    }
+}
