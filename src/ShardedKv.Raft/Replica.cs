@@ -138,6 +138,10 @@ public sealed class Replica
     /// <remarks>Builds before version 4 of the message format refuse such votes, so all voters must know it.</remarks>
     public void ReportSilenceInVotes() => _state.Silence.IsReported = true;
 
+    /// <summary>Whether this replica withdraws in favor of a rival that asks for pre-votes at the same time. Between
+    /// distant replicas, random timeouts alone often end in a split vote, which costs another timeout.</summary>
+    public void AvoidSplitVotes(bool avoids) => _election.AvoidsSplitVotes = avoids;
+
     /// <summary>A leader that sleeps sends heartbeats again, and a follower asks whether its leader is alive.</summary>
     public void Wake() => _state.Wake(suspects: false);
 

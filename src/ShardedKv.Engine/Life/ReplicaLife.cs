@@ -117,6 +117,8 @@ public sealed class ReplicaLife
 
     internal void ReportSilenceInVotes() => replica.ReportSilenceInVotes();
 
+    internal void AvoidSplitVotes(bool avoids) => replica.AvoidSplitVotes(avoids);
+
     /// <summary>Starts an election now, without waiting for the timeout.</summary>
     public void Campaign()
     {

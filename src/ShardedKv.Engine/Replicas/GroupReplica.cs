@@ -150,6 +150,7 @@ internal sealed class GroupReplica<TOrigin>
             life.AllowSleep(maySleep);
         }
 
+        life.AvoidSplitVotes(Links.LongestRoundTrip > options.TickInterval);
         life.Tick(now, applied);
         if (firstExpiry is not null && life is { Leads: true, LogTime: { } time } && timeKeeping.IsDue(applied, time))
         {

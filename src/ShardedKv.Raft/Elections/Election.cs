@@ -5,6 +5,11 @@ namespace ShardedKv.Raft.Elections;
 /// <summary>Becoming a leader, and helping others to. Raft §5.2; pre-vote, thesis §9.6.</summary>
 internal sealed class Election(ReplicaState state)
 {
+    private Term? _yieldedIn;
+
+    /// <summary>As in <see cref="Replica.AvoidSplitVotes"/>.</summary>
+    public bool AvoidsSplitVotes { get; set; }
+
     /// <summary>No leader was heard for an election timeout.</summary>
     /// <remarks>A learner elects nobody, but it forgets the leader as a voter does, so that it does not name a dead one.
     /// Where groups sleep, nobody may have anything to tell it, although it has restarted and lacks what it had not synced.
@@ -96,6 +101,11 @@ internal sealed class Election(ReplicaState state)
         var granted = !Ignores(request) && request.Term == state.Term && request.LastLog >= state.Log.Last;
         state.Outbox.Send(
             new PreVoteReply(granted) { From = state.Self, To = request.From, Term = state.Term }, state.Disk.HardStateDurable);
+        if (granted && YieldsTo(request))
+        {
+            _yieldedIn = state.Term;
+            state.BecomeFollower(leader: null);
+        }
     }
 
     public void Answer(RequestVote request)
@@ -149,6 +159,12 @@ internal sealed class Election(ReplicaState state)
             LeadIfWon(candidacy);
         }
     }
+
+    /// <summary>Of two replicas whose requests for pre-votes cross, only one goes on. A replica yields once in a term,
+    /// because a rival that can send but not receive would otherwise prevent every election.</summary>
+    private bool YieldsTo(RequestPreVote rival) =>
+        AvoidsSplitVotes && state.Role == ReplicaRole.PreCandidate && _yieldedIn != state.Term
+        && (rival.LastLog > state.Log.Last || rival.From.Value < state.Self.Value);
 
     private void AskForPreVotes()
     {
