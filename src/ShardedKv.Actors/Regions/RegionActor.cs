@@ -109,7 +109,7 @@ internal sealed class RegionActor : UntypedActor, IWithTimers
             _partitions.TellOthers(message);
         }
 
-        if (_place == 0 && message is MetaState or HostedReplicas or PeerLinks)
+        if (_place == 0 && message is LeaderIs or MetaState or HostedReplicas or PeerLinks)
         {
             _partitions.Failover?.Tell(message);
         }

@@ -32,6 +32,50 @@ public sealed class LeaseKeeperTests
     }
 
     [Fact]
+    public void An_elected_keeper_grants_the_renewals_from_before_its_write_as_soon_as_that_is_committed()
+    {
+        var time = new MonotonicTime(now);
+        record = record with { Keeper = Guid.NewGuid() };
+        keeper.Heard("a", Renewal("a"), time);
+        keeper.Refused(keeper.BeginRead(time)!.Value);
+
+        var change = keeper.Elected(record, time)!;
+        keeper.Heard("b", Renewal("b"), time);
+        keeper.Committed(record, time, answers);
+        Assert.Empty(answers);
+        keeper.Committed(change.Next, time, answers);
+
+        Assert.Equal([("a", false)], answers.Select(answer => (answer.To, answer.Answer.IsDead)));
+    }
+
+    [Fact]
+    public void An_elected_keeper_grants_nothing_if_another_write_came_first()
+    {
+        var time = new MonotonicTime(now);
+        record = record with { Keeper = Guid.NewGuid() };
+        keeper.Heard("a", Renewal("a"), time);
+
+        Assert.NotNull(keeper.Elected(record, time));
+        keeper.Committed(record with { Version = 2 }, time, answers);
+
+        Assert.Empty(answers);
+    }
+
+    [Fact]
+    public void A_write_from_before_the_election_stands_in_for_no_read()
+    {
+        record = record with { Keeper = Guid.NewGuid() };
+        var earlier = Round(Renewal("a"))!;
+        var time = new MonotonicTime(now += 60_000);
+        keeper.Heard("a", Renewal("a"), time);
+
+        keeper.Elected(record, time);
+        keeper.Committed(earlier.Next, time, answers);
+
+        Assert.Empty(answers);
+    }
+
+    [Fact]
     public void A_suspect_is_declared_dead_when_its_own_lease_has_run_out()
     {
         Round(Renewal("a"), Renewal("b", timeout: 3_000));

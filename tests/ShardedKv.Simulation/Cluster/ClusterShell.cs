@@ -10,6 +10,7 @@ using ShardedKv.Engine.Meta;
 using ShardedKv.Engine.Nodes;
 using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
+using ShardedKv.Simulation.Failover;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;
 using ShardedKv.Simulation.Time;
@@ -63,6 +64,9 @@ internal sealed class ClusterShell
     public bool IsDrained => _entry.Entry.Drained is not null;
 
     public NodeLinks Links { get; }
+
+    /// <summary>Null until a member's renewal has come to this process.</summary>
+    public SimulatedKeeper? Keeper { get; set; }
 
     public LocalReplicas<ReplicaShell> Replicas { get; }
 
@@ -129,6 +133,11 @@ internal sealed class ClusterShell
     {
         if (_shells.Reported(report) && report.Group == MetaState.MetaGroup)
         {
+            if (report.Status.Role == ReplicaRole.Leader && Meta is { } known)
+            {
+                Keeper?.Elected(known);
+            }
+
             Direct();
         }
     }
@@ -144,6 +153,7 @@ internal sealed class ClusterShell
         _world.Checks.Meta.Followed(_node.Name, meta);
         Links.Follow(meta, _entry.Entry.Drained is not null);
         _shells.Follow(meta);
+        Keeper?.Follow(meta);
         foreach (var shell in _shells.Shells)
         {
             Post(shell.Learned);

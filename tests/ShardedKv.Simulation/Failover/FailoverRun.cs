@@ -2,7 +2,6 @@ using ShardedKv.Core.Requests;
 using ShardedKv.Engine.Failover;
 using ShardedKv.Raft;
 using ShardedKv.Simulation.Checks;
-using ShardedKv.Simulation.Cluster;
 using ShardedKv.Simulation.Faults;
 using ShardedKv.Simulation.Network;
 using ShardedKv.Simulation.Nodes;
@@ -21,7 +20,6 @@ internal sealed class FailoverRun(World world)
     private readonly SeededRandom _random = world.Source("members");
     private readonly List<SimulatedMember> _all = [];
     private readonly List<SimulatedMember> _members = [];
-    private readonly Dictionary<ClusterShell, SimulatedKeeper> _keepers = [];
     private (SimulatedMember One, SimulatedMember Other)? _brokenLink;
     private int _ids;
 
@@ -54,7 +52,7 @@ internal sealed class FailoverRun(World world)
     public Guid NewId() => new(++_ids, 3, 3, new byte[8]);
 
     public SimulatedKeeper KeeperAt(SimulatedNode node) =>
-        _keepers.GetValueOrDefault(node.Cluster!) ?? (_keepers[node.Cluster!] = new SimulatedKeeper(world, node, node.Cluster!, NewId));
+        node.Cluster!.Keeper ??= new SimulatedKeeper(world, node, node.Cluster, NewId);
 
     public IReadOnlyList<FellowMember> FellowsOf(SimulatedMember self) =>
     [

@@ -25,6 +25,19 @@ internal sealed class SimulatedKeeper(World world, SimulatedNode node, ClusterSh
         Read();
     }
 
+    public void Elected(MetaState known)
+    {
+        Propose(_keeper.Elected(known.Verdicts, node.Clock.Now));
+        Read();
+    }
+
+    public void Follow(MetaState meta)
+    {
+        List<(SimulatedMember To, RenewalAnswerMessage Answer)> answers = [];
+        _keeper.Committed(meta.Verdicts, node.Clock.Now, answers);
+        Send(answers);
+    }
+
     private void Read()
     {
         if (node.Find(MetaState.MetaGroup) is { } replica && _keeper.BeginRead(node.Clock.Now) is { } number)
@@ -45,17 +58,29 @@ internal sealed class SimulatedKeeper(World world, SimulatedNode node, ClusterSh
         {
             _keeper.Refused(number);
         }
-        else if (_keeper.Confirmed(number, state.Verdicts, leaderGap, node.Clock.Now, wall: 0, answers) is { } change)
+        else
+        {
+            Propose(_keeper.Confirmed(number, state.Verdicts, leaderGap, node.Clock.Now, wall: 0, answers));
+        }
+
+        Send(answers);
+        Read();
+    }
+
+    private void Propose(ReplaceVerdicts? change)
+    {
+        if (change is not null)
         {
             world.Trace.Line($"{node.Name}", $"proposes version {change.Next.Version} of the verdicts, with {change.Next.Newest}");
             process.Post(() => node.Find(MetaState.MetaGroup)?.Propose(MetaCommandCodec.Encode(change)));
         }
+    }
 
+    private void Send(List<(SimulatedMember To, RenewalAnswerMessage Answer)> answers)
+    {
         foreach (var (member, answer) in answers)
         {
             world.Send(node, member.Endpoint, new StepPacket(() => member.Receive(answer)));
         }
-
-        Read();
     }
 }

@@ -102,6 +102,13 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
             case MetaState meta:
                 Follow(meta);
                 break;
+            case LeaderIs leader:
+                if (leader.Group == MetaState.MetaGroup && leader.Node == self && _meta is not null)
+                {
+                    Propose(_keeper.Elected(_meta.Verdicts, clock.Now));
+                }
+
+                break;
             case PeerLinks links:
                 (_links, _network) = (links.Links, links.Network);
                 break;
@@ -150,19 +157,28 @@ internal sealed class FailoverActor(NodeName self, NodeClock clock, IActorRef re
 
         _meta = meta;
         _member?.Follow(meta);
+        List<(NodeName To, RenewalAnswerMessage Answer)> answers = [];
+        _keeper.Committed(meta.Verdicts, clock.Now, answers);
+        Send(answers);
     }
 
     private void Confirmed(VerdictsRead read, MetaState state)
     {
         List<(NodeName To, RenewalAnswerMessage Answer)> answers = [];
-        var change = _keeper.Confirmed(read.Number, state.Verdicts, read.LeaderGap, clock.Now, clock.Wall, answers);
+        Propose(_keeper.Confirmed(read.Number, state.Verdicts, read.LeaderGap, clock.Now, clock.Wall, answers));
+        Send(answers);
+    }
+
+    private void Propose(ReplaceVerdicts? change)
+    {
         if (change is not null)
         {
             _metaReplica?.Tell(new ProposeMeta(MetaCommandCodec.Encode(change)));
         }
-
-        answers.ForEach(answer => Send(answer.To, PeerMessageKind.RenewalAnswer, answer.Answer.ToByteArray()));
     }
+
+    private void Send(List<(NodeName To, RenewalAnswerMessage Answer)> answers) =>
+        answers.ForEach(answer => Send(answer.To, PeerMessageKind.RenewalAnswer, answer.Answer.ToByteArray()));
 
     /// <summary>All replicas of the meta group are asked, so a new leader hears from the members at once.</summary>
     private void Renew(RenewalMessage renewal)

@@ -43,5 +43,9 @@ internal static class FailoverTimes
     public static long RoundTripMax(long timeout) => (Validity(timeout) - RenewalInterval) / 5;
 
     /// <summary>A timeout with which members also keep their leases while the meta group elects a leader.</summary>
-    public static long TimeoutFor(long roundTrip) => Math.Min(TimeoutMax, 2_000 + (12 * roundTrip));
+    /// <remarks>When the leader crashes, the last renewal that it granted is up to one interval and 2.5 round trips
+    /// old. Its last heartbeat travels for half a round trip, and the election timeout of up to 1 s follows. The
+    /// pre-vote, the vote and the new keeper's write take one round trip each, and its answer half of one. The lease
+    /// thus has to last 1.2 s and 6.5 round trips. The rest is for timers, disks and <see cref="Validity"/>.</remarks>
+    public static long TimeoutFor(long roundTrip) => Math.Min(TimeoutMax, 1_300 + (8 * roundTrip));
 }

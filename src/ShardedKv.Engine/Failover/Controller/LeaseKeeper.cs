@@ -14,6 +14,8 @@ namespace ShardedKv.Engine.Failover;
 /// then on, so it outwaits all earlier grants. The time before its election, in which its predecessor could confirm no
 /// read, counts too. A verdict replaces the version that was read, so that of a deposed keeper changes nothing. The
 /// keeper does not know who the members are: they name each other as suspects.
+/// <para>The successor's write stands in for its first read (<see cref="Elected"/>), so members are answered one round
+/// trip after the election.</para>
 /// </remarks>
 /// <param name="self">Random for each process.</param>
 internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest)
@@ -21,7 +23,7 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     /// <summary>The members that a keeper knows at a time. Further ones get no lease.</summary>
     public const int MembersMax = 4_096;
 
-    private readonly Dictionary<MemberId, (MonotonicTime At, long Timeout)> heard = [];
+    private readonly Dictionary<MemberId, Arrived> heard = [];
     private readonly CutOffMembers cutOff = new();
 
     // Only a member's newest renewal waits.
@@ -34,6 +36,12 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
     private bool isTakingOver;
     private MonotonicTime? confirmedAt;
     private ReplaceVerdicts? proposed;
+
+    // This keeper has proposed no later version of the record.
+    private long usedVersion;
+
+    // The renewals that had arrived when this keeper proposed itself after an election.
+    private (long Version, List<Arrived> Renewals)? takeOver;
 
     public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
 
@@ -49,8 +57,51 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
 
         if (!cutOff.IsRefused(member, now) && (heard.Count < MembersMax || heard.ContainsKey(member)))
         {
-            heard[member] = (now, renewal.TimeoutMs);
+            heard[member] = new Arrived(sender, renewal, now);
             waiting[member] = (sender, renewal);
+        }
+    }
+
+    /// <summary>This node has been elected to lead the meta group. It takes up the renewals that it had to refuse, and
+    /// proposes itself as the keeper without reading first.</summary>
+    /// <param name="known">The newest record at this node. If it is out of date, the proposal changes nothing.</param>
+    /// <returns>A command to propose; null if there is none.</returns>
+    public ReplaceVerdicts? Elected(VerdictRecord known, MonotonicTime now)
+    {
+        var recent = heard.Where(last => IsFresh(last.Key, now) && !cutOff.IsRefused(last.Key, now)).ToList();
+        recent.ForEach(last => waiting[last.Key] = (last.Value.Sender, last.Value.Renewal));
+
+        // An earlier proposal of the same version could have been committed before these renewals arrived.
+        if (recent.Count == 0 || known.Keeper == self || known.Version < usedVersion)
+        {
+            return null;
+        }
+
+        // A read from before the election must not end the take-over.
+        (reading, read) = ([], null);
+        usedVersion = known.Version + 1;
+        takeOver = (usedVersion, recent.ConvertAll(last => last.Value));
+        return proposed = TakeOver(known);
+    }
+
+    /// <summary>Grants the renewals that arrived before <see cref="Elected"/>, once its proposal is committed. That
+    /// shows what a read would: this keeper was in the record at an instant after they arrived.</summary>
+    /// <param name="record">A committed record, which need not be the newest.</param>
+    /// <param name="answers">Gets what is to be sent to the members.</param>
+    public void Committed(
+        VerdictRecord record, MonotonicTime now, List<(TSender To, RenewalAnswerMessage Answer)> answers)
+    {
+        if (takeOver is not var (version, renewals) || record.Version < version)
+        {
+            return;
+        }
+
+        takeOver = null;
+        if (record.Version == version && record.Keeper == self)
+        {
+            List<HolderMessage> holders = [.. Holders(now)];
+            answers.AddRange(renewals.Select(
+                last => (last.Sender, Answer(MemberId.Read(last.Renewal.Member), last.Renewal, record, holders))));
         }
     }
 
@@ -92,13 +143,14 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         var renewals = reading;
         (reading, read) = ([], null);
         proposed = proposed?.Next.Version == record.Version + 1 ? proposed : null;
+        usedVersion = Math.Max(usedVersion, record.Version + 1);
         if (record.Keeper != self)
         {
-            (confirmedAt, isTakingOver) = (null, true);
-            return proposed ??= new ReplaceVerdicts(
-                newRequest(), record with { Version = record.Version + 1, Keeper = self });
+            var command = TakeOver(record);
+            return proposed ??= command;
         }
 
+        takeOver = null;
         if (!(now.Milliseconds - confirmedAt?.Milliseconds <= GapMax))
         {
             since = now;
@@ -125,6 +177,12 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
 
         cutOff.Hear(granted, member => IsFresh(member, now) && record.On(member) is null, now);
         return proposed ??= Change(record, granted, now, wall);
+    }
+
+    private ReplaceVerdicts TakeOver(VerdictRecord record)
+    {
+        (confirmedAt, isTakingOver) = (null, true);
+        return new ReplaceVerdicts(newRequest(), record with { Version = record.Version + 1, Keeper = self });
     }
 
     private static RenewalAnswerMessage Answer(
@@ -159,7 +217,8 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
         foreach (var suspect in granted.SelectMany(renewal => renewal.Suspects))
         {
             var member = MemberId.Read(suspect.Member);
-            var (heardAt, timeout) = heard.GetValueOrDefault(member, (since, suspect.TimeoutMs));
+            var (heardAt, timeout) =
+                heard.TryGetValue(member, out var last) ? (last.At, last.Timeout) : (since, suspect.TimeoutMs);
             var countedFrom = since.Milliseconds - FailoverTimes.CountedOfGap(gapBeforeSince, timeout);
             var silence = now.Milliseconds - Math.Max(heardAt.Milliseconds, countedFrom);
 
@@ -196,5 +255,11 @@ internal sealed class LeaseKeeper<TSender>(Guid self, Func<RequestId> newRequest
                 heard.Remove(member);
             }
         }
+    }
+
+    /// <summary>A member's newest renewal.</summary>
+    private sealed record Arrived(TSender Sender, RenewalMessage Renewal, MonotonicTime At)
+    {
+        public long Timeout => Renewal.TimeoutMs;
     }
 }
