@@ -62,6 +62,8 @@ internal sealed class WatchBench
     /// <summary>The token of a watch that begins now.</summary>
     public SessionToken Begin(KeyRange range) => Assert.IsType<Watched>(Do(new Watch(range))).Next;
 
+    public void Measure(int roundTrip) => _router.Links = Network.Distances.Of(roundTrip);
+
     public void Cancel(Watch watch)
     {
         Watches.Cancel(watch, Now);

@@ -4,6 +4,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Network;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
@@ -30,11 +31,15 @@ internal sealed class WatchTable<TClient>
     /// <summary>A shard gets at least this long to reply, also when the client's deadline is shorter.</summary>
     private const long ReplyMillisecondsMin = 200;
 
+    /// <summary>A question travels to the leader and back, and waits for a round of reads before its own.</summary>
+    private const int ReplyRoundTrips = 4;
+
     private static readonly Unavailable Silent = UnavailableReplies.WatchedShardSilent;
 
     private readonly RouterOptions _options;
     private readonly Action<PendingRequest<TClient>, KvReply> _answer;
     private readonly WaitingWatches<TClient> _waiting = new();
+    private readonly ShardCaller<TClient> _caller;
     private readonly ShardFeeds<TClient> _feeds;
     private readonly MissedChanges<(WaitingWatch<TClient> Watch, ShardId Shard)> _missed;
     private MonotonicTime _tickedAt;
@@ -46,6 +51,7 @@ internal sealed class WatchTable<TClient>
         Action<PendingRequest<TClient>, KvReply> answer)
     {
         (_options, _answer) = (options, answer);
+        _caller = caller;
         _feeds = new ShardFeeds<TClient>(options, caller, TellChanges, FeedEnded);
         _missed = new(
             (question, take, now) =>
@@ -339,7 +345,7 @@ internal sealed class WatchTable<TClient>
         }
 
         var askedAt = unconfirmed?.Contact.ProbedAt?.Milliseconds ?? watch.AskedAt;
-        var until = watch.IsOverdue ? watch.DueAt : askedAt + ReplyMillisecondsMin;
+        var until = watch.IsOverdue ? watch.DueAt : askedAt + _caller.Links.Fit(ReplyMillisecondsMin, ReplyRoundTrips);
         if (now.Milliseconds >= until)
         {
             Answer(watch, Silent);
