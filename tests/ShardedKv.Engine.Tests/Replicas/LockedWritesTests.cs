@@ -163,6 +163,35 @@ public sealed class LockedWritesTests
         Assert.Equal(["inside"], TurnedAway());
     }
 
+    [Fact]
+    public void The_reservation_of_a_distant_clients_listing_lasts_until_its_next_attempt_can_come()
+    {
+        ScanFor(milliseconds: 570, every: 190);
+
+        _under.Pass(190);
+        Write("inside", Prepare(Hot));
+        Assert.Equal(["inside"], TurnedAway());
+
+        _under.Pass(100);
+        Write("later", Prepare(Hot));
+        Assert.Equal(["later"], Logged());
+    }
+
+    [Fact]
+    public void The_reservation_of_a_distant_clients_write_lasts_until_its_next_attempt_can_come()
+    {
+        Starve("both");
+        Write("both", new Batch([new Increment(Hot), new Increment(Other)]));
+        Write("frees one", Resolve(Hot));
+        Assert.Equal(["frees one", "both"], Logged());
+        _under.Replica.FoundLocked("both");
+
+        _under.Pass(190);
+        Write("newcomer", Prepare(Hot));
+
+        Assert.Equal(["newcomer"], TurnedAway());
+    }
+
     private static TransactionStep Prepare(Key key) => new(key, StepKind.Prepare, Guid.NewGuid()) { Then = [new Increment(key, 1)], Keys = [Other] };
 
     private static TransactionStep Resolve(Key key) => new(key, StepKind.Resolve, Guid.NewGuid()) { Decision = Decision.Then, Keys = [key] };
@@ -181,13 +210,13 @@ public sealed class LockedWritesTests
     private void Write(string origin, KvWrite write) =>
         _under.Replica.Write(origin, CommandCodec.Encode(new Command(new SessionStamp(new SessionId(Guid.NewGuid()), new LogTime(1), 1, 0), write)));
 
-    /// <summary>A listing of the hot key's prefix finds it locked and asks again every 40 ms.</summary>
-    private void ScanFor(int milliseconds)
+    /// <summary>A listing of the hot key's prefix finds it locked and keeps asking again.</summary>
+    private void ScanFor(int milliseconds, int every = 40)
     {
         var scan = new ScanShard(new Scan(KeyRange.Prefix("h")), new RoutingRange(0, 1L << 32), 1024);
-        for (; milliseconds > 0; milliseconds -= 40)
+        for (; milliseconds > 0; milliseconds -= every)
         {
-            _under.Pass(40);
+            _under.Pass(every);
             _under.Replica.Read("listing", FoundLockedField.AddTo(RequestCodec.Encode(scan), new LogTime(1)));
         }
     }

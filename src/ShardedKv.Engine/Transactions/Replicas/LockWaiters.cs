@@ -149,11 +149,19 @@ internal sealed class LockWaiters<TOrigin>
         /// <summary>One of its reserved keys was unlocked since its last attempt went into the log.</summary>
         public bool WasKeyFreed { get; set; }
 
+        /// <summary>How long its last attempt took to come after the refusal before it.</summary>
+        private TimeSpan Away { get; set; }
+
+        /// <summary>Another attempt has come. A node does not know how far away a client node is, so this is how a
+        /// reservation comes to last until that one's next attempt.</summary>
+        public void Returned(MonotonicTime now) => Away = TimeSpan.FromMilliseconds(
+            Math.Min(now.Milliseconds - Last.Milliseconds, FittedWaits.RoundTripMax.TotalMilliseconds));
+
         public bool Starves(MonotonicTime now) => Waited(now) >= StarvesAfter;
 
         public bool Reserves(LinkMap links, MonotonicTime now)
         {
-            var reservedFor = links.Fit(ReservedFor, ReservedRoundTrips);
+            var reservedFor = links.Fit(Away < ReservedFor ? ReservedFor : Away + ReservedFor, ReservedRoundTrips);
             var stuck = links.Fit(StuckAfter, StuckRoundTrips);
             return (IsUnderWay || now.Milliseconds - Last.Milliseconds < reservedFor.TotalMilliseconds)
                 && (Waited(now) < StarvesAfter + stuck || now.Milliseconds / (long)stuck.TotalMilliseconds % 2 == 0);

@@ -51,6 +51,7 @@ internal sealed class LockedWrites<TOrigin>(
     /// a later transaction has locked it (<see cref="RetriedRead"/>).</summary>
     public void ReadAgain(TOrigin origin, ShardQuery read, KeyHashing hashing, MonotonicTime now)
     {
+        waiters.Find(origin)?.Returned(now);
         if (!read.Type.IsOperation
             && waiters.Refused(origin, now) is { Reserved: null } waiter && waiter.Starves(now)
             && read.KeysToReserve(hashing) is { } keys)
@@ -129,6 +130,7 @@ internal sealed class LockedWrites<TOrigin>(
     private void Keep(Kept write, MonotonicTime now)
     {
         var waiter = write.Waiter;
+        waiter.Returned(now);
         waiter.IsUnderWay = true;
         if (write.Keys.Length > 1)
         {
