@@ -27,74 +27,91 @@ public sealed class DistantClusterTests : IDisposable
 
         // The transactions meet each other's locks, and so have to lock one shard after the other.
         await Task.WhenAll(
-            TransactAsync(cluster, 0, "first"), TransactAsync(cluster, 1, "second"),
-            WatchAsync(cluster), LockAsync(cluster), UploadAsync(cluster), MoveAsync(cluster));
-        await ReadAsync(cluster, count: 2);
+            TransactAsync(cluster[0].Store, "first"), TransactAsync(cluster[1].Store, "second"),
+            WatchAsync(cluster, cluster[1].Store), LockAsync(cluster, cluster[1].Store),
+            UploadAsync(cluster[2].Store, cluster[0].Store), MoveAsync(cluster));
+        await ReadAsync(cluster[0].Store, cluster[1].Store, count: 2);
 
         cluster.Cut(0, 1);
         var backup = await BackUpDuringWritesAsync(cluster);
-        await TransactAsync(cluster, 0, "relayed");
+        await TransactAsync(cluster[0].Store, "relayed");
 
         cluster.Heal(0);
         await cluster[2].Operator.RestoreAsync(
             new() { From = new() { Target = backup }, Prefix = Key.FromText("counter/"), Overwrite = true });
         await cluster.StopAsync(2);
-        await ReadAsync(cluster, count: 2);
+        await ReadAsync(cluster[0].Store, cluster[1].Store, count: 2);
+    }
+
+    [Fact]
+    public async Task The_features_work_at_a_client_node_that_is_far_from_near_nodes()
+    {
+        await using var cluster = new TestCluster(3) { ClientRoundTrip = TimeSpan.FromMilliseconds(150) };
+        await cluster.StartAllAsync();
+        await cluster.SettledAsync(0);
+        var far = (await cluster.ClientAsync()).Store;
+
+        await Task.WhenAll(
+            TransactAsync(far, "first"), TransactAsync(far, "second"), TransactAsync(cluster[0].Store, "near"),
+            WatchAsync(cluster, far), LockAsync(cluster, far), UploadAsync(far, far));
+
+        await ReadAsync(far, far, count: 3);
     }
 
     /// <summary>With an id, the shards keep the results even if a busy machine makes them finish it by themselves.
     /// </summary>
-    private static Task<TransactionDone> TransactAsync(TestCluster cluster, int node, string id)
+    private static Task<TransactionDone> TransactAsync(IKvStore store, string id)
     {
         var transaction = new Transaction([], [.. Counters.Select(key => new Increment(key))], []);
-        return AskAsync<TransactionDone>(cluster, node, transaction with { Id = RequestId.FromText(id) });
+        return AskAsync<TransactionDone>(store, transaction with { Id = RequestId.FromText(id) });
     }
 
-    private static async Task ReadAsync(TestCluster cluster, int count)
+    private static async Task ReadAsync(IKvStore one, IKvStore other, int count)
     {
-        var many = await AskAsync<ManyAnswered>(cluster, 0, new GetMany([.. Counters]));
+        var many = await AskAsync<ManyAnswered>(one, new GetMany([.. Counters]));
         var bounded = new Get(Counters[0]) { Tier = ReadTier.Bounded(TimeSpan.FromSeconds(10)) };
-        var listed = await AskAsync<Scanned>(cluster, 1, new Scan(KeyRange.Prefix("counter/")));
+        var listed = await AskAsync<Scanned>(other, new Scan(KeyRange.Prefix("counter/")));
 
         Assert.All(many.Replies, reply => Assert.Equal('0' + count, Assert.IsType<Found>(reply).Value.Span[0]));
-        await AskAsync<Found>(cluster, 1, bounded);
+        await AskAsync<Found>(other, bounded);
         Assert.Equal(Counters, listed.Rows.Select(row => row.Key));
     }
 
-    private static async Task WatchAsync(TestCluster cluster)
+    private static async Task WatchAsync(TestCluster cluster, IKvStore watcher)
     {
         var key = Key.FromText("watched/k");
-        await using var watch = cluster[1].Store.WatchAsync(new Watch(KeyRange.Prefix("watched/")), Patience)
+        await using var watch = watcher.WatchAsync(new Watch(KeyRange.Prefix("watched/")), Patience)
             .GetAsyncEnumerator();
         Assert.True(await watch.MoveNextAsync());
 
-        await AskAsync<Done>(cluster, 0, new Put(key, "v"u8.ToArray()));
+        await AskAsync<Done>(cluster[0].Store, new Put(key, "v"u8.ToArray()));
 
         await TestCluster.UntilAsync(async () => await watch.MoveNextAsync() && !watch.Current.Changes.IsEmpty);
         Assert.Equal(key, Assert.Single(watch.Current.Changes).Key);
     }
 
-    private static async Task LockAsync(TestCluster cluster)
+    private static async Task LockAsync(TestCluster cluster, IKvStore waiter)
     {
         var name = Key.FromText("lock");
         var first = await cluster[0].Store.LockAsync(name);
-        var next = cluster[1].Store.LockAsync(name);
+        var next = waiter.LockAsync(name);
 
-        await AskAsync<Done>(cluster, 0, new Put(Key.FromText("fenced"), "v"u8.ToArray()) { Holding = first.Token });
+        await AskAsync<Done>(
+            cluster[0].Store, new Put(Key.FromText("fenced"), "v"u8.ToArray()) { Holding = first.Token });
         await first.DisposeAsync();
 
         await using var second = await next.WaitAsync(Patience);
         Assert.NotEqual(first.Token, second.Token);
     }
 
-    private static async Task UploadAsync(TestCluster cluster)
+    private static async Task UploadAsync(IKvStore writer, IKvStore reader)
     {
         var large = new byte[512 << 10];
         new Random(1).NextBytes(large);
 
-        Assert.IsType<Done>(await cluster[2].Store.PutObjectAsync(Key.FromText("large"), new MemoryStream(large)));
+        Assert.IsType<Done>(await writer.PutObjectAsync(Key.FromText("large"), new MemoryStream(large)));
 
-        Assert.Equal(large, (await cluster[0].Store.GetAsync<byte[]>("large"))!);
+        Assert.Equal(large, (await reader.GetAsync<byte[]>("large"))!);
     }
 
     private static async Task MoveAsync(TestCluster cluster)
@@ -127,12 +144,12 @@ public sealed class DistantClusterTests : IDisposable
         {
             while (!backup.IsCompleted)
             {
-                await AskAsync<Done>(cluster, 2, new Put(Key.FromText($"load/{writer}"), "v"u8.ToArray()));
+                await AskAsync<Done>(cluster[2].Store, new Put(Key.FromText($"load/{writer}"), "v"u8.ToArray()));
             }
         }).Append(backup));
         return directory;
     }
 
-    private static async Task<T> AskAsync<T>(TestCluster cluster, int node, KvRequest request) =>
-        Assert.IsType<T>(await cluster[node].Store.AskAsync(request, Patience));
+    private static async Task<T> AskAsync<T>(IKvStore store, KvRequest request) =>
+        Assert.IsType<T>(await store.AskAsync(request, Patience));
 }

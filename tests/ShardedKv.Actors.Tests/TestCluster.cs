@@ -51,6 +51,9 @@ internal sealed class TestCluster : IAsyncDisposable
     /// <summary>What every link in memory adds to a round trip.</summary>
     public TimeSpan RoundTrip { get; init; }
 
+    /// <summary>What the links of client nodes add to that.</summary>
+    public TimeSpan ClientRoundTrip { get; init; }
+
     public string DirectoryOf(int node) => Path.Combine(_root, $"n{node + 1}");
 
     public ShardedKvExtension this[int node] => ShardedKvExtension.Get(_systems[node]!);
@@ -135,10 +138,11 @@ internal sealed class TestCluster : IAsyncDisposable
             }
             {{_akka}}
             """).WithFallback(ShardedKvExtension.DefaultConfig());
+        var roundTrip = node.Length == 0 ? RoundTrip + ClientRoundTrip : RoundTrip;
         var setup = BootstrapSetup.Create().WithConfig(config);
         return ActorSystem.Create("kv", _remoting
             ? ActorSystemSetup.Create(setup)
-            : setup.And(DistantLinks.Around(_network.NodeSetup(AddressAt(port)), RoundTrip)));
+            : setup.And(DistantLinks.Around(_network.NodeSetup(AddressAt(port)), roundTrip)));
     }
 
     public async Task StartAllAsync()

@@ -3,6 +3,7 @@ using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
 using ShardedKv.Core.Routing;
+using ShardedKv.Engine.Network;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Routing;
@@ -13,6 +14,12 @@ internal abstract class Coordinator
 {
     /// <summary>One of those that <see cref="RouterOptions.ScansMax"/> counts.</summary>
     public virtual bool IsScan => true;
+
+    /// <summary>The router's links. It sets them before it calls <see cref="Begin"/>.</summary>
+    public LinkMap Links { get; set; } = FittedWaits.Unmeasured;
+
+    /// <summary>The time from <see cref="Begin"/> to the deadline. The router sets it too.</summary>
+    public TimeSpan TimeAllowed { get; set; }
 
     /// <summary>All parts, numbered by their places.</summary>
     /// <param name="hashing">Which part of a key decides its shard.</param>

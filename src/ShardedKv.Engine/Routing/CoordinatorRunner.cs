@@ -32,6 +32,8 @@ internal sealed class CoordinatorRunner<TClient>(
         _scans += coordinator.IsScan ? 1 : 0;
         table.Remove(whole);
         whole.Coordinator = coordinator;
+        coordinator.Links = caller.Links;
+        coordinator.TimeAllowed = TimeSpan.FromMilliseconds(Math.Min(whole.Deadline - now.Milliseconds, int.MaxValue));
 
         // A part whose time is over is answered at once, and that can answer the whole request.
         var parts = coordinator.Begin(routes.Configuration, routes.Meta.Limits.Hashing);

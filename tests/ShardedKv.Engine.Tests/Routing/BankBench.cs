@@ -180,6 +180,9 @@ internal sealed class BankBench
         _regions.Take(regions).ToList().ForEach(region => region.Configure(_meta, new MonotonicTime(_time)));
     }
 
+    /// <summary>The regions measure this round trip, and the group's leader does not, as with a client node.</summary>
+    public void Measure(int roundTrip) => _regions.ForEach(region => region.Links = Network.Distances.Of(roundTrip));
+
     /// <summary>A region is gone with all that waits for it; another is in its place. What it has sent may arrive yet.</summary>
     public void Kill(int region) => _regions[region] = NewRegion();
 

@@ -34,7 +34,8 @@ internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> new
 
     public override KvReply? Answer => answer;
 
-    public override int? LockedAttemptsMax => asks is GetManyCoordinator && !isTooLarge ? AttemptsWhileLocked : null;
+    public override int? LockedAttemptsMax =>
+        asks is GetManyCoordinator && !isTooLarge ? AttemptsWhileLocked : asks.LockedAttemptsMax;
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
@@ -87,6 +88,7 @@ internal sealed class SnapshotReadCoordinator(GetMany whole, Func<SessionId> new
     private void Ask(Coordinator next)
     {
         asks = next;
+        (asks.Links, asks.TimeAllowed) = (Links, TimeAllowed);
         foreach (var (place, part) in asks.Begin(configuration, hashing).Index())
         {
             Asks.Enqueue((place, part));

@@ -144,9 +144,9 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
         }
 
         var first = Earlier(DueOfOldest(aborts, limits), DueOfOldest(unconfirmed, limits));
-        foreach (var part in prepared.Values)
+        foreach (var (transaction, part) in prepared)
         {
-            first = Earlier(first, DueOf(part));
+            first = Earlier(first, DueOf(transaction, part));
         }
 
         return first;
@@ -165,7 +165,8 @@ internal sealed class TransactionRows(byte[] preparedPrefix, byte[] lockPrefix, 
     }
 
     /// <summary>Whoever has prepared it has had time enough.</summary>
-    public static LogTime DueOf(PreparedPart part) => part.Time.After(PatienceMilliseconds);
+    public static LogTime DueOf(Guid transaction, PreparedPart part) =>
+        part.Time.After(PatienceMilliseconds + PatientAttempt.ExtraMillisecondsOf(transaction));
 
     /// <summary>That a transaction was given up is kept for as long as its commit could come.</summary>
     /// <remarks>That is three lifetimes of a session. For one, the shard that has given its part up tells who asks again under the same id that it is prepared. For another, a region

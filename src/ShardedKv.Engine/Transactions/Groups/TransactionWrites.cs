@@ -212,11 +212,12 @@ internal static class TransactionWrites
             var time = now.After(shard.TimeOffset);
             foreach (var (stored, row) in Rows(StoreKeys.PreparedKind))
             {
-                var part = TransactionRows.ReadPrepared(row);
-                if (TransactionRows.DueOf(part) <= time && TransactionCodec.Read(part.Step) is { Keys: [var decider, ..] } step)
+                var (id, part) = (StoreKeys.TransactionOf(stored.Span), TransactionRows.ReadPrepared(row));
+                if (TransactionRows.DueOf(id, part) <= time
+                    && TransactionCodec.Read(part.Step) is { Keys: [var decider, ..] } step)
                 {
                     Key[] keys = [.. step.PartKeys.Select(Key.Of).Distinct()];
-                    found.Add(new UnfinishedTransaction(keys[0], StoreKeys.TransactionOf(stored.Span), Key.Of(decider), [.. keys]));
+                    found.Add(new UnfinishedTransaction(keys[0], id, Key.Of(decider), [.. keys]));
                 }
             }
 

@@ -10,7 +10,8 @@ namespace ShardedKv.Engine.Transactions;
 internal sealed class TransactionSweep
 {
     /// <summary>A transaction that locks its shards one after another takes two round trips for each of them. If it
-    /// were ended before that, it would start over until its deadline.</summary>
+    /// were ended before that, it would start over. One with many shards asks for more (<see cref="PatientAttempt"/>).
+    /// </summary>
     private const int PatienceRoundTrips = 32;
 
     private static readonly TimeSpan PauseMin = TimeSpan.FromMilliseconds(100);

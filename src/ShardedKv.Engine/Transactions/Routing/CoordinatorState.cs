@@ -14,6 +14,11 @@ internal abstract record CoordinatorState
     /// <summary>No step has been sent yet.</summary>
     internal sealed record NotBegun : CoordinatorState;
 
+    /// <summary>One of the <see cref="LockingPlan.Gates"/> is being prepared, and may wait for locks. After the last
+    /// one, <see cref="PreparingInParallel"/> follows for the other parts.</summary>
+    /// <param name="Prepared">The gates that hold locks.</param>
+    internal sealed record PreparingGates(ImmutableSortedSet<int> Prepared) : CoordinatorState;
+
     /// <summary>All participants have been asked at once. <see cref="Deciding"/> follows if all of them prepare their
     /// parts, and <see cref="Releasing"/> if one finds a key locked.</summary>
     /// <remarks>Waiting for a lock out of the shards' order could deadlock, so none of these prepares waits. Waiting
@@ -21,13 +26,16 @@ internal abstract record CoordinatorState
     /// </remarks>
     /// <param name="Unanswered">The step that claims the transaction's id has the place after the prepares.</param>
     /// <param name="Prepared">The parts that hold locks.</param>
-    internal sealed record PreparingInParallel(ImmutableSortedSet<int> Unanswered, ImmutableSortedSet<int> Prepared)
+    /// <param name="IsLockLost">A shard has refused the fencing token, so the attempt will be aborted.</param>
+    internal sealed record PreparingInParallel(
+        ImmutableSortedSet<int> Unanswered, ImmutableSortedSet<int> Prepared, bool IsLockLost = false)
         : CoordinatorState;
 
-    /// <summary>The parts of a parallel attempt are being unlocked. <see cref="PreparingInOrder"/> follows only after
-    /// that, because the new attempt would otherwise wait for the locks of the old one.</summary>
+    /// <summary>The parts of a parallel attempt are being unlocked. The next attempt follows only after
+    /// that, because it would otherwise wait for the locks of the old one.</summary>
     /// <param name="Locked">The parts whose release has not been answered.</param>
-    internal sealed record Releasing(ImmutableSortedSet<int> Locked) : CoordinatorState;
+    /// <param name="IsLockLost">A shard has refused the fencing token, so <see cref="Deciding"/> follows.</param>
+    internal sealed record Releasing(ImmutableSortedSet<int> Locked, bool IsLockLost) : CoordinatorState;
 
     /// <summary>One participant is preparing its part, and may wait for locks. After the last participant,
     /// <see cref="Deciding"/> follows, or <see cref="AwaitingClaim"/> if the claim is still unanswered.</summary>

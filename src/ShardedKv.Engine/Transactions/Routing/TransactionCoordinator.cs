@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.HandOff;
@@ -30,10 +31,13 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     /// <summary>Null if the transaction has no id, or only one part.</summary>
     private RequestDigest? digest;
 
+    /// <summary>An attempt with gates has yet to send the step that claims the id.</summary>
+    private bool owesClaim;
+
     public override KvReply? Answer => state is RetryingAsLegacy(var legacy) ? legacy.Answer : Result;
 
-    /// <summary>Whether the first attempt may be <see cref="PreparingInParallel"/>. That of a coordinator that works
-    /// for another must not, because the router would not ask it for <see cref="LockedAttemptsMax"/>.</summary>
+    /// <summary>Whether the first attempt may be <see cref="PreparingInParallel"/>. That is wasted where the keys
+    /// are known to be contended.</summary>
     public bool MayPrepareInParallel { get; init; }
 
     public override int? LockedAttemptsMax => state is PreparingInParallel or Releasing ? 1 : null;
@@ -42,6 +46,8 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         state is RetryingAsLegacy(var legacy) ? legacy.HasLostReplies : base.HasLostReplies;
 
     private int ParticipantCount => Parts.Count - 1;
+
+    private LockingPlan Plan => field ??= new(ParticipantCount, Links, TimeAllowed);
 
     public override IReadOnlyList<KvRequest> Begin(Configuration configuration, KeyHashing hashing)
     {
@@ -60,6 +66,12 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
         digest = Transaction.Id is null ? null : SessionStamp.DigestOf(Transaction);
         var claims = digest is not null && Decider.Key != Transaction.Key;
+        if (Plan.UsesGates)
+        {
+            owesClaim = claims;
+            return [NewGatedAttempt()];
+        }
+
         if (MayPrepareInParallel && Parts.Count > 2 && Transaction.Holding is null)
         {
             Attempt = newId().Value;
@@ -75,6 +87,7 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
     protected override KvRequest? TakeBeforeDecision(int part, KvReply reply) => state switch
     {
+        PreparingGates gates => TakeGate(gates, reply),
         PreparingInParallel parallel => TakeParallel(parallel, part, reply),
         Releasing releasing => TakeRelease(releasing, part, reply),
         PreparingInOrder ordered => TakeOrdered(ordered, part, reply),
@@ -85,11 +98,44 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
         _ => throw new InvalidOperationException($"A transaction got a reply in the state {state}."),
     };
 
+    private TransactionStep? TakeGate(PreparingGates gates, KvReply reply)
+    {
+        var gate = Plan.Gates[gates.Prepared.Count];
+        if (IsFailure(reply))
+        {
+            Fail(reply, gates.Prepared, reply is OutcomeUnknown ? [gate] : []);
+            return null;
+        }
+
+        if (reply is not StepDone done)
+        {
+            return BeginReleases(gates.Prepared, isLockLost: true);
+        }
+
+        Parts[gate].Result = Parts[gate].Read(done);
+        var prepared = gates.Prepared.Add(gate);
+        if (prepared.Count < Plan.Gates.Count)
+        {
+            return NextGate(prepared);
+        }
+
+        // The claim has the place after the prepares.
+        var others = Enumerable.Range(0, ParticipantCount + (owesClaim ? 1 : 0)).Except(prepared).ToList();
+        foreach (var place in others)
+        {
+            Asks.Enqueue((place, place < ParticipantCount ? Prepare(Parts[place]) with { IsAttempt = true } : Claim()));
+        }
+
+        (state, owesClaim) = (new PreparingInParallel([.. others], prepared), false);
+        return others.Count == 0 ? Decide(ParticipantCount, isLockLost: false) : null;
+    }
+
     private TransactionStep? TakeParallel(PreparingInParallel parallel, int part, KvReply reply)
     {
         var (unanswered, prepared) = (parallel.Unanswered.Remove(part), parallel.Prepared);
         var isPrepare = part < ParticipantCount;
-        if (reply is not StepDone && !(isPrepare && reply is KeyLocked))
+        var isLockLost = parallel.IsLockLost || reply is Rejected { Reason: RejectReason.LockLost };
+        if (IsFailure(reply) && !(isPrepare && reply is KeyLocked))
         {
             var uncertain = reply is OutcomeUnknown ? parallel.Unanswered : unanswered;
             Fail(reply, prepared, uncertain.Where(place => place < ParticipantCount));
@@ -104,28 +150,34 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
         if (!unanswered.IsEmpty)
         {
-            state = new PreparingInParallel(unanswered, prepared);
+            state = new PreparingInParallel(unanswered, prepared, isLockLost);
             return null;
         }
 
         if (prepared.Count == ParticipantCount)
         {
-            return Decide(ParticipantCount, isLockLost: false);
+            return Decide(ParticipantCount, isLockLost);
         }
 
+        Plan.PreparedOnly(prepared);
+        return BeginReleases(prepared, isLockLost);
+    }
+
+    private TransactionStep? BeginReleases(ImmutableSortedSet<int> prepared, bool isLockLost)
+    {
         foreach (var place in prepared)
         {
             Asks.Enqueue((place, Resolve(Parts[place], Decision.Abort)));
         }
 
-        return AwaitReleases(new Releasing(prepared));
+        return AwaitReleases(new Releasing(prepared, isLockLost));
     }
 
     private TransactionStep? TakeRelease(Releasing releasing, int part, KvReply reply)
     {
         if (reply is StepDone)
         {
-            return AwaitReleases(new Releasing(releasing.Locked.Remove(part)));
+            return AwaitReleases(releasing with { Locked = releasing.Locked.Remove(part) });
         }
 
         Fail(reply, releasing.Locked, uncertain: []);
@@ -135,7 +187,12 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
     private TransactionStep? AwaitReleases(Releasing releasing)
     {
         state = releasing;
-        return releasing.Locked.IsEmpty ? NewAttempt() : null;
+        if (!releasing.Locked.IsEmpty)
+        {
+            return null;
+        }
+
+        return releasing.IsLockLost ? Decide(prepared: 0, isLockLost: true) : NewAttempt();
     }
 
     private TransactionStep? TakeOrdered(PreparingInOrder ordered, int part, KvReply reply)
@@ -201,8 +258,25 @@ internal sealed class TransactionCoordinator(Transaction transaction, Func<Sessi
 
     private TransactionStep NewAttempt(bool isClaiming = false, bool isLockLost = false)
     {
-        Attempt = newId().Value;
+        if (Plan.UsesGates && !isLockLost)
+        {
+            return NewGatedAttempt();
+        }
+
+        Attempt = Plan.AttemptId(newId().Value, ParticipantCount);
         return NextPrepare(new PreparingInOrder(Prepared: 0, isClaiming, isLockLost));
+    }
+
+    private TransactionStep NewGatedAttempt()
+    {
+        Attempt = Plan.AttemptId(newId().Value, Plan.Gates.Count + 1);
+        return NextGate([]);
+    }
+
+    private TransactionStep NextGate(ImmutableSortedSet<int> prepared)
+    {
+        state = new PreparingGates(prepared);
+        return Prepare(Parts[Plan.Gates[prepared.Count]]) with { IsAttempt = true };
     }
 
     private TransactionStep NextPrepare(PreparingInOrder ordered)
