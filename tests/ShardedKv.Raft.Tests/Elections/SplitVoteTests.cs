@@ -38,6 +38,21 @@ public sealed class SplitVoteTests
         Assert.Equal([null, 2], leaders);
     }
 
+    [Fact]
+    public void Nobody_yields_to_a_learner()
+    {
+        ReplicaId learner = new(1), voter = new(2);
+        var group = ScenarioCluster.Of(replicas: 3, initial: Membership.Of(voter, new(3)).WithLearners(learner));
+        var live = group.Replica(2).Live!;
+        live.AvoidSplitVotes(true);
+
+        group.PreCampaign(2);
+        group.Deliver(new RequestPreVote(live.Status.LastLog) { From = learner, To = voter, Term = group.TermOf(2) });
+        group.Settle();
+
+        Assert.Equal(2, group.Leader);
+    }
+
     private void AvoidSplitVotes(bool avoids) =>
         Array.ForEach(cluster.Ids, id => cluster.Replica(id).Live!.AvoidSplitVotes(avoids));
 }
