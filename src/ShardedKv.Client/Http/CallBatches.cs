@@ -35,6 +35,7 @@ internal sealed class CallBatches(NodeHttp http, NodeOffers offers, TimeProvider
         {
             IsShortcut = alone.IsShortcut,
             Alternatives = alone.Alternatives,
+            AnswerTime = answerTime,
         };
         lock (_gate)
         {
@@ -185,6 +186,7 @@ internal sealed class CallBatches(NodeHttp http, NodeOffers offers, TimeProvider
             IsRepeatable = true,
             IsShortcut = batch.TrueForAll(static call => call.IsShortcut),
             Alternatives = batch.TrueForAll(static call => call.Alternatives.Count > 0) ? batch[0].Alternatives : [],
+            ShortestCallTime = batch.Min(static call => call.AnswerTime),
             ReadStream = (body, cancellation) => ReadAnswersAsync(body, batch, cancellation),
         };
         var answer = await http.SendAsync(offers.Node, request, NodeHttp.AnswerTimeMax, default).ConfigureAwait(false);
@@ -213,6 +215,8 @@ internal sealed class CallBatches(NodeHttp http, NodeOffers offers, TimeProvider
         public bool IsShortcut { get; init; }
 
         public required IReadOnlyList<Uri> Alternatives { get; init; }
+
+        public required TimeSpan AnswerTime { get; init; }
 
         public Tally? Tally { get; set; }
     }

@@ -37,7 +37,8 @@ internal sealed class NodeChecks(Func<HttpRequestMessage, CancellationToken, Tas
         if (request.Alternatives.Count > 0)
         {
             // A short timeout has to leave time for the next node.
-            interval = TimeSpan.FromTicks(Math.Clamp(answerTime.Ticks / 3, ShortcutTime.Ticks, interval.Ticks));
+            var shortest = request.ShortestCallTime ?? answerTime;
+            interval = TimeSpan.FromTicks(Math.Clamp(shortest.Ticks / 3, ShortcutTime.Ticks, interval.Ticks));
         }
 
         while (!sending.IsCompleted)

@@ -51,6 +51,9 @@ internal sealed record NodeRequest(HttpMethod Method, string Target, ReadOnlyMem
     /// not ready, if one of these is.</summary>
     public IReadOnlyList<Uri> Alternatives { get; init; } = [];
 
+    /// <summary>The shortest time that a call in this batch may take. Null if the request is no batch.</summary>
+    public TimeSpan? ShortestCallTime { get; init; }
+
     /// <summary>The request to the store, if it goes to the shard of its key.</summary>
     public KvRequest? Keyed { get; init; }
 
