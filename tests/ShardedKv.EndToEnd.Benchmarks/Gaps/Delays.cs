@@ -1,24 +1,18 @@
-using System.Diagnostics;
-using System.Globalization;
 using static ShardedKv.EndToEnd.Benchmarks.Gaps.TestNetwork;
 
 namespace ShardedKv.EndToEnd.Benchmarks.Gaps;
 
 /// <summary>Delays the packets between chosen nodes of the <see cref="TestNetwork"/>, but not those of clients.
 /// </summary>
-/// <remarks>A node gets a second device, which only sends, and which holds each packet back for half a round trip.
-/// Routes decide which other nodes it reaches through that device. The delay comes from netem if the kernel has it,
-/// and otherwise from a wirefilter process between two tap devices.</remarks>
+/// <remarks>A node gets a second device, which only sends, and whose <see cref="DelayLine"/> holds each packet back for
+/// half a round trip. Routes decide which other nodes it reaches through that device.</remarks>
 internal sealed class Delays : IDisposable
 {
     private const string Device = "far0";
 
-    private readonly HashSet<int> _equipped = [];
-    private readonly List<Process> _filters = [];
+    private readonly Dictionary<int, DelayLine> _lines = [];
     private readonly List<(int From, int To)> _routes = [];
     private int _roundTrip;
-
-    public bool UsesNetem { get; } = HasNetem();
 
     /// <summary>Replaces all earlier delays.</summary>
     /// <param name="roundTrip">In milliseconds.</param>
@@ -27,23 +21,9 @@ internal sealed class Delays : IDisposable
     {
         await ClearAsync();
         _roundTrip = roundTrip;
-        var delay = (roundTrip / 2.0).ToString(CultureInfo.InvariantCulture);
-        foreach (var node in nodes)
-        {
-            Equip(node);
-            if (UsesNetem)
-            {
-                var netem = $"netem delay {delay}ms limit 100000";
-                Ip($"netns exec {Namespace(node)} tc qdisc replace dev {Device} root {netem}");
-            }
-            else
-            {
-                _filters.Add(StartFilter(node, delay));
-            }
-        }
-
         foreach (var from in nodes)
         {
+            LineOf(from).Delay = TimeSpan.FromMilliseconds(roundTrip / 2.0);
             await WaitForCarrierAsync(from);
             foreach (var to in nodes.Where(to => to != from && (far is null || far == from || far == to)))
             {
@@ -61,25 +41,16 @@ internal sealed class Delays : IDisposable
 
         // The packets that are on their way still arrive.
         await Task.Delay(_roundTrip);
-        Dispose();
     }
 
     public void Dispose()
     {
-        foreach (var filter in _filters)
+        foreach (var node in _lines.Keys)
         {
-            filter.Kill(entireProcessTree: true);
-            filter.WaitForExit();
-            filter.Dispose();
+            Run($"-n {Namespace(node)} link del {Device}");
         }
 
-        _filters.Clear();
-    }
-
-    private static bool HasNetem()
-    {
-        var qdisc = $"netns exec {Namespace(1)} tc qdisc";
-        return Run($"{qdisc} add dev lo root netem") is null && Run($"{qdisc} del dev lo root") is null;
+        _lines.Clear();
     }
 
     /// <summary>Its metric lets the routes of <see cref="Separate"/> win.</summary>
@@ -87,46 +58,26 @@ internal sealed class Delays : IDisposable
 
     private static string Port(int node) => $"{Bridge}d{node}";
 
-    /// <summary>The pipeline ends with its input, which closes with this process, however that ends.</summary>
-    private static Process StartFilter(int node, string delay)
-    {
-        var pipeline = $"ip netns exec {Namespace(node)} vde_plug tap://{Device} | wirefilter -d {delay} 2>/dev/null"
-            + $" | vde_plug tap://{Port(node)} >/dev/null";
-        return Process.Start(new ProcessStartInfo("setsid", ["sh", "-c", pipeline]) { RedirectStandardInput = true })!;
-    }
-
     private static async Task WaitForCarrierAsync(int node)
     {
-        var since = Stopwatch.StartNew();
+        using var late = new CancellationTokenSource(TimeSpan.FromMinutes(1));
         while (File.ReadAllText($"/sys/class/net/{Port(node)}/brport/state").Trim() != "3")
         {
-            if (since.Elapsed > TimeSpan.FromMinutes(1))
-            {
-                throw new InvalidOperationException("The delay did not start. It needs netem, or Debian's vde2.");
-            }
-
-            await Task.Delay(20);
+            await Task.Delay(20, late.Token);
         }
     }
 
-    private void Equip(int node)
+    private DelayLine LineOf(int node)
     {
-        if (!_equipped.Add(node))
+        if (!_lines.TryGetValue(node, out var line))
         {
-            return;
+            var entrance = $"{Bridge}e{node}";
+            _lines[node] = line = new DelayLine(entrance, Port(node));
+            Ip($"link set {Port(node)} master {Bridge} up");
+            Ip($"link set {entrance} netns {Namespace(node)} name {Device}");
+            Ip($"-n {Namespace(node)} link set {Device} txqueuelen 10000 up");
         }
 
-        if (UsesNetem)
-        {
-            Ip($"link add {Port(node)} type veth peer name {Device} netns {Namespace(node)}");
-        }
-        else
-        {
-            Ip($"tuntap add {Port(node)} mode tap");
-            Ip($"-n {Namespace(node)} tuntap add {Device} mode tap");
-        }
-
-        Ip($"link set {Port(node)} master {Bridge} up");
-        Ip($"-n {Namespace(node)} link set {Device} txqueuelen 10000 up");
+        return line;
     }
 }

@@ -20,16 +20,10 @@ internal static class CopyRates
         var keys = Enumerable.Range(0, (int)(bytes / ValueBytes)).Select(number => $"{prefix}{number}");
         await Filling.RunAsync([cluster.Nodes[0].Address], keys, new byte[ValueBytes]).WaitAsync(cluster.Stop);
         await cluster.DelayAsync(RoundTrip);
-
-        // A move crosses three links: to the new leader, and from there to two followers. Emulated links share this
-        // machine's processors, so TCP is also measured on three links at once.
-        var alone = await PlainTcp.MeasureAsync(1, 2, cluster.Stop);
-        var rates = await Task.WhenAll(Enumerable.Range(1, 3).Select(node =>
-            PlainTcp.MeasureAsync(node == 2 ? 1 : 2, node, cluster.Stop)));
-        cluster.Story.Say($"Plain TCP at {RoundTrip} ms carries {alone:0.0} MB/s on one link, and"
-            + $" {rates.Average():0.0} MB/s on each of the three links of a move at once.");
-        await MoveAsync(cluster, bytes, rates.Average());
-        await RebuildAsync(cluster, bytes, alone);
+        var tcp = await PlainTcp.MeasureAsync(1, 2, cluster.Stop);
+        cluster.Story.Say($"Plain TCP at {RoundTrip} ms carries {tcp:0.0} MB/s.");
+        await MoveAsync(cluster, bytes, tcp);
+        await RebuildAsync(cluster, bytes, tcp);
     }
 
     private static async Task MoveAsync(DistantCluster cluster, long bytes, double tcp)
@@ -37,6 +31,7 @@ internal static class CopyRates
         var status = await cluster.SettleAsync();
         var (shard, group) = cluster.DistantMove(status);
         var (from, to) = (cluster.LeaderOf(status, shard.Group), cluster.LeaderOf(status, group));
+        var before = cluster.Nodes.ToDictionary(node => node, node => TestNetwork.BytesReceivedBy(node.Number));
         var (since, copied) = (Stopwatch.StartNew(), 0L);
         using var http = NodeHttp.Client(TimeSpan.FromSeconds(30));
         using var body = new StringContent($$"""{"shard":{{shard.Shard}},"group":{{group}}}""");
@@ -52,6 +47,8 @@ internal static class CopyRates
             },
             LimitOf(bytes, tcp));
         Judge(cluster, $"The move from {from} to {to}", done is null ? copied : bytes, since.Elapsed, tcp);
+        cluster.Story.Say(string.Join(" ", cluster.Nodes.Select(node =>
+            $"{node} has received {(TestNetwork.BytesReceivedBy(node.Number) - before[node]) / 1e6:0} MB.")));
         if (done is null)
         {
             await cluster.Delays.ClearAsync();

@@ -17,7 +17,7 @@ internal sealed record NetworkOptions(BankOptions Run, string[] Parts, int Mebib
           leaders  One node is 100 ms from the others. It must come to lead nothing.
           links    One link stays broken. Within 5 s every node must serve everything; then a move and a backup.
           copies   A move and a rebuild of --mebibytes at 100 ms must reach 20 MB/s, or 70 % of plain TCP.
-        Exit code 1: a bar was missed; the data and the logs stay. Linux, as root, with etcd, and netem or vde2.
+        Exit code 1: a bar was missed; the data and the logs stay. Linux, as root, with etcd.
         """;
 
     private static readonly string[] AllParts = ["costs", "mixed", "leaders", "links", "copies"];

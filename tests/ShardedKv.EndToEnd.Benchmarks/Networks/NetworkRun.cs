@@ -21,7 +21,6 @@ internal static class NetworkRun
             using var interrupted = stop.Register(() => story.DidNotHold("the run was interrupted"));
             using var errors = new ServerErrors(nodes, story);
             using var cluster = new DistantCluster(nodes, folder, story, stop);
-            story.Say($"The delay comes from {(cluster.Delays.UsesNetem ? "netem" : "wirefilter")}.");
             foreach (var part in options.Parts)
             {
                 story.Say($"--- {part}");

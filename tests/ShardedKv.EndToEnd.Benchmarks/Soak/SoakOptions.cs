@@ -13,7 +13,7 @@ internal sealed record SoakOptions(BankOptions Run, int Rate, TimeSpan Pause)
         The workload of 'mixed', at up to --rate requests a second, through all faults, rollouts and operator actions,
         with about --pause seconds between them. n1 is never restarted. Exit code 1: a wrong reply, a crash, a failed
         step, or memory, descriptors or disk that are not flat at the end; the data and the logs stay. Runs of less
-        than 30 minutes only print that growth. It can run beside other tests. Linux, as root, with netem or vde2.
+        than 30 minutes only print that growth. It can run beside other tests. Linux, as root.
         """;
 
     /// <returns>Null if the arguments are not those of the usage.</returns>
