@@ -9,7 +9,12 @@ internal sealed class TableChanges
     private const int RunBytesMin = 1 << 20;
     private const int RunsMax = 8;
 
+    /// <summary>A run of large values has at least this size and number, which scattered writes do not reach.</summary>
+    private const int LargeRunBytesMin = 4 << 20;
+    private const int LargeRunValuesMin = 4;
+
     private readonly List<MemtableEntry> entries = [];
+    private List<MemtableEntry> largeRun = [];
 
     /// <param name="below">Only keys below this one count; null: all do.</param>
     public TableChanges(Memtable table, byte[]? below = null)
@@ -48,6 +53,9 @@ internal sealed class TableChanges
     /// <summary>The large values among them, together.</summary>
     public long LargeBytes { get; }
 
+    /// <summary>The part of <see cref="LargeBytes"/> that <see cref="TakeLargeRun"/> has taken.</summary>
+    public long LargeRunBytes { get; private set; }
+
     /// <summary>Takes out long runs of new values of one shard, as a move or a restore brings them. In a file of its
     /// own such a run goes straight to the last level, and no compaction rewrites it.</summary>
     /// <param name="before">The database without these changes.</param>
@@ -62,8 +70,7 @@ internal sealed class TableChanges
                 bytes += entries[first - 1].Key.Length + entries[first - 1].Newest.Value.Length;
             }
 
-            if (bytes >= RunBytesMin
-                && before.Count(entries[first].Key, [.. entries[end - 1].Key, 0], rowsMax: 1).Size.Rows == 0)
+            if (bytes >= RunBytesMin && HasNoRows(before, entries[first], entries[end - 1]))
             {
                 runs.Insert(0, entries.GetRange(first, end - first));
                 entries.RemoveRange(first, end - first);
@@ -75,8 +82,25 @@ internal sealed class TableChanges
         return runs;
 
         static bool IsOfRun(MemtableEntry entry, MemtableEntry last) =>
-            entry.Newest.Length is { } length && !RocksRows.IsLarge(length)
-            && entry.Key.CommonPrefixLength(last.Key) > StoreKeys.ShardPrefixBytes;
+            entry.Newest.Length is { } length && !RocksRows.IsLarge(length) && AreOfOneShard(entry, last);
+    }
+
+    /// <summary>As <see cref="TakeRuns"/>, for the large values of the shard that has the middle one of them. Their
+    /// rows stay with the other changes.</summary>
+    /// <returns>Empty if they are no run.</returns>
+    public List<MemtableEntry> TakeLargeRun(RocksReader before)
+    {
+        var large = LargeBytes < LargeRunBytesMin
+            ? []
+            : entries.FindAll(entry => RocksRows.IsLarge(entry.Newest.Length ?? 0));
+        var run = large.FindAll(entry => AreOfOneShard(entry, large[large.Count / 2]));
+        var bytes = run.Sum(entry => (long)entry.Newest.Value.Length);
+        if (bytes >= LargeRunBytesMin && run.Count >= LargeRunValuesMin && HasNoRows(before, run[0], run[^1]))
+        {
+            (largeRun, LargeRunBytes) = (run, bytes);
+        }
+
+        return largeRun;
     }
 
     /// <param name="before">The database without these changes; null if it has never held a large value.</param>
@@ -105,6 +129,12 @@ internal sealed class TableChanges
 
         foreach (var entry in before is null && LargeBytes == 0 ? [] : entries)
         {
+            if (largeRun is [var first, .., var last]
+                && entry.Key.SequenceCompareTo(first.Key) >= 0 && entry.Key.SequenceCompareTo(last.Key) <= 0)
+            {
+                continue;
+            }
+
             if (RocksRows.IsLarge(entry.Newest.Length ?? 0))
             {
                 file.PutValue(KeySpace.Large, entry.Key, entry.Newest.Value);
@@ -115,4 +145,10 @@ internal sealed class TableChanges
             }
         }
     }
+
+    private static bool AreOfOneShard(MemtableEntry one, MemtableEntry other) =>
+        one.Key.CommonPrefixLength(other.Key) > StoreKeys.ShardPrefixBytes;
+
+    private static bool HasNoRows(RocksReader before, MemtableEntry first, MemtableEntry last) =>
+        before.Count(first.Key, [.. last.Key, 0], rowsMax: 1).Size.Rows == 0;
 }

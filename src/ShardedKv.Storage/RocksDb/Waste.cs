@@ -29,7 +29,8 @@ internal readonly record struct SpaceInUse(long LiveBytes, long BlobBytes, long 
 /// from an idle store for ever.</remarks>
 /// <param name="Ranges">Deleted ranges that are worth a compaction.</param>
 /// <param name="PeakBytes">The most that the shards have held since everything was last compacted.</param>
-/// <param name="LargeBytesWritten">Since the keys of large values were last compacted.</param>
+/// <param name="LargeBytesWritten">Since the keys of large values were last compacted. Deleted bytes count too,
+/// and runs of new values do not.</param>
 internal sealed record Waste(KeyRanges Ranges, long PeakBytes, long LargeBytesWritten)
 {
     /// <summary>Less than this is left to the compactions that come by themselves.</summary>

@@ -156,18 +156,26 @@ internal sealed class RocksBase : IStoreBase
         var worthCompacting = Array.FindAll(changes.Ranges, range => droppedBytes >= Waste.BytesMin
             || database.StoredBytes(RocksRows.Key(KeySpace.Rows, range.First), RocksRows.Key(KeySpace.Rows, range.End))
             >= Math.Max(Waste.BytesMin, FileBytes / 4));
+        FlushFiles.Delete(Path);
+        using var before = new RocksReader(database);
+        var runs = changes.TakeRuns(before).ConvertAll(run => (Space: KeySpace.Rows, Entries: run));
+        if (changes.TakeLargeRun(before) is [_, ..] large)
+        {
+            runs.Add((KeySpace.Large, large));
+        }
+
+        // A run replaces nothing, so it calls for a search for garbage only as far as other values are deleted.
+        var grownBytes = Math.Min(changes.LargeRunBytes, table.SizeChanges.Bytes);
+        var largeBytes = state.HasLarge || changes.LargeBytes > 0 ? changes.LargeBytes - grownBytes : 0;
         var next = new RocksState(table.Applied, sizes)
         {
             HasLarge = state.HasLarge || changes.LargeBytes > 0,
             Waste = Add(reclaimer.Unfinished),
         };
-        FlushFiles.Delete(Path);
-        using var before = new RocksReader(database);
-        var runs = changes.TakeRuns(before);
         foreach (var (place, run) in runs.Index())
         {
             using var own = new TableFile(database, FlushFiles.In(Path, place), isOfFlush: false);
-            run.ForEach(entry => own.PutValue(KeySpace.Rows, entry.Key, entry.Newest.Value));
+            run.Entries.ForEach(entry => own.PutValue(run.Space, entry.Key, entry.Newest.Value));
             own.Finish();
         }
 
@@ -178,7 +186,7 @@ internal sealed class RocksBase : IStoreBase
         return (table, next, Add);
 
         Waste Add(Waste waste) => waste.AfterFlush(
-            worthCompacting, droppedBytes, sizes.Bytes, changes.LargeBytes,
+            worthCompacting, droppedBytes, sizes.Bytes, largeBytes,
             changes.HasDeletions || table.SizeChanges.Bytes < 0);
     }
 

@@ -144,6 +144,29 @@ public sealed class ReclaimTests : IDisposable
         writer.AssertHolds(store);
     }
 
+    [Fact]
+    public async Task The_large_values_of_a_shard_that_arrives_are_written_once()
+    {
+        const int Pieces = RocksOptions.FlushesPerCompaction + 4;
+        using var store = ReplicaStore.Open(StorePath, Options);
+        var arrived = new HashSet<string>();
+
+        for (var piece = 0; piece < Pieces; piece++)
+        {
+            writer.Write(store, [.. Enumerable.Range(piece * 45, 45).Select(row => (2, row * 10, (int?)100_000))]);
+            await store.FlushAsync().WaitAsync(Patience);
+            arrived.UnionWith(Directory.GetFiles(StorePath, "*.sst")
+                .Where(file => new FileInfo(file) is { Exists: true, Length: > Mebibyte }));
+        }
+
+        await UntilAsync(
+            () => Directory.GetFiles(StorePath, "*.sst").Length < Pieces + RocksOptions.FlushesPerCompaction,
+            () => "the flushes are not merged");
+        writer.AssertHolds(store);
+        Assert.Empty(Directory.GetFiles(StorePath, "*.blob"));
+        Assert.Equal(Pieces, arrived.Count(File.Exists));
+    }
+
     [Theory]
     [InlineData(100, 100, 0, 0, false, null), InlineData(100, 70, 0, 0, false, null)]
     [InlineData(100, 60, 0, 0, false, "Everything"), InlineData(100, 100, 0, 0, true, "Everything")]
