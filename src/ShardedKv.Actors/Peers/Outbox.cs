@@ -45,7 +45,7 @@ internal sealed class Outbox(PeerSettings settings, RepliesInTransit? replies = 
     /// <summary>False: the queue is full and the message is dropped.</summary>
     public bool TryAdd(SendRaft raft)
     {
-        if (raft.Message is AppendEntries { Entries.IsEmpty: false })
+        if (raft.Message is AppendEntries { Entries.IsEmpty: false } or AppendEntries { ChecksForGap: true })
         {
             return _waiting.TryAdd(raft, BytesOf(raft.Message), isReserved: true);
         }

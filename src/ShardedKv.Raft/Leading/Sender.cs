@@ -147,7 +147,7 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
         if (follower.GapDue)
         {
             follower.GapAsked();
-            Append(follower, Known(follower.Next.Before()), []);
+            Append(follower, Known(follower.Next.Before()), [], checksForGap: true);
         }
 
         while (follower.MaySend(state.Log.LastIndex))
@@ -194,9 +194,11 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
         state.Outbox.SendNow.Add(new TimeoutNow { From = state.Self, To = target, Term = state.Term });
     }
 
-    private void Append(Progress follower, LogPosition previous, ImmutableArray<Entry> entries) =>
+    private void Append(
+        Progress follower, LogPosition previous, ImmutableArray<Entry> entries, bool checksForGap = false) =>
         state.Outbox.SendNow.Add(new AppendEntries(previous, entries, state.Cursor.Commit, leadership.Reads.Round)
         {
+            ChecksForGap = checksForGap,
             From = state.Self,
             To = follower.Replica,
             Term = state.Term,

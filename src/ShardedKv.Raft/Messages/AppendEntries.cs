@@ -14,6 +14,11 @@ public sealed record AppendEntries(
     /// <summary>The last index that the receiver knows to agree with the leader once it accepted.</summary>
     public LogIndex Last => new(Previous.Index.Value + Entries.Length);
 
+    /// <summary>This append has no entries, and asks whether those sent before it have arrived. If it overtook them as
+    /// a heartbeat may, they would be taken for lost and sent again. Only the sender's transport sees this flag.
+    /// </summary>
+    public bool ChecksForGap { get; init; }
+
     public bool Equals(AppendEntries? other) =>
         other is not null && base.Equals(other) && Previous == other.Previous && Commit == other.Commit
         && ReadRound == other.ReadRound && Entries.AsSpan().SequenceEqual(other.Entries.AsSpan());

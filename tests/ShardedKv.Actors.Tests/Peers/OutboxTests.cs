@@ -41,6 +41,20 @@ public sealed class OutboxTests
     }
 
     [Fact]
+    public void A_check_for_lost_appends_stays_behind_the_appends_that_wait()
+    {
+        var outbox = new Outbox(new PeerSettings());
+        var check = Heartbeat() with { Previous = new(new LogIndex(1), new Term(1)), ChecksForGap = true };
+        outbox.TryAdd(new SendRaft(Group, Append(10)));
+        outbox.TryAdd(new SendRaft(Group, check));
+        outbox.TryAdd(new SendRaft(Group, Heartbeat()));
+
+        var sent = outbox.Next()!.Value.Batch.Raft.Select(item => MessageCodec.Read(item.Message.Memory));
+
+        Assert.Equal<Message>([Heartbeat(), Append(10), check], sent);
+    }
+
+    [Fact]
     public void At_the_queues_bound_the_next_item_is_refused()
     {
         var outbox = new Outbox(new PeerSettings { QueueBytesMax = 1_000 });

@@ -180,6 +180,23 @@ public sealed class ReplicationStories
     }
 
     [Fact]
+    public void The_check_for_a_lost_append_is_marked_and_the_heartbeat_before_it_is_not()
+    {
+        var cluster = Led();
+        cluster.Lose = message => message is AppendEntries { To.Value: 2, Entries.IsEmpty: false };
+        cluster.Propose(1, "a");
+        cluster.Settle();
+        cluster.Lose = null;
+        List<Message> sent = [];
+        cluster.Watch = sent.Add;
+
+        cluster.Run(1);
+
+        var empty = sent.OfType<AppendEntries>().Where(append => append is { To.Value: 2, Entries.IsEmpty: true });
+        Assert.Equal([(1L, false), (2L, true)], empty.Select(append => (append.Last.Value, append.ChecksForGap)));
+    }
+
+    [Fact]
     public void A_slow_disk_is_not_taken_for_a_lost_append()
     {
         var cluster = Led();
