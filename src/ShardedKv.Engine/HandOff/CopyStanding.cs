@@ -61,7 +61,11 @@ internal sealed class CopyStanding(HandOffOptions options)
     {
         roundBytes += Count(pulled.Rows);
         var lag = pulled.At.Value - (pulled.IsEnd ? pulled.Until : pulled.Since).Value;
-        var entryBytes = roundBytes / Math.Max(1, pulled.Until.Value - pulled.Since.Value);
+
+        // A round that leaves entries behind may have ended at its limit of log bytes, even if few were of this shard.
+        // Counting those bytes lets this copy hold up the plan for others of the same source that await their turn.
+        var logBytes = Math.Max(roundBytes, HandOffBounds.LogBytesMax);
+        var entryBytes = logBytes / Math.Max(1, pulled.Until.Value - pulled.Since.Value);
         IsCaughtUp = lag <= options.CloseEntriesMax && (pulled.IsEnd ? lag * entryBytes <= CloseBytesMax : IsCaughtUp);
         caughtUpAt = IsCaughtUp ? now : caughtUpAt;
         roundBytes = pulled.IsEnd ? 0 : roundBytes;

@@ -102,6 +102,25 @@ public sealed class DistantCopyTests
         move.Finish();
     }
 
+    /// <summary>Each copy has its turn only every 2.4 s, and sees little of the burst in its own shard.</summary>
+    [Fact]
+    public void Many_copies_are_not_close_after_a_burst_of_large_writes_until_they_have_fetched_it()
+    {
+        var move = Filled(new DistantMove(shards: 64) { RoundTrip = 150 }, megabytes: 1);
+        move.RunUntil(() => move.IsClose);
+        var burstAt = move.Milliseconds + 3_000;
+        move.RunUntil(() => move.Milliseconds >= burstAt);
+        var before = move.BytesSent;
+
+        Enumerable.Range(0, 250).ToList().ForEach(key => move.Put(key, 100_000));
+        move.RunUntil(() => move.Milliseconds > burstAt + 500);
+        Assert.False(move.IsClose);
+
+        move.RunUntil(() => move.IsClose);
+        Assert.InRange(move.BytesSent - before, 25_000_000 - (16 << 20), 26_000_000);
+        move.Finish();
+    }
+
     [Theory]
     [InlineData(false), InlineData(true)]
     public void A_copy_waits_for_a_slow_follower_unless_clients_use_the_group(bool isBesideClients)

@@ -158,7 +158,10 @@ internal sealed class DistantMove
             var answer = (effect as AnswerGroup<string>)?.Answer;
             if (effect is ReadShard<string> { Question: var asked })
             {
-                var log = source.Log.Skip((int)((asked as PullChanges)?.Since.Value ?? 0)).ToArray();
+                var logBytes = 0;
+                var log = source.Log.Skip((int)((asked as PullChanges)?.Since.Value ?? 0))
+                    .TakeWhile(entry => (logBytes += entry.Payload.Length) <= HandOffBounds.LogBytesMax)
+                    .ToArray();
                 answer = source.Machine.Answer(asked, source.Store.Snapshot(), log, PieceBytes);
                 sourceLeader.Replica.ShardRead(answer);
             }
