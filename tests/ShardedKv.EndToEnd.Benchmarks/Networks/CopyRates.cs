@@ -22,11 +22,14 @@ internal static class CopyRates
         await cluster.DelayAsync(RoundTrip);
         var tcp = await PlainTcp.MeasureAsync(1, 2, cluster.Stop);
         cluster.Story.Say($"Plain TCP at {RoundTrip} ms carries {tcp:0.0} MB/s.");
-        await MoveAsync(cluster, bytes, tcp);
+
+        // Nodes that have just started spend much of the processor on compiling, so the first move is not judged.
+        await MoveAsync(cluster, bytes, tcp, isWarmUp: true);
+        await MoveAsync(cluster, bytes, tcp, isWarmUp: false);
         await RebuildAsync(cluster, bytes, tcp);
     }
 
-    private static async Task MoveAsync(DistantCluster cluster, long bytes, double tcp)
+    private static async Task MoveAsync(DistantCluster cluster, long bytes, double tcp, bool isWarmUp)
     {
         var status = await cluster.SettleAsync();
         var (shard, group) = cluster.DistantMove(status);
@@ -46,21 +49,23 @@ internal static class CopyRates
                 return row.Group == group && row.State == "Serving";
             },
             LimitOf(bytes, tcp));
-        Judge(cluster, $"The move from {from} to {to}", done is null ? copied : bytes, since.Elapsed, tcp);
+        var what = $"The {(isWarmUp ? "warm-up " : "")}move from {from} to {to}";
+        Judge(cluster, what, done is null ? copied : bytes, since.Elapsed, tcp, isWarmUp);
         cluster.Story.Say(string.Join(" ", cluster.Nodes.Select(node =>
             $"{node} has received {(TestNetwork.BytesReceivedBy(node.Number) - before[node]) / 1e6:0} MB.")));
         if (done is null)
         {
             await cluster.Delays.ClearAsync();
+            await cluster.SettleAsync();
+            await cluster.DelayAsync(RoundTrip);
         }
-
-        await cluster.SettleAsync();
     }
 
     /// <summary>The time runs from the arrival of the first MiB, because the start of a process copies nothing.
     /// </summary>
     private static async Task RebuildAsync(DistantCluster cluster, long bytes, double tcp)
     {
+        await cluster.SettleAsync();
         var node = cluster.Nodes[^1];
         await node.StopAsync().WaitAsync(cluster.Stop);
         Directory.Delete(node.DataDirectory, recursive: true);
@@ -92,10 +97,13 @@ internal static class CopyRates
     /// <summary>A copy that is not over by then has missed the bar.</summary>
     private static TimeSpan LimitOf(long bytes, double tcp) => TimeSpan.FromSeconds(10 + (bytes / 1e6 / BarOf(tcp)));
 
-    private static void Judge(DistantCluster cluster, string what, long bytes, TimeSpan time, double tcp)
+    private static void Judge(
+        DistantCluster cluster, string what, long bytes, TimeSpan time, double tcp, bool isWarmUp = false)
     {
         var rate = bytes / 1e6 / time.TotalSeconds;
-        Action<string> tell = rate >= BarOf(tcp) ? cluster.Story.Say : line => cluster.Story.DidNotHold(line);
+        Action<string> tell = isWarmUp || rate >= BarOf(tcp)
+            ? cluster.Story.Say
+            : line => cluster.Story.DidNotHold(line);
         tell($"{what} copied {bytes / 1e6:0} MB in {time.TotalSeconds:0.0} s: {rate:0.0} MB/s, or"
             + $" {100 * rate / tcp:0} % of TCP. The bar is {BarOf(tcp):0.0} MB/s.");
     }

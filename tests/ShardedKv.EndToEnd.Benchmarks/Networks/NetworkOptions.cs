@@ -16,7 +16,8 @@ internal sealed record NetworkOptions(BankOptions Run, string[] Parts, int Mebib
                    request may fail and no election may happen. Then the same while links break.
           leaders  One node is 100 ms from the others. It must come to lead nothing.
           links    One link stays broken. Within 5 s every node must serve everything; then a move and a backup.
-          copies   A move and a rebuild of --mebibytes at 100 ms must reach 20 MB/s, or 70 % of plain TCP.
+          copies   A move and a rebuild of --mebibytes at 100 ms must reach 20 MB/s, or 70 % of plain TCP. A first
+                   move warms the nodes up.
         Exit code 1: a bar was missed; the data and the logs stay. Linux, as root, with etcd.
         """;
 
