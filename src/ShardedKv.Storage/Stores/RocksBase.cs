@@ -174,7 +174,8 @@ internal sealed class RocksBase : IStoreBase
         };
         foreach (var (place, run) in runs.Index())
         {
-            using var own = new TableFile(database, FlushFiles.In(Path, place), isOfFlush: false);
+            // Large values have few keys, so a flush's options suit them, and those compute no second checksum.
+            using var own = new TableFile(database, FlushFiles.In(Path, place), isOfFlush: run.Space == KeySpace.Large);
             run.Entries.ForEach(entry => own.PutValue(run.Space, entry.Key, entry.Newest.Value));
             own.Finish();
         }
