@@ -10,6 +10,7 @@ internal sealed class LinkNemesis(World world, LinkMesh mesh, SeededRandom rando
     /// <summary>Until then the nodes learn of each other's links.</summary>
     private static readonly TimeSpan FirstPause = TimeSpan.FromSeconds(4);
 
+    private static readonly TimeSpan DialMax = TimeSpan.FromSeconds(2);
     private static readonly TimeSpan FlapMax = TimeSpan.FromSeconds(3);
     private static readonly TimeSpan ReturnMax = TimeSpan.FromSeconds(10);
     private static readonly TimeSpan LookInterval = TimeSpan.FromMilliseconds(10);
@@ -42,8 +43,13 @@ internal sealed class LinkNemesis(World world, LinkMesh mesh, SeededRandom rando
             return;
         }
 
-        // A lease is only promised to outlast one broken link.
-        switch (world.Scenario.Failover is null ? random.Next(11) : 0)
+        if (world.Scenario.Failover is not null)
+        {
+            BreakOneAlone();
+            return;
+        }
+
+        switch (random.Next(11))
         {
             case 0 or 1:
                 Set("one breaks", [random.Pick(Pairs)]);
@@ -76,6 +82,18 @@ internal sealed class LinkNemesis(World world, LinkMesh mesh, SeededRandom rando
         }
 
         mesh.Progress.Watch(Next);
+    }
+
+    /// <summary>A lease is only promised to outlast one broken link. A repaired link carries nothing until it has been
+    /// dialled again, so the next one breaks only after that.</summary>
+    private void BreakOneAlone()
+    {
+        Set("all are repaired", []);
+        world.Time.After(DialMax, () =>
+        {
+            Set("one breaks", [random.Pick(Pairs)]);
+            mesh.Progress.Watch(Next);
+        });
     }
 
     private (int One, int Other) AtLeader()
