@@ -12,8 +12,8 @@ public sealed class LinkSeedTests
     [Fact]
     public void A_node_follows_a_client_that_has_not_returned_to_their_link_yet() => Run(35, seeds: 1);
 
-    [Fact]
-    public void A_broken_link_between_distant_nodes_costs_no_lease() => Run(36, seeds: 1);
+    [Theory, InlineData(36UL), InlineData(700_108UL)]
+    public void A_broken_link_between_distant_nodes_costs_no_lease(ulong seed) => Run(seed, seeds: 1);
 
     private static void Run(ulong first, long seeds)
     {

@@ -63,9 +63,9 @@ internal sealed class PeerLink : UntypedActor, IWithTimers
 
     protected override void OnReceive(object message)
     {
-        if (message is PeerMessage { Kind: PeerMessageKind.Renewal })
+        if (message is PeerMessage { Kind: PeerMessageKind.Renewal or PeerMessageKind.RenewalAnswer } ofLease)
         {
-            _end.Routing.Look(isUrgent: true);
+            _end.Routing.Carries(ofLease);
         }
 
         if (_end.Post.TryTake(message, _end.Admission.Trust))

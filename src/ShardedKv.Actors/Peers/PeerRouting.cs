@@ -22,6 +22,8 @@ internal sealed class PeerRouting(
     private readonly WayChoice _choice = new(
         options.Peer, options.Settings.HelloInterval, options.Settings.SilenceMax, new MonotonicTime(options.Clock()));
 
+    private readonly LeaseMessages<PeerMessage> _leaseMessages = new();
+
     private PeerWire.Hello? _foundHello;
     private bool _isUnderstood;
     private bool _isTrusted;
@@ -62,6 +64,13 @@ internal sealed class PeerRouting(
         _choice.Reset(Now);
         (_isUnderstood, _reportHeld, _reportTold) = (false, 0, 0);
         Publish(null);
+    }
+
+    /// <summary>A lease's renewal, or the answer to one, is about to be sent.</summary>
+    public void Carries(PeerMessage message)
+    {
+        Look(isUrgent: true);
+        _leaseMessages.Sent(message, isAnswer: message.Kind == PeerMessageKind.RenewalAnswer, Now);
     }
 
     /// <param name="isUrgent">As in <see cref="WayChoice.Look"/>.</param>
@@ -222,6 +231,7 @@ internal sealed class PeerRouting(
         }
 
         ways.Relayed = route.IsDirect ? null : new RelayedWay(options, route);
+        _leaseMessages.TakeRecent(Now).ForEach(message => end.Post.TryTake(message, end.Admission.Trust));
         if (route.IsDirect)
         {
             log.Info("The direct link to {0} works again, so its messages are no longer relayed", options.Peer);

@@ -81,7 +81,9 @@ internal sealed class WayChoice(NodeName peer, TimeSpan interval, TimeSpan silen
             return new WayStep([]) { SwitchTo = Route.Direct };
         }
 
-        if (_found is { } found && now - found.At >= Grace.TotalMilliseconds)
+        // At a distance a lease cannot spare the whole grace, and the direct way has had a round trip's head start.
+        var grace = Grace.TotalMilliseconds - (isDirectUrgent ? _direct?.RoundTrip ?? 0 : 0);
+        if (_found is { } found && now - found.At >= grace)
         {
             return new WayStep([]) { SwitchTo = found.Route };
         }

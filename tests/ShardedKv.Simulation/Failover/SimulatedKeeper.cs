@@ -80,7 +80,9 @@ internal sealed class SimulatedKeeper(World world, SimulatedNode node, ClusterSh
     {
         foreach (var (member, answer) in answers)
         {
-            world.Send(node, member.Endpoint, new StepPacket(() => member.Receive(answer)));
+            var packet = new StepPacket(() => member.Receive(answer));
+            world.Links?.Carries(node.Number, member.Endpoint, packet, isAnswer: true);
+            world.Send(node, member.Endpoint, packet);
         }
     }
 }

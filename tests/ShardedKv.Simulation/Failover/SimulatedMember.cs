@@ -177,8 +177,9 @@ internal sealed class SimulatedMember
     {
         foreach (var node in _world.Meta.Placements[MetaState.MetaGroup].Replicas.Select(replica => _world.NodeOf(replica.Node)))
         {
-            _world.Links?.Renews(Endpoint, node.Number);
-            Send(node.Number, new StepPacket(() => _run.KeeperAt(node).Heard(this, renewal)));
+            var packet = new StepPacket(() => _run.KeeperAt(node).Heard(this, renewal));
+            _world.Links?.Carries(Endpoint, node.Number, packet, isAnswer: false);
+            Send(node.Number, packet);
         }
     }
 

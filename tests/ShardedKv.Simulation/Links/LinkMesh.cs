@@ -72,12 +72,12 @@ internal sealed class LinkMesh
         }
     }
 
-    /// <summary>A member's renewal is about to be sent to the node.</summary>
-    public void Renews(int endpoint, int node)
+    /// <summary>A lease's renewal, or the answer to one, is about to be sent between these endpoints.</summary>
+    public void Carries(int from, int to, Packet packet, bool isAnswer)
     {
-        if (HostOf(endpoint) != node)
+        if (HostOf(from) != HostOf(to))
         {
-            ProcessOf(HostOf(endpoint)).LinkTo(node).Look(isUrgent: true);
+            ProcessOf(HostOf(from)).LinkTo(HostOf(to)).Carries(() => _world.Network.Send(from, to, packet), isAnswer);
         }
     }
 

@@ -15,6 +15,7 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
 
     private static readonly TimeSpan ConnectMax = TimeSpan.FromSeconds(1);
 
+    private readonly LeaseMessages<Action> _leaseMessages = new();
     private readonly WayChoice _choice = new(
         mesh.NameOf(peer), HelloInterval, SilenceMax, new MonotonicTime((long)world.Time.Now.TotalMilliseconds));
 
@@ -84,6 +85,13 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
         }
 
         Write(new LinkItem.Hello(host, IsChosen: false));
+    }
+
+    /// <param name="send">Sends the lease's message again.</param>
+    public void Carries(Action send, bool isAnswer)
+    {
+        Look(isUrgent: true);
+        _leaseMessages.Sent(send, isAnswer, Now);
     }
 
     public void Look(bool isUrgent = false)
@@ -332,6 +340,7 @@ internal sealed class SimulatedLink(World world, LinkMesh mesh, LinkHost host, i
         if (route != before)
         {
             world.Trace.Line($"{host.Name}", $"link to {Peer}: {route}");
+            _leaseMessages.TakeRecent(Now).ForEach(send => send());
             if (wasUp && !route.IsDirect)
             {
                 mesh.TellRegion(host, peer);

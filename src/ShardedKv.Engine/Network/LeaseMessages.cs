@@ -1,0 +1,25 @@
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Network;
+
+/// <summary>The newest renewal of a failover lease that a link has sent, and the newest answer to one. The link sends
+/// them again when it changes its way, because at a distance a lease does not last until the next renewal is answered.
+/// Both are safe to repeat.</summary>
+internal sealed class LeaseMessages<TMessage>
+{
+    /// <summary>An older message belongs to a member that has stopped renewing, or to a former keeper.</summary>
+    private const long AgeMillisecondsMax = 2_000;
+
+    private readonly Dictionary<bool, (TMessage Message, MonotonicTime SentAt)> _newest = [];
+
+    public void Sent(TMessage message, bool isAnswer, MonotonicTime now) => _newest[isAnswer] = (message, now);
+
+    /// <summary>Gives each recent message once.</summary>
+    public List<TMessage> TakeRecent(MonotonicTime now)
+    {
+        var recent = _newest.Values.Where(last => now.Milliseconds - last.SentAt.Milliseconds < AgeMillisecondsMax)
+            .Select(last => last.Message).ToList();
+        _newest.Clear();
+        return recent;
+    }
+}
