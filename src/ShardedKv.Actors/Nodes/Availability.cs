@@ -55,7 +55,7 @@ internal sealed class Availability(IActorRef region, SharedFence fence, ClusterE
         Func<NodeReport> own,
         Func<StatusCollector.Picture> picture)
     {
-        var fragility = rollout.Fragility ?? status.Network.Fragility;
+        var fragility = status.Network.WithFragility(rollout.Fragility);
         var known = _isLeaving
             ? new NodeHealth.NotServing(Stopping) { IsStopping = true }
             : HealthRules.Of(meta, isMember, entry.WaitingFor, replicas.Leaderless, replicas.Behind, entry.IsOver)

@@ -91,7 +91,7 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
         status = _frozen.Mark(status) with
         {
             LinkWarnings = Network.Warnings is [_, ..] warnings ? warnings : null,
-            RedundancyWarning = status.RedundancyWarning ?? Network.Fragility,
+            RedundancyWarning = Network.WithFragility(status.RedundancyWarning),
         };
         foreach (var asker in round.Askers)
         {

@@ -16,6 +16,9 @@ internal sealed class NetworkHealth
     /// <summary>A node that has just started, or was busy, has all its links again sooner.</summary>
     private static readonly TimeSpan Lasting = TimeSpan.FromSeconds(10);
 
+    /// <summary>The connection of a link that carries nothing at all has been closed long before.</summary>
+    private static readonly TimeSpan MtuHintAfter = TimeSpan.FromSeconds(30);
+
     private Dictionary<(NodeName One, NodeName Other), Fault> _faults = [];
     private LinkMap _map = new(default(NodeName));
     private MetaState? _meta;
@@ -23,17 +26,40 @@ internal sealed class NetworkHealth
 
     /// <summary>A sentence for each link between running nodes that is relayed or does not work at all.</summary>
     public IReadOnlyList<string> Warnings => Limited(
-        [.. _faults.Where(link => link.Value.Relays.Count > 0 || HasLasted(link.Value))
+        [.. _faults.Where(link => link.Value.Relays.Count > 0 || HasLasted(link.Value, Lasting))
             .OrderBy(link => link.Key)
             .Select(link => $"{link.Key.One} and {link.Key.Other} cannot reach each other" + Way(link.Value))],
         "more links are broken");
 
-    /// <summary>Names a relay that a group's majority needs, and that a rollout must therefore not stop. It is null if
-    /// there is none.</summary>
-    /// <remarks>A link without a connection counts at once, because the restart of one of its ends makes it look new.
-    /// </remarks>
-    public string? Fragility => _faults.Values.Where(fault => fault.IsCut || HasLasted(fault))
-        .SelectMany(fault => fault.Relays).Distinct().Order().Select(LossOf).FirstOrDefault(loss => loss is not null);
+    /// <summary>Names the relays that a group's majority needs, and that a rollout must therefore not stop. It is null
+    /// if there are none.</summary>
+    /// <remarks>A relayed link counts at once, because operators stop nodes as soon as the cluster is healthy. A peer
+    /// that is only slow or restarting does not answer through relays either, so it causes no warning.</remarks>
+    public string? Fragility
+    {
+        get
+        {
+            var needed = _faults.Values.SelectMany(fault => fault.Relays).Distinct().Order()
+                .Select(relay => (Relay: relay, Groups: StoppedWithout(relay)))
+                .Where(loss => loss.Groups.Count > 0)
+                .ToList();
+            if (needed.Count == 0)
+            {
+                return null;
+            }
+
+            var losses = needed.ConvertAll(loss => $"the loss of {loss.Relay}"
+                + (_meta!.Nodes.ContainsKey(loss.Relay) ? "" : ", which is drained but still relays,")
+                + $" would stop {Redundancy.Named(loss.Groups)}");
+            return string.Join(", and ", Limited(losses, "more relays are needed"))
+                + $", because other nodes reach each other only through {(needed.Count == 1 ? "it" : "them")}";
+        }
+    }
+
+    /// <summary>Puts <see cref="Fragility"/> before a warning of missing replicas, so that neither hides the other.
+    /// </summary>
+    public string? WithFragility(string? warning) =>
+        Fragility is not { } relays ? warning : warning is null ? relays : $"{relays}; {warning}";
 
     /// <summary>Call on each tick.</summary>
     public void Look(MetaState meta, LinkMap map, MonotonicTime now)
@@ -52,7 +78,7 @@ internal sealed class NetworkHealth
             foreach (var other in running.Skip(place + 1).Where(other => IsBroken(one, other)))
             {
                 LinkState?[] ends = [map.Between(one, other), map.Between(other, one)];
-                var relays = ends.Select(end => end?.Via).OfType<NodeName>().Distinct();
+                var relays = RelaysBetween(one, other).Union(RelaysBetween(other, one));
                 var since = before.GetValueOrDefault((one, other))?.Since ?? now;
                 _faults.Add((one, other), new Fault([.. relays], since, ends.Any(end => end?.IsCut == true)));
             }
@@ -83,14 +109,36 @@ internal sealed class NetworkHealth
     private static List<string> Limited(List<string> all, string rest) =>
         all.Count <= NamedMax ? all : [.. all.Take(NamedMax), $"{all.Count - NamedMax} {rest}"];
 
-    private static string Way(Fault fault) => fault.Relays.Count == 0
-        ? ""
-        : $" directly, so their messages go through {string.Join(" and ", fault.Relays)}";
+    private static string Listed(List<NodeName> nodes) =>
+        nodes.Count == 1 ? $"{nodes[0]}" : $"{string.Join(", ", nodes.SkipLast(1))} and {nodes[^1]}";
 
     private static bool HasMajority(Placement placement, List<NodeName> nodes) =>
         2 * placement.Staying.Count(replica => nodes.Contains(replica.Node)) > placement.Staying.Count();
 
-    private bool HasLasted(Fault fault) => _now.Milliseconds - fault.Since.Milliseconds >= Lasting.TotalMilliseconds;
+    private bool HasLasted(Fault fault, TimeSpan time) =>
+        _now.Milliseconds - fault.Since.Milliseconds >= time.TotalMilliseconds;
+
+    private string Way(Fault fault)
+    {
+        var hint = !fault.IsCut && HasLasted(fault, MtuHintAfter)
+            ? " (they can connect, so if this lasts, check the link's MTU)"
+            : "";
+        return fault.Relays.Count == 0 ? "" : $" directly, so their messages go through {Listed(fault.Relays)}{hint}";
+    }
+
+    /// <summary>A node reports only its first relay, so this follows each relay's own way to the destination.</summary>
+    private List<NodeName> RelaysBetween(NodeName from, NodeName to)
+    {
+        List<NodeName> relays = [];
+        while (relays.Count < Route.RelaysMax
+            && _map.Between(relays.LastOrDefault(from), to)?.Via is { } next
+            && next != from)
+        {
+            relays.Add(next);
+        }
+
+        return relays;
+    }
 
     private List<NodeName> Running(MetaState meta) =>
         [.. _map.Own.Keys.Where(meta.Nodes.ContainsKey).Append(_map.Self).Distinct().Order()];
@@ -101,19 +149,15 @@ internal sealed class NetworkHealth
     private bool LacksDirectLink(NodeName from, NodeName to) => _meta!.Nodes.ContainsKey(to)
         && _map.LinksOf(from) is { } links && links.GetValueOrDefault(to) is not { Via: null };
 
-    /// <returns>Null if the broken links make the loss of this node no worse.</returns>
-    private string? LossOf(NodeName relay)
+    /// <summary>The groups that the loss of this node would stop only because of the broken links.</summary>
+    private List<GroupId> StoppedWithout(NodeName relay)
     {
         var others = Running(_meta!).FindAll(node => node != relay);
         var sides = SidesOf(others);
-        var stopped = _meta!.Placements.Values
+        return _meta!.Placements.Values
             .Where(placement => HasMajority(placement, others) && !sides.Exists(side => HasMajority(placement, side)))
             .Select(placement => placement.Group)
             .ToList();
-        return stopped.Count == 0
-            ? null
-            : $"the loss of {relay} would stop {Redundancy.Named(stopped)}, because other nodes reach each other only "
-                + "through it";
     }
 
     /// <summary>Divides nodes into the sets that can reach each other, directly or through one another.</summary>
@@ -130,6 +174,6 @@ internal sealed class NetworkHealth
         return sides;
     }
 
-    /// <param name="Relays">The first relay of each end; none if the ends do not reach each other at all.</param>
+    /// <param name="Relays">Those of both directions; none if the ends do not reach each other at all.</param>
     private sealed record Fault(List<NodeName> Relays, MonotonicTime Since, bool IsCut);
 }

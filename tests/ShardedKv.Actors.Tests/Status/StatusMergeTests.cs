@@ -190,9 +190,9 @@ public sealed class StatusMergeTests
 
     /// <param name="count">A fourth node could relay in place of the third.</param>
     [Theory]
-    [InlineData(3, 9_999, false, false), InlineData(4, 10_000, false, false), InlineData(4, 0, true, false)]
+    [InlineData(3, 0, false, true), InlineData(4, 10_000, false, false), InlineData(4, 0, true, false)]
     [InlineData(3, 10_000, false, true), InlineData(3, 0, true, true)]
-    public void A_relayed_link_halts_a_rollout_only_if_it_is_cut_or_lasts_and_a_majority_needs_its_relay(
+    public void A_relayed_link_halts_a_rollout_only_if_a_majority_needs_its_relay(
         int count, long time, bool isCut, bool halts)
     {
         const string Loss = "the loss of n3 would stop g1, g2, because other nodes reach each other only through it";
