@@ -81,6 +81,13 @@ internal sealed class ChangeVerb
             }
 
             await change.ConfigureAwait(false);
+            if (body is Drain drain
+                && await new StatusReader(cluster).ReadAsync(cancellation).ConfigureAwait(false) is { } status
+                && DrainVerb.Warning(drain, status) is { } warning)
+            {
+                await ErrorOutput.WarnAsync(warning).ConfigureAwait(false);
+            }
+
             return (int)ExitCode.Ok;
         }
         catch (ChangeFailedException failure)

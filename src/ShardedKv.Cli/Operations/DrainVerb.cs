@@ -1,4 +1,5 @@
 using System.CommandLine;
+using ShardedKv.Actors.Status;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
 
@@ -29,4 +30,13 @@ internal static class DrainVerb
             arguments, new Drain([.. arguments.GetValue(nodes)!.Select(node => new NodeName(node))]), cancellation));
         return command;
     }
+
+    /// <summary>A drained node holds no data, but a majority may still need it as a relay.</summary>
+    /// <param name="status">Read after the drain.</param>
+    /// <returns>Null if no link is broken, or the cluster can lose any node nevertheless.</returns>
+    public static string? Warning(Drain drain, ClusterStatus status) =>
+        status is { LinkWarnings: [_, ..], RedundancyWarning: { } loss }
+            ? $"do not stop {string.Join(", ", drain.Nodes)} until the links that 'skv health' lists are repaired: "
+                + loss
+            : null;
 }
