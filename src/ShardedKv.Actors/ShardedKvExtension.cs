@@ -99,10 +99,9 @@ public sealed class ShardedKvExtension : IExtension
             var gate = _gate = new NodeGate(fence);
             var regions = Partitions = RegionPartitions.Start(system, settings, clock, meter.Requests, gate);
             var region = Region = regions.First;
-            var backups = new NodeBackups(this, calls);
             Operator = new NodeOperator(
                 this, new ClusterRecovery(settings.Node, calls, Logging.GetLogger(system, typeof(ClusterRecovery))),
-                backups);
+                BackupWork = new NodeBackups(this, calls));
             var found = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
             NodesFound = search is null ? Task.CompletedTask : found.Task;
             _node = search is { } gathering
@@ -217,6 +216,8 @@ public sealed class ShardedKvExtension : IExtension
     internal NodeInspector Inspector { get; }
 
     internal BackupReport Backups { get; }
+
+    internal NodeBackups BackupWork { get; }
 
     internal ClusterOrigin Origin { get; }
 

@@ -19,9 +19,12 @@ internal sealed class NodeBackups
     {
         (_node, Cluster) = (node, new NodeCluster(node, calls));
         _ = new ExportCalls(node, calls);
+        RelayedExports = new RelayedExports(Cluster, calls);
     }
 
     public NodeCluster Cluster { get; }
+
+    public RelayedExports RelayedExports { get; }
 
     public async Task<BackupInfo> BackUpAsync(BackupOptions options, CancellationToken cancellation)
     {

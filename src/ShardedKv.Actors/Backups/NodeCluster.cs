@@ -105,39 +105,50 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
         {
             var from = await (cut is null ? HostOfAsync(shard, attempts++, cancellation)
                 : KeeperOfAsync(cut, cancellation)).ConfigureAwait(false);
-            var (call, rest) = (new ExportCall(Guid.NewGuid(), shard, cut, 0), ReadOnlyMemory<byte>.Empty);
             try
             {
-                return await read(new ExportReader(ReadAsync, $"shard {shard} of {from}"), cancellation)
-                    .ConfigureAwait(false);
+                return await ExportFromAsync(from, shard, cut, read, cancellation).ConfigureAwait(false);
             }
             catch (NodeCallException silence) when (cut is not null && !silence.IsAnswered)
             {
                 throw new CutLostException(silence.Message);
             }
-            finally
+        }
+    }
+
+    /// <summary>Makes one attempt to read a shard from the given node.</summary>
+    public async Task<T> ExportFromAsync<T>(
+        NodeName from, int shard, string? cut, Func<ExportReader, CancellationToken, Task<T>> read,
+        CancellationToken cancellation)
+    {
+        var (call, rest) = (new ExportCall(Guid.NewGuid(), shard, cut, 0), ReadOnlyMemory<byte>.Empty);
+        try
+        {
+            return await read(new ExportReader(ReadAsync, $"shard {shard} of {from}"), cancellation)
+                .ConfigureAwait(false);
+        }
+        finally
+        {
+            var close = BackupJson.Encode(call with { Offset = null });
+            await ((Task)calls.CallAsync(from, NodeCallKind.ReadExport, close, Pause, CancellationToken.None))
+                .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+        }
+
+        async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token)
+        {
+            if (rest.IsEmpty)
             {
-                var close = BackupJson.Encode(call with { Offset = null });
-                await ((Task)calls.CallAsync(from, NodeCallKind.ReadExport, close, Pause, CancellationToken.None))
-                    .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+                var answer = await CallAsync(from, NodeCallKind.ReadExport, call, token).ConfigureAwait(false);
+                rest = answer.Span[0] == ExportCalls.Bytes
+                    ? answer[1..]
+                    : throw new CutLostException($"node {from} no longer has the snapshot of shard {shard}");
+                call = call with { Offset = call.Offset + rest.Length };
             }
 
-            async ValueTask<int> ReadAsync(Memory<byte> buffer, CancellationToken token)
-            {
-                if (rest.IsEmpty)
-                {
-                    var answer = await CallAsync(from, NodeCallKind.ReadExport, call, token).ConfigureAwait(false);
-                    rest = answer.Span[0] == ExportCalls.Bytes
-                        ? answer[1..]
-                        : throw new CutLostException($"node {from} no longer has the snapshot of shard {shard}");
-                    call = call with { Offset = call.Offset + rest.Length };
-                }
-
-                var count = Math.Min(rest.Length, buffer.Length);
-                rest[..count].CopyTo(buffer);
-                rest = rest[count..];
-                return count;
-            }
+            var count = Math.Min(rest.Length, buffer.Length);
+            rest[..count].CopyTo(buffer);
+            rest = rest[count..];
+            return count;
         }
     }
 
@@ -279,7 +290,7 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
         cancellation);
 
     /// <returns>The leader of the shard's group, and its other replicas in turn if that has failed.</returns>
-    private async Task<NodeName> HostOfAsync(int shard, int attempt, CancellationToken cancellation)
+    public async Task<NodeName> HostOfAsync(int shard, int attempt, CancellationToken cancellation)
     {
         var meta = await MetaAsync(cancellation).ConfigureAwait(false);
         var group = meta.LastConfiguration().Shards.First(assigned => assigned.Shard.Value == shard).Group;
@@ -289,7 +300,7 @@ internal sealed class NodeCluster(ShardedKvExtension node, NodeCalls calls, stri
             : replicas[attempt / 2 % replicas.Length].Node;
     }
 
-    private async Task<NodeName> KeeperOfAsync(string cut, CancellationToken cancellation)
+    public async Task<NodeName> KeeperOfAsync(string cut, CancellationToken cancellation)
     {
         var (place, meta) = (CutPlace.Parse(cut)!, await MetaAsync(cancellation).ConfigureAwait(false));
         return meta.Placements.GetValueOrDefault(new GroupId(place.Group))?.Find(new ReplicaId(place.Replica))?.Node

@@ -46,7 +46,7 @@ internal sealed class NodeParts : IDisposable
         Self = NodeIdentity.Of(settings, directory, context.System, spec.Door?.Links);
         var record = Self.Record();
         Peers = new PeerTable(clock, settings.Node);
-        spec.Calls.SendThrough(Peers.LinkTo);
+        spec.Calls.SendThrough(Peers);
         Entry = new EntryWork(
             new ClusterEntry(
                 record, [.. settings.BootstrapNodes.Select(n => n.Name)], directory.Bootstrap,

@@ -47,11 +47,14 @@ internal sealed class NodeCalls(NodeName self)
     private readonly ConcurrentDictionary<NodeCallKind, Func<ReadOnlyMemory<byte>, Task<byte[]>>> _handlers = new();
     private readonly ConcurrentDictionary<(NodeName, long), TaskCompletionSource<ReadOnlyMemory<byte>>> _waiting =
         new();
-    private volatile Func<NodeName, IActorRef?> _linkTo = _ => null;
+    private volatile PeerTable? _peers;
     private long _lastNumber = Random.Shared.NextInt64(long.MaxValue / 2);
     private int _handled;
 
-    public void SendThrough(Func<NodeName, IActorRef?> linkTo) => _linkTo = linkTo;
+    public void SendThrough(PeerTable peers) => _peers = peers;
+
+    /// <summary>Whether the direct link to the node is broken, so that other nodes carry the calls to it.</summary>
+    public bool IsRelayed(NodeName node) => _peers?.Network.Now.Own.GetValueOrDefault(node) is { Via: not null };
 
     /// <param name="handler">The message of an exception that it throws goes to the caller.</param>
     public void Handle(NodeCallKind kind, Func<ReadOnlyMemory<byte>, Task<byte[]>> handler) =>
@@ -138,7 +141,7 @@ internal sealed class NodeCalls(NodeName self)
         }
         else
         {
-            _linkTo(message.Peer)?.Tell(message, ActorRefs.NoSender);
+            _peers?.LinkTo(message.Peer)?.Tell(message, ActorRefs.NoSender);
         }
     }
 }

@@ -18,7 +18,8 @@ namespace ShardedKv.Node.Door;
 
 /// <summary>The door of this process's actor system.</summary>
 internal sealed class ExtensionDoor(ShardedKvExtension extension)
-    : IStoreDoor, IExportsCuts, IReportsLiveness, IKnowsAddresses, IInspectsNodes, IRecordsOrigin, IDisposable
+    : IStoreDoor, IExportsCuts, IFetchesExports, IReportsLiveness, IKnowsAddresses, IInspectsNodes, IRecordsOrigin,
+        IDisposable
 {
     private readonly MeterCollector _metrics = new(extension.Meter);
 
@@ -62,6 +63,9 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     /// <inheritdoc />
     public Task<ExportAnswer> ExportAsIsAsync(ShardId shard, TimeSpan deadline) =>
         ExportAsync(new ExportQuery(shard, IsAsIs: true), deadline);
+
+    /// <inheritdoc />
+    public RelayedExports RelayedExports => extension.BackupWork.RelayedExports;
 
     private async Task<ExportAnswer> ExportAsync(ExportQuery query, TimeSpan deadline)
     {

@@ -1,3 +1,4 @@
+using System.IO.Pipelines;
 using ShardedKv.Actors.Exports;
 using ShardedKv.Core.Formats;
 using ShardedKv.Core.Groups;
@@ -102,6 +103,16 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
                 return;
             }
 
+            if (answer is ExportAnswer.Elsewhere elsewhere)
+            {
+                if (await SendThroughRelaysAsync(exchange, shard, cut, elsewhere).ConfigureAwait(false) is not { } rest)
+                {
+                    return;
+                }
+
+                answer = rest;
+            }
+
             var refusal = answer switch
             {
                 ExportAnswer.NoSuchShard => NoSuchShard(shard),
@@ -122,6 +133,38 @@ internal sealed class ShardEndpoint(IStoreDoor door, HttpSettings settings)
         finally
         {
             Interlocked.Add(ref _exports, -load);
+        }
+    }
+
+    /// <returns>What remains to be answered; null if the response is complete or was broken off.</returns>
+    private async Task<ExportAnswer?> SendThroughRelaysAsync(
+        Exchange exchange, ShardId shard, CutPlace? cut, ExportAnswer.Elsewhere elsewhere)
+    {
+        if (door is not IFetchesExports fetches)
+        {
+            return elsewhere;
+        }
+
+        PipeWriter? body = null;
+        var rest = await fetches.RelayedExports
+            .FetchAsync(shard.Value, cut?.ToString(), elsewhere, exchange.IsHead ? null : WriteAsync, exchange.Gone)
+            .ConfigureAwait(false);
+        if (rest is null || body is null)
+        {
+            return rest;
+        }
+
+        // An orderly end would pass half an export off as a whole one.
+        exchange.Abort();
+        return null;
+
+        async Task WriteAsync(ReadOnlyMemory<byte> piece)
+        {
+            body ??= exchange.Begin(ExportMediaType);
+            if (await body.WriteAsync(piece).ConfigureAwait(false) is { IsCompleted: true } or { IsCanceled: true })
+            {
+                throw new OperationCanceledException("The client has left.");
+            }
         }
     }
 
