@@ -77,7 +77,8 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         var (cut, refusal) = await AskAsync<(CutDocument?, string?)>(
             "a consistent cut of all shards",
             null,
-            async attempt => await _cluster.Http.SendAsync(attempt.Node, request, attempt.Left, cancellation)
+            async attempt => await _cluster.Http
+                .SendAsync(attempt.Node, WithAlternatives(request, attempt), attempt.Left, cancellation)
                 .ConfigureAwait(false) switch
             {
                 NodeAnswer.Answered { IsSuccess: true } taken => new Verdict<(CutDocument?, string?)>.Settled(
@@ -323,7 +324,9 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
         "the users",
         null,
         async attempt => await _cluster.Http
-            .SendAsync(IsAsIs ? _cluster.Nodes.Given[0] : attempt.Node, request, NodeHttp.AnswerTimeMax, cancellation)
+            .SendAsync(
+                IsAsIs ? _cluster.Nodes.Given[0] : attempt.Node, IsAsIs ? request : WithAlternatives(request, attempt),
+                NodeHttp.AnswerTimeMax, cancellation)
             .ConfigureAwait(false) switch
         {
             var answer when answer.Read(type) is { } document => isCurrent(document)
@@ -337,6 +340,11 @@ internal sealed class ClusterClient(KvClientOptions options, TimeSpan patience) 
             var refusal => Refused<T>(refusal, request.Target),
         },
         cancellation);
+
+    /// <summary>A node that is cut off from its peers holds a request until its deadline. The request leaves it
+    /// earlier if it may be repeated and another node is ready.</summary>
+    private static NodeRequest WithAlternatives(NodeRequest request, Attempt attempt) =>
+        attempt.IsLast ? request : request with { Alternatives = attempt.Unasked };
 
     /// <summary>What came is not whole: the connection was broken off, or a proxy's page came instead.</summary>
     private static async Task<Verdict<T>> TryAsync<T>(Func<Attempt, Task<Verdict<T>>> ask, Attempt attempt)
