@@ -43,7 +43,7 @@ public sealed class WayChoiceTests
         _roundTrips.Remove(Route.Direct);
         RunUntil(12_000, renews: true);
 
-        Assert.Equal([(ViaX, 10_700)], _switches);
+        Assert.Equal([(ViaX, 10_600)], _switches);
     }
 
     [Fact]
