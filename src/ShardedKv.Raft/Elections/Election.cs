@@ -161,8 +161,8 @@ internal sealed class Election(ReplicaState state)
     }
 
     /// <summary>Of two replicas whose requests for pre-votes cross, only one goes on. A replica yields once in a term,
-    /// because a rival that can send but not receive would otherwise prevent every election. A learner asks only to find
-    /// the leader, so it is no rival.</summary>
+    /// because a rival that can send but not receive would otherwise prevent every election. A learner asks only to
+    /// find the leader, so it is no rival.</summary>
     private bool YieldsTo(RequestPreVote rival) =>
         AvoidsSplitVotes && state.Role == ReplicaRole.PreCandidate && _yieldedIn != state.Term
         && state.Members.Current.HasVoter(rival.From)

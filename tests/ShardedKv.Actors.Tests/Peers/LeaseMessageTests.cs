@@ -43,8 +43,9 @@ public sealed class LeaseMessageTests
             await SettleAsync();
 
             Volatile.Write(ref _now, age);
-            link.Tell(new LinkItemArrived(
-                new LinkItem { Kind = LinkItemKind.Chosen, Path = { "n2", "n3", "n1" }, Hello = HelloCodec.Write(hello) }));
+            var chosen = new LinkItem { Kind = LinkItemKind.Chosen, Hello = HelloCodec.Write(hello) };
+            chosen.Path.AddRange(["n2", "n3", "n1"]);
+            link.Tell(new LinkItemArrived(chosen));
             await SettleAsync();
 
             var relayed = sent.OfType<RelayHop>().Where(hop => hop.Item.Kind == LinkItemKind.Traffic)
