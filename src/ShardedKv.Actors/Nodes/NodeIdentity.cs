@@ -20,6 +20,8 @@ internal static class NodeIdentity
         {
             Zone = settings.Zone,
             LinkAddress = links?.Address ?? "",
+            IsReadOnly = settings.IsReadOnly,
+            IsTemporary = settings.IsReadOnly && settings.IsTemporary,
             RestoresOnStart = settings.Backup?.RestoreOnStart is not null,
         };
 

@@ -13,6 +13,12 @@ internal sealed record PeerIdentity(
     /// <summary>As in <see cref="NodeRecord.LinkAddress"/>; empty: only Akka.Remote reaches it.</summary>
     public string LinkAddress { get; init; } = "";
 
+    /// <summary>As in <see cref="NodeRecord.IsReadOnly"/>.</summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>As in <see cref="NodeRecord.IsTemporary"/>. Peers are not told.</summary>
+    public bool IsTemporary { get; init; }
+
     /// <summary>The sender is a client: it asks, and holds nothing.</summary>
     public bool IsClient { get; init; }
 
@@ -23,5 +29,11 @@ internal sealed record PeerIdentity(
     public bool RestoresOnStart { get; init; }
 
     /// <summary>The node's record as g0 keeps it.</summary>
-    public NodeRecord Record() => new(Node, Incarnation, Address, HttpAddress) { Zone = Zone, LinkAddress = LinkAddress };
+    public NodeRecord Record() => new(Node, Incarnation, Address, HttpAddress)
+    {
+        Zone = Zone,
+        LinkAddress = LinkAddress,
+        IsReadOnly = IsReadOnly,
+        IsTemporary = IsTemporary,
+    };
 }

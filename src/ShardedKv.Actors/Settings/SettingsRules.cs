@@ -27,6 +27,12 @@ internal static class SettingsRules
             throw new SettingsException(read.Path("bootstrap.nodes"), "names a node twice");
         }
 
+        if (settings.RefusesWrites && !settings.IsReadOnly)
+        {
+            throw new SettingsException(
+                read.Path("node.refuse-writes"), $"is only for a node that has {read.Path("node.read-only")} = on");
+        }
+
         if (settings.PreferredLeaderZone.Length > 0 && !settings.SpreadLeaders)
         {
             throw new SettingsException(

@@ -34,6 +34,12 @@ internal sealed record ShardedKvSettings
     /// <summary>The host and its disk do not come back after a stop.</summary>
     public bool IsTemporary { get; init; }
 
+    /// <summary>The node keeps a copy of every group, and never votes or leads.</summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>A read-only node refuses writes instead of passing them on.</summary>
+    public bool RefusesWrites { get; init; }
+
     /// <summary>How long after the start of its shutdown the node stays for the sake of its replicas.</summary>
     public TimeSpan HandOverMax { get; init; }
 
@@ -146,6 +152,8 @@ internal sealed record ShardedKvSettings
             HttpAddress = read.Text("node.http-address"),
             Zone = SettingsReader.Zone(read.Path("node.zone"), read.Text("node.zone")),
             IsTemporary = read.Switch("node.temporary"),
+            IsReadOnly = read.Switch("node.read-only"),
+            RefusesWrites = read.Switch("node.refuse-writes"),
             HandOverMax = read.Duration("node.hand-over-max"),
             BootstrapNodes = nodes,
             ListenFor = read.Duration("bootstrap.listen-for"),

@@ -39,4 +39,11 @@ public sealed record NodeRecord(NodeName Name, IncarnationId Incarnation, string
 
     /// <summary>Where the links of other nodes come in, <c>host:port</c>. Empty: nobody knows, and the node is asked for it through Akka.Remote.</summary>
     public string LinkAddress { get; init; } = "";
+
+    /// <summary>The node keeps a copy of every group, and never votes or leads.</summary>
+    internal bool IsReadOnly { get; init; }
+
+    /// <summary>The host and its disk do not come back after a stop. This is recorded for read-only nodes only, which
+    /// have no successor that would show that they are gone.</summary>
+    internal bool IsTemporary { get; init; }
 }

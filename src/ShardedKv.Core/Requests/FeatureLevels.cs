@@ -162,7 +162,11 @@ public static class FeatureLevels
     /// a cluster was restored from, and holds a new cluster back until it is restored.</summary>
     internal const int Backups = 47;
 
+    /// <summary>The meta group records which nodes are read-only, and places a replica of every group on them.
+    /// </summary>
+    internal const int ReadOnlyNodes = 48;
+
     /// <summary>The highest level that this program applies; new clusters begin at it.</summary>
-    public const int Known = Backups;
+    public const int Known = ReadOnlyNodes;
 #pragma warning restore RS0016
 }

@@ -28,7 +28,7 @@ internal sealed class NodeLoads
         held = Balanced.SelectMany(placement => placement.Staying).CountBy(replica => replica.Node).ToDictionary();
         Usable =
         [
-            .. state.Nodes.Values.Where(node =>
+            .. state.VotingNodes.Values.Where(node =>
                 !draining.Contains(node.Name) && !IsAway(node.Name) && node.Incarnation != RecoveryRecord.NoDirectory
                 && !facts.Stopping.Contains(node.Name)),
         ];
@@ -39,7 +39,7 @@ internal sealed class NodeLoads
     /// <summary>The placements that are spread evenly.</summary>
     public ImmutableArray<Placement> Balanced { get; }
 
-    /// <summary>Neither drained nor away nor full nor stopping, in the order of their names.</summary>
+    /// <summary>Neither read-only nor drained nor away nor full nor stopping, in the order of their names.</summary>
     public ImmutableArray<NodeRecord> Usable { get; }
 
     public int HeldBy(NodeName node) => held.GetValueOrDefault(node);

@@ -80,6 +80,8 @@ internal static class Messages
         HttpAddress = node.HttpAddress,
         Zone = node.Zone,
         LinkAddress = node.LinkAddress,
+        ReadOnly = node.IsReadOnly,
+        Temporary = node.IsTemporary,
     };
 
     public static NodeRecord Read(NodeMessage message) => new(
@@ -87,6 +89,8 @@ internal static class Messages
     {
         Zone = message.Zone,
         LinkAddress = message.LinkAddress,
+        IsReadOnly = message.ReadOnly,
+        IsTemporary = message.Temporary,
     };
 
     /// <summary>The first level is not written, so that what a cluster of that level writes is what it always wrote.</summary>

@@ -25,22 +25,25 @@ public static class GroupMembers
         }
 
         ImmutableArray<ReplicaId> wanted = [.. placement.Staying.Select(replica => replica.Replica).Order()];
+
+        // Read-only replicas learn for ever. They come and go with whichever change is next, and none waits for them.
+        var readOnly = placement.ReadOnly.Select(replica => replica.Replica).ToList();
         if (wanted.Any(replica => !current.HasMember(replica)))
         {
             // A learner that is leaving learns on until who comes instead is one: without it the greatest number among the members could fall.
             var known = current.Learners.Where(learner => placement.Find(learner) is not null);
-            return current.WithLearners(known.Union(wanted.Where(replica => !current.HasVoter(replica))));
+            return current.WithLearners(known.Union(wanted.Concat(readOnly).Where(id => !current.HasVoter(id))));
         }
 
         if (wanted.Any(replica => !current.HasVoter(replica) && !hasCaughtUp(replica)))
         {
             // The replica that comes may be lost, and a learner that leaves may stand on the only node that is left for another one: nobody waits for it, so it goes now. Who came last
             // stays, so the greatest number does not fall.
-            var needed = current.Learners.Where(wanted.Contains).ToArray();
-            return needed.Length < current.Learners.Length ? current.WithLearners(needed) : null;
+            var needed = current.WithLearners(wanted.Concat(readOnly).Where(id => !current.HasVoter(id)));
+            return needed == current ? null : needed;
         }
 
-        var target = Membership.Of(wanted);
+        var target = Membership.Of(wanted).WithLearners(readOnly);
         return target == current ? null : target;
     }
 

@@ -23,6 +23,7 @@ public static class MetaCommandCodec
         RestoreMeta restore => restore.State.FeatureLevel,
         DropReplica or SubmitOperation { Body: Cancel or Drain { Retirement: not null } } => FeatureLevels.Deployments,
         ChangeOrigin => FeatureLevels.Backups,
+        RegisterNode { Node.IsReadOnly: true } => FeatureLevels.ReadOnlyNodes,
         ReplaceAccess => FeatureLevels.Logins,
         ReplaceVerdicts => FeatureLevels.Failover,
         SubmitOperation { Body: Move { Reason: not null } } => FeatureLevels.Operators,

@@ -52,7 +52,7 @@ internal static class MetaRules
             ChangeOrigin change => Change(state, change),
             _ => throw new InvariantException("every type of meta command is handled"),
         };
-        return (ReferenceEquals(next, state) ? state : Changed(next, index), reply);
+        return (ReferenceEquals(next, state) ? state : Changed(ReadOnlyReplicas.Place(next), index), reply);
     }
 
     /// <summary>After a recovery the log begins again, but versions must go on rising.</summary>
@@ -185,6 +185,11 @@ internal static class MetaRules
             if (!state.Nodes.TryGetValue(name, out var node))
             {
                 return (state, new MetaRefused($"{name} is not registered"));
+            }
+
+            if (node.IsReadOnly)
+            {
+                return (state, new MetaRefused($"{name} is a read-only node"));
             }
 
             if (draining.Contains(name))

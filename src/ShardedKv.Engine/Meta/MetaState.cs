@@ -75,6 +75,12 @@ public sealed record MetaState(
     /// </summary>
     internal ImmutableSortedSet<ShardId> Pinned { get; init; } = [];
 
+    /// <summary>The nodes that may hold voting replicas, which are all but the read-only ones.</summary>
+    internal ImmutableSortedDictionary<NodeName, NodeRecord> VotingNodes =>
+        Nodes.RemoveRange(Nodes.Values.Where(node => node.IsReadOnly).Select(node => node.Name));
+
+    internal bool IsReadOnly(NodeName node) => Nodes.TryGetValue(node, out var record) && record.IsReadOnly;
+
     /// <summary>Short: it stands in logs.</summary>
     public override string ToString() => $"state {Version} of cluster {Cluster}";
 

@@ -22,9 +22,17 @@ public sealed record Placement(GroupId Group, long Version, ImmutableArray<Repli
     /// <summary>The greatest number that any replica of the group has had, even if that replica was dropped.</summary>
     internal ReplicaId Newest
     {
-        get => Replicas.Select(replica => replica.Replica).Append(newest).Max();
+        get => Hosted.Select(replica => replica.Replica).Append(newest).Max();
         init => newest = value;
     }
+
+    /// <summary>The replicas on read-only nodes, in the order of their numbers. They are learners for ever.</summary>
+    /// <remarks>They are kept apart from <see cref="Replicas"/>, so that nothing which counts a majority, chooses a
+    /// leader or judges redundancy can take them for voters.</remarks>
+    internal ImmutableArray<ReplicaPlacement> ReadOnly { get; init; } = [];
+
+    /// <summary>Every replica that some node is to host, whether it is meant to vote or not.</summary>
+    internal ImmutableArray<ReplicaPlacement> Hosted => Replicas.AddRange(ReadOnly);
 
     /// <summary>The replicas that are not leaving: the members that the group is to have.</summary>
     public IEnumerable<ReplicaPlacement> Staying => Replicas.Where(replica => !replica.IsLeaving);
@@ -38,7 +46,7 @@ public sealed record Placement(GroupId Group, long Version, ImmutableArray<Repli
 
     public bool Equals(Placement? other) =>
         other is not null && Group == other.Group && Version == other.Version && Replicas.SequenceEqual(other.Replicas)
-        && Founders.SequenceEqual(other.Founders) && Newest == other.Newest;
+        && Founders.SequenceEqual(other.Founders) && Newest == other.Newest && ReadOnly.SequenceEqual(other.ReadOnly);
 
     public override int GetHashCode() => HashCode.Combine(Group, Version, Replicas.Length);
 }

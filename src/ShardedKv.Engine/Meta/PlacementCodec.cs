@@ -11,13 +11,8 @@ internal static class PlacementCodec
     public static PlacementMessage Write(Placement placement)
     {
         var message = new PlacementMessage { Group = placement.Group.Value, Version = placement.Version };
-        message.Replicas.AddRange(placement.Replicas.Select(replica => new ReplicaPlacementMessage
-        {
-            Replica = replica.Replica.Value,
-            Node = replica.Node.Value,
-            Incarnation = Ids.Write(replica.Incarnation.Value),
-            Leaving = replica.IsLeaving,
-        }));
+        message.Replicas.AddRange(placement.Replicas.Select(WriteReplica));
+        message.ReadOnly.AddRange(placement.ReadOnly.Select(WriteReplica));
 
         // Left out where they are the replicas, so that a first placement is what it always was.
         if (!placement.Founders.SequenceEqual(placement.Replicas.Select(replica => replica.Replica)))
@@ -25,7 +20,7 @@ internal static class PlacementCodec
             message.Founders.AddRange(placement.Founders.Select(founder => founder.Value));
         }
 
-        if (placement.Replicas.All(replica => replica.Replica < placement.Newest))
+        if (placement.Hosted.All(replica => replica.Replica < placement.Newest))
         {
             message.Newest = placement.Newest.Value;
         }
@@ -35,20 +30,24 @@ internal static class PlacementCodec
 
     public static Placement Read(PlacementMessage? message) => message is null
         ? throw new CoreFormatException("the placement is missing")
-        : new Placement(
-            new GroupId(message.Group),
-            message.Version,
-            [
-                .. message.Replicas.Select(replica => new ReplicaPlacement(
-                    new ReplicaId(replica.Replica),
-                    new NodeName(replica.Node),
-                    new IncarnationId(Ids.Read(replica.Incarnation)))
-                {
-                    IsLeaving = replica.Leaving,
-                }),
-            ])
+        : new Placement(new GroupId(message.Group), message.Version, [.. message.Replicas.Select(ReadReplica)])
         {
+            ReadOnly = [.. message.ReadOnly.Select(ReadReplica)],
             Founders = [.. message.Founders.Select(founder => new ReplicaId(founder))],
             Newest = message.Newest == 0 ? default : new ReplicaId(message.Newest),
         };
+
+    private static ReplicaPlacementMessage WriteReplica(ReplicaPlacement replica) => new()
+    {
+        Replica = replica.Replica.Value,
+        Node = replica.Node.Value,
+        Incarnation = Ids.Write(replica.Incarnation.Value),
+        Leaving = replica.IsLeaving,
+    };
+
+    private static ReplicaPlacement ReadReplica(ReplicaPlacementMessage message) => new(
+        new ReplicaId(message.Replica), new NodeName(message.Node), new IncarnationId(Ids.Read(message.Incarnation)))
+    {
+        IsLeaving = message.Leaving,
+    };
 }

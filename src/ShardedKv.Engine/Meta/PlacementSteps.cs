@@ -95,6 +95,11 @@ internal static class PlacementSteps
             return $"{command.Node} is not registered";
         }
 
+        if (node.IsReadOnly)
+        {
+            return $"{command.Node} is a read-only node";
+        }
+
         if (state.Draining().Contains(command.Node))
         {
             return $"{command.Node} is being drained";

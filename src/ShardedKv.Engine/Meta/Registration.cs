@@ -1,6 +1,7 @@
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Groups;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Core.Bootstrap;
 
@@ -36,8 +37,35 @@ public static class Registration
                 + "stop the node; it can join again with an empty data directory";
         }
 
+        if (node.IsReadOnly && ReadOnlyRefusal(state, node) is { } refusal)
+        {
+            return refusal;
+        }
+
         return Stranger(state, node) is { } stranger
             ? $"{node.Name} holds replicas as incarnation {stranger.Incarnation} and comes as {node.Incarnation}"
+            : null;
+    }
+
+    private static string? ReadOnlyRefusal(MetaState state, NodeRecord node)
+    {
+        if (state.FeatureLevel < FeatureLevels.ReadOnlyNodes)
+        {
+            return $"the cluster is at feature level {state.FeatureLevel}, and read-only nodes need level "
+                + $"{FeatureLevels.ReadOnlyNodes}; upgrade all its nodes first";
+        }
+
+        var votes = state.Placements.Values.SelectMany(placement => placement.Replicas)
+            .Any(replica => replica.Node == node.Name && replica.Incarnation == node.Incarnation);
+        if (votes)
+        {
+            return $"{node.Name} holds replicas that vote; to make it read-only, drain it and start it again with an "
+                + "empty data directory";
+        }
+
+        var others = state.Nodes.Values.Count(other => other.IsReadOnly && other.Name != node.Name);
+        return others >= ReadOnlyReplicas.NodesMax
+            ? $"the cluster has {ReadOnlyReplicas.NodesMax} read-only nodes, which is the limit; drain one first"
             : null;
     }
 

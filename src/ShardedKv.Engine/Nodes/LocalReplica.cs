@@ -75,7 +75,7 @@ internal sealed class LocalReplica<TActor>(HostedReplica hosted, ImmutableSorted
     /// <summary>Takes in what g0 places. Who is placed no more stays while it is a member: numbers are never given twice, so it can be nowhere else.</summary>
     public void Follow(Placement placement)
     {
-        var placed = placement.Replicas.ToImmutableSortedDictionary(replica => replica.Replica, replica => replica.Node);
+        var placed = placement.Hosted.ToImmutableSortedDictionary(replica => replica.Replica, replica => replica.Node);
         var members = Report?.Status.Membership;
         Nodes = placed.AddRange(Nodes.Where(known => !placed.ContainsKey(known.Key) && members?.HasMember(known.Key) != false));
         isPlaced = placement.Find(hosted.Replica) is { IsLeaving: false };

@@ -280,12 +280,12 @@ internal sealed class NodeReplicas<TActor>(NodeName self, IncarnationId incarnat
     private void HostOwn(Placement placement)
     {
         if (Replicas.Find(placement.Group) is null
-            && placement.Replicas.FirstOrDefault(placed => placed.Node == self && placed.Incarnation == incarnation) is { } own)
+            && placement.Hosted.FirstOrDefault(placed => placed.Node == self && placed.Incarnation == incarnation) is { } own)
         {
             // Also one that comes later begins with the founders: its log tells it how the members have changed since.
             Host(
                 new HostedReplica(placement.Group, own.Replica, Membership.Of(placement.Founders)),
-                placement.Replicas.ToImmutableSortedDictionary(placed => placed.Replica, placed => placed.Node),
+                placement.Hosted.ToImmutableSortedDictionary(placed => placed.Replica, placed => placed.Node),
                 own.Replica == placement.Founders[0]);
         }
     }

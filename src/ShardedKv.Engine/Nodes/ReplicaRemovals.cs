@@ -11,5 +11,5 @@ internal static class ReplicaRemovals
         meta.IsDissolved(hosted.Group)
         || (hosted.Replica.Value < meta.NextReplica
             && meta.Placements.TryGetValue(hosted.Group, out var placement)
-            && placement.Replicas.All(placed => placed.Replica != hosted.Replica));
+            && placement.Hosted.All(placed => placed.Replica != hosted.Replica));
 }
