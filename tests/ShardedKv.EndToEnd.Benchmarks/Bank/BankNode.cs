@@ -56,6 +56,9 @@ internal sealed class BankNode : IDisposable
 
     public void Signal(int signal) => _node.Signal(signal);
 
+    /// <inheritdoc cref="NetworkProcess.Share" />
+    public void Share(int nice) => _node.Share(nice);
+
     /// <param name="offset">How far it is off from now on.</param>
     public void SetClock(TimeSpan offset) => _clock!.Set(string.Create(CultureInfo.InvariantCulture, $"{offset.TotalSeconds:+0;-0;+0}"));
 

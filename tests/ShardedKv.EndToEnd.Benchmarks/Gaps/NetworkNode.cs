@@ -84,6 +84,9 @@ internal sealed class NetworkNode : IDisposable
 
     public void Signal(int signal) => _process.Signal(signal);
 
+    /// <inheritdoc cref="NetworkProcess.Share" />
+    public void Share(int nice) => _process.Share(nice);
+
     public void Dispose() => _process.Dispose();
 
     private async Task<bool> IsReadyAsync(HttpClient http)

@@ -17,10 +17,7 @@ internal sealed class DistantCluster(BankNode[] nodes, string folder, Story stor
     /// <summary>In milliseconds.</summary>
     public static readonly int[] RoundTrips = [2, 30, 150];
 
-    private readonly KvClient[] _clients =
-    [
-        .. nodes.Select(node => new KvClient(new KvClientOptions([node.Address]) { Handler = new OneNode(node) })),
-    ];
+    private readonly KvClient[] _clients = [.. nodes.Select(ClientOf)];
 
     public BankNode[] Nodes => nodes;
 
@@ -33,6 +30,10 @@ internal sealed class DistantCluster(BankNode[] nodes, string folder, Story stor
     public Delays Delays { get; } = new();
 
     public ClusterOperator Operator { get; } = new(nodes, folder, story, stop);
+
+    /// <summary>Makes a client that asks only this node.</summary>
+    public static KvClient ClientOf(BankNode node) =>
+        new(new KvClientOptions([node.Address]) { Handler = new OneNode(node) });
 
     /// <summary>Keys that begin with this text are in the shard.</summary>
     public static string PrefixOf(ShardRow shard) => $"{{{ShardKeys.Of("tag", shard).First()}}}/";

@@ -30,6 +30,7 @@ internal static class NetworkRun
                     "mixed" => DistantWorkload.RunAsync(cluster, options.Run),
                     "leaders" => FarNode.RunAsync(cluster),
                     "links" => BrokenLink.RunAsync(cluster),
+                    "read-only" => ReadOnlyRounds.RunAsync(cluster, Shape, options, errors, output),
                     _ => CopyRates.RunAsync(cluster, options.Mebibytes),
                 });
                 await cluster.Delays.ClearAsync();
