@@ -87,6 +87,7 @@ public sealed class Replica
                 _state.Wake(suspects: false);
             }
 
+            _state.Leadership?.TickAsleep();
             return;
         }
 
@@ -104,6 +105,7 @@ public sealed class Replica
     private void TickWithoutLeading()
     {
         _state.Question.Tick();
+        _election.AskSilentLeader();
         if (!_state.Forwarded.Tick())
         {
             _state.Forwarded.FailAll(_state.Outbox.FailedReads);
@@ -131,6 +133,14 @@ public sealed class Replica
         {
             Wake();
         }
+    }
+
+    /// <summary>Names the learners that will never vote. The group sleeps without waiting for them, and they catch up
+    /// without waking it. Every replica should be told, and safety does not depend on it.</summary>
+    public void SetReadOnlyLearners(ImmutableArray<ReplicaId> learners)
+    {
+        _state.ReadOnlyLearners = learners.IsDefault ? [] : learners;
+        _state.Leadership?.MarkReadOnly();
     }
 
     /// <summary>From now on this replica's votes say for how long it has heard no leader, which gives
@@ -323,7 +333,8 @@ public sealed class Replica
     /// by itself.</summary>
     public void NodeSuspected(ReplicaId replica)
     {
-        if (_state.Sleep.IsAsleep && (replica == _state.Leader || _state.Leadership?.Followers.Find(replica) is not null))
+        if (_state.Sleep.IsAsleep
+            && (replica == _state.Leader || _state.Leadership?.Followers.Find(replica) is { IsReadOnly: false }))
         {
             _state.Wake(suspects: true);
         }

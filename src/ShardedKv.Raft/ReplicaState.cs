@@ -1,3 +1,4 @@
+using System.Collections.Immutable;
 using ShardedKv.Raft.Elections;
 using ShardedKv.Raft.Leading;
 using ShardedKv.Raft.Log;
@@ -65,6 +66,9 @@ internal sealed class ReplicaState
     /// <summary>As in <see cref="Replica.AllowSleep"/>.</summary>
     public bool MaySleep { get; set; } = true;
 
+    /// <summary>As in <see cref="Replica.SetReadOnlyLearners"/>.</summary>
+    public ImmutableArray<ReplicaId> ReadOnlyLearners { get; set; } = [];
+
     /// <summary>Closed unless this replica follows a leader that it has not heard since it woke.</summary>
     public LeaderProbe Question { get; }
 
@@ -96,6 +100,10 @@ internal sealed class ReplicaState
 
     /// <summary>Until then a new leader does not know which entries are committed (Raft §8; thesis §6.4, step 1).</summary>
     public bool HasCommittedInTerm => Log.TermAt(Cursor.Commit) == Term;
+
+    /// <summary>The log decides who votes, so a voter is never read-only, whatever the caller has said.</summary>
+    public bool IsReadOnly(ReplicaId replica) =>
+        ReadOnlyLearners.Contains(replica) && !Members.Current.HasVoter(replica);
 
     public void SetHardState(HardState next)
     {

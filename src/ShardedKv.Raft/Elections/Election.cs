@@ -23,10 +23,23 @@ internal sealed class Election(ReplicaState state)
         else if (!state.ProtectsLeader)
         {
             state.Follow(null);
-            if (state.Options.QuiesceAfterTicks > 0 && state.Members.Current.HasMember(state.Self))
+            if (state.Options.QuiesceAfterTicks > 0
+                && (state.Members.Current.HasMember(state.Self) || state.IsReadOnly(state.Self)))
             {
                 AskForPreVotes();
             }
+        }
+    }
+
+    /// <summary>Once a tick. A leader falls asleep without its read-only learners, so one that misses two heartbeats
+    /// asks for the next. Otherwise it would time out and forget its leader again and again while it catches up.
+    /// </summary>
+    public void AskSilentLeader()
+    {
+        if (state.Options.QuiesceAfterTicks > 0 && state.Leader is not null && state.IsReadOnly(state.Self)
+            && state.Contact.SilentTicks(state.Ticks) == (2 * state.Options.HeartbeatTicks) + 1)
+        {
+            state.Question.Begin();
         }
     }
 

@@ -29,6 +29,9 @@ internal sealed class LeaderContact(int ticksMin, LeaseOptions? lease)
         }
     }
 
+    /// <returns>Null if no leader was heard, or the leader is suspected.</returns>
+    public long? SilentTicks(long tick) => tick - _heardTick;
+
     /// <summary>The leader is suspected. What was promised to it for its lease stands.</summary>
     public void Suspect() => _heardTick = null;
 

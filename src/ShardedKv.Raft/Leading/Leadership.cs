@@ -10,9 +10,13 @@ namespace ShardedKv.Raft.Leading;
 /// <summary>What a replica knows and does only while it leads. Gone with the leadership.</summary>
 internal sealed class Leadership
 {
+    /// <summary>The least time between a sleeping leader's heartbeats to an absent read-only learner.</summary>
+    private const long ReminderMilliseconds = 5_000;
+
     private readonly ReplicaState _state;
     private readonly Term _term;
     private readonly Action<RoundRead, LogIndex> _confirmed;
+    private MonotonicTime _remindedAt;
 
     public Leadership(ReplicaState state)
     {
@@ -55,7 +59,8 @@ internal sealed class Leadership
 
     private LogIndex First => _state.Log.Start.Index.Next();
 
-    /// <summary>Nothing is in flight or waits, and everyone is there and has everything.</summary>
+    /// <summary>Nothing is in flight or waits, and all followers but the read-only ones are there and have
+    /// everything.</summary>
     private bool IsIdle
     {
         get
@@ -63,7 +68,7 @@ internal sealed class Leadership
             var last = _state.Log.LastIndex;
             return _state.Cursor.Commit == last && _state.HasCommittedInTerm && _state.Disk.Persisted == last
                 && Transfer is null && !Reads.IsOut && !Reads.MayStart && !_state.Members.Current.IsJoint
-                && Followers.All.All(follower => follower.Match == last && _state.Ticks - follower.HeardTick <= 2 * _state.Options.HeartbeatTicks);
+                && Followers.All.All(each => each.IsReadOnly || (each.Match == last && !IsSilent(each)));
         }
     }
 
@@ -98,14 +103,59 @@ internal sealed class Leadership
         }
 
         Quiescing.Tick(Quiescing.IsOn && _state.MaySleep && IsIdle);
-        if (Quiescing.Asks && Followers.All.Count == 0)
+        if (Quiescing.Asks && Followers.All.All(static follower => follower.IsReadOnly))
         {
+            foreach (var follower in Followers.Span)
+            {
+                follower.HeartbeatDue = true;
+            }
+
             _state.Sleep.Begin();
         }
 
         if (!HearsQuorum)
         {
             _state.BecomeFollower(leader: null);
+        }
+    }
+
+    /// <summary>A tick of a leader that sleeps. A read-only learner that is behind gets a heartbeat now and then,
+    /// because it may not know whom to ask. If it does not answer one, it loses the snapshot that was kept for it.
+    /// </summary>
+    public void TickAsleep()
+    {
+        if (_state.Now.Milliseconds - _remindedAt.Milliseconds < ReminderMilliseconds)
+        {
+            return;
+        }
+
+        _remindedAt = _state.Now;
+        foreach (var follower in Followers.Span)
+        {
+            if (follower.IsReadOnly && follower.Match < _state.Log.LastIndex)
+            {
+                if (follower.IsReminded)
+                {
+                    follower.GiveUp(First);
+                }
+
+                (follower.IsReminded, follower.HeartbeatDue) = (true, true);
+            }
+        }
+
+        Offer.AllowAsking();
+        if (Followers.All.All(static follower => follower.State != ProgressState.Snapshot))
+        {
+            Offer.Drop();
+        }
+    }
+
+    /// <summary>Call when the members or the read-only learners have changed.</summary>
+    public void MarkReadOnly()
+    {
+        foreach (var follower in Followers.Span)
+        {
+            follower.IsReadOnly = _state.IsReadOnly(follower.Replica);
         }
     }
 
@@ -144,6 +194,9 @@ internal sealed class Leadership
                 if (follower.Accepted(accepted.Match))
                 {
                     AdvanceCommit();
+
+                    // A read-only learner that has caught up with a sleeping group can now sleep, too.
+                    follower.HeartbeatDue |= _state.Sleep.IsAsleep && follower.Match == _state.Log.LastIndex;
                 }
 
                 break;
@@ -155,9 +208,12 @@ internal sealed class Leadership
         }
     }
 
+    /// <summary>A read-only learner cannot take a snapshot away from another member that is fetching it.</summary>
     public void Answered(SnapshotRefused reply)
     {
-        if (Offer.Current?.Id == reply.Id)
+        var isKept = _state.IsReadOnly(reply.From)
+            && Followers.All.Any(static follower => follower is { IsReadOnly: false, State: ProgressState.Snapshot });
+        if (Offer.Current?.Id == reply.Id && !isKept)
         {
             Offer.Drop();
         }
@@ -269,15 +325,20 @@ internal sealed class Leadership
     }
 
     /// <summary>Writes wait for the target of a transfer; for one that is not there, until the transfer is given up.</summary>
-    private bool IsSilent(ReplicaId replica) =>
-        Followers.Find(replica) is { } follower && _state.Ticks - follower.HeardTick > 2 * _state.Options.HeartbeatTicks;
+    private bool IsSilent(ReplicaId replica) => Followers.Find(replica) is { } follower && IsSilent(follower);
 
-    private void AdoptMembership(LogIndex next) => Followers.Adopt(_state.Members.Current, member => new Progress(
-        member,
-        next,
-        new InFlight(
-            _state.Options.InFlightAppendsMax, _state.Options.InFlightBytesMax, _state.Options.AppendEntriesMax),
-        _state.Ticks));
+    private bool IsSilent(Progress follower) => _state.Ticks - follower.HeardTick > 2 * _state.Options.HeartbeatTicks;
+
+    private void AdoptMembership(LogIndex next)
+    {
+        Followers.Adopt(_state.Members.Current, member => new Progress(
+            member,
+            next,
+            new InFlight(
+                _state.Options.InFlightAppendsMax, _state.Options.InFlightBytesMax, _state.Options.AppendEntriesMax),
+            _state.Ticks));
+        MarkReadOnly();
+    }
 
     /// <summary>Raft §5.3, end: one question per conflicting term, not per entry.</summary>
     private LogIndex NextToTry(LogPosition conflict)

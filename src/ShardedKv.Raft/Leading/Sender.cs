@@ -45,7 +45,8 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
 
         foreach (var follower in leadership.Followers.Span)
         {
-            if (follower.GapDue || follower.MaySend(state.Log.LastIndex) || (follower.OfferDue && (Usable is not null || AskDue)))
+            if (follower.HeartbeatDue || follower.GapDue || follower.MaySend(state.Log.LastIndex)
+                || (follower.OfferDue && (Usable is not null || AskDue)))
             {
                 return true;
             }
@@ -69,6 +70,11 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
 
         foreach (var follower in leadership.Followers.Span)
         {
+            if (follower.HeartbeatDue)
+            {
+                Heartbeat(follower);
+            }
+
             SendEntries(follower);
             OfferSnapshot(follower);
         }
@@ -125,7 +131,8 @@ internal sealed class Sender(ReplicaState state, Leadership leadership)
     private void Heartbeat(Progress follower)
     {
         follower.HeartbeatSent();
-        if (leadership.Quiescing.Asks)
+        var isIdle = leadership.Quiescing.Asks || state.Sleep.IsAsleep;
+        if (isIdle && (!follower.IsReadOnly || follower.Match == state.Log.LastIndex))
         {
             Invariant.Holds(
                 state.Cursor.Commit == state.Log.LastIndex, "a leader that quiesces has committed its whole log");

@@ -90,7 +90,15 @@ internal sealed class Dispatcher(ReplicaState state, Election election, Follower
 
     private void Wake(Message message)
     {
-        if (message is RequestPreVote && state is { Sleep.IsAsleep: true, Leadership: { } leadership })
+        if (message is RequestPreVote && message.Term <= state.Term && state.IsReadOnly(message.From))
+        {
+            // A read-only learner only looks for its leader, which can serve it while the group sleeps.
+            if (state.Sleep.IsAsleep && state.Leadership?.Followers.Find(message.From) is { } learner)
+            {
+                learner.HeartbeatDue = true;
+            }
+        }
+        else if (message is RequestPreVote && state is { Sleep.IsAsleep: true, Leadership: { } leadership })
         {
             leadership.Stir();
         }

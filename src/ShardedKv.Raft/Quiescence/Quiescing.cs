@@ -3,7 +3,8 @@ using ShardedKv.Raft.Replication;
 namespace ShardedKv.Raft.Quiescence;
 
 /// <summary>A leader's way to sleep: idle for long enough, it asks every member, and sleeps when all have agreed.</summary>
-/// <remarks>A member that is away keeps its group awake. Whatever ends the idleness ends the question, too: after a proposal followers would take an
+/// <remarks>A member that is away keeps its group awake, unless it is read-only.
+/// Whatever ends the idleness ends the question, too: after a proposal followers would take an
 /// uncommitted end of the log for committed.</remarks>
 internal sealed class Quiescing(int idleTicks)
 {
@@ -47,7 +48,7 @@ internal sealed class Quiescing(int idleTicks)
         Asks = false;
     }
 
-    /// <returns>True when the leader may sleep: every one of <paramref name="followers"/> agreed to this attempt.</returns>
+    /// <returns>True when the leader may sleep: all followers but the read-only ones agreed to this attempt.</returns>
     public bool Agreed(ReplicaId follower, long attempt, IReadOnlyList<Progress> followers)
     {
         if (!Asks || attempt != Attempt)
@@ -63,7 +64,7 @@ internal sealed class Quiescing(int idleTicks)
     {
         foreach (var follower in followers)
         {
-            if (!_agreed.Contains(follower.Replica))
+            if (!follower.IsReadOnly && !_agreed.Contains(follower.Replica))
             {
                 return false;
             }

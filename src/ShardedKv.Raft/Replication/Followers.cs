@@ -24,11 +24,13 @@ internal sealed class Followers(ReplicaId self, Membership membership)
             var isSame = _status.Length == _all.Length;
             for (var i = 0; isSame && i < _all.Length; i++)
             {
-                isSame = _status[i].Replica == _all[i].Replica && _status[i].Match == _all[i].Match;
+                isSame = _status[i].Replica == _all[i].Replica && _status[i].Match == _all[i].Match
+                    && _status[i].IsReadOnly == _all[i].IsReadOnly;
             }
 
             return _status = isSame ? _status : ImmutableCollectionsMarshal.AsImmutableArray(
-                Array.ConvertAll(_all, static follower => new FollowerStatus(follower.Replica, follower.Match)));
+                Array.ConvertAll(_all, static follower =>
+                    new FollowerStatus(follower.Replica, follower.Match) { IsReadOnly = follower.IsReadOnly }));
         }
     }
 

@@ -35,8 +35,18 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
     /// <summary>The follower is to be pointed to a snapshot: for the first time, or again after a heartbeat's answer, since the pointer may be lost.</summary>
     public bool OfferDue { get; private set; }
 
+    /// <summary>As in <see cref="Raft.Replica.SetReadOnlyLearners"/>.</summary>
+    public bool IsReadOnly { get; set; }
+
+    /// <summary>A sleeping leader owes this follower a heartbeat, which the others do not get.</summary>
+    public bool HeartbeatDue { get; set; }
+
+    /// <summary>A sleeping leader has sent this follower a reminder, and has not heard from it since.</summary>
+    public bool IsReminded { get; set; }
+
     public void Heard(long tick, long readRound)
     {
+        IsReminded = false;
         HeardTick = tick;
         ReadRound = Math.Max(ReadRound, readRound);
     }
@@ -67,7 +77,7 @@ internal sealed class Progress(ReplicaId replica, LogIndex next, InFlight inFlig
 
     public void Offered() => OfferDue = false;
 
-    public void HeartbeatSent() => _askedSinceHeartbeat = false;
+    public void HeartbeatSent() => (_askedSinceHeartbeat, HeartbeatDue) = (false, false);
 
     /// <returns>True when Match has moved.</returns>
     public bool Accepted(LogIndex match)

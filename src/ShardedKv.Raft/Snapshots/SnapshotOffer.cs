@@ -23,4 +23,7 @@ internal sealed class SnapshotOffer(int retryTicks)
     public bool AskDue(long tick) => _askedTick is not { } asked || tick - asked >= retryTicks;
 
     public void Asked(long tick) => _askedTick = tick;
+
+    /// <summary>Allows the next request now. A sleeping leader counts no ticks, so its wait would never end.</summary>
+    public void AllowAsking() => _askedTick = null;
 }

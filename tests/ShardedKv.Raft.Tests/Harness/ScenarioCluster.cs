@@ -14,6 +14,7 @@ internal sealed class ScenarioCluster
     private readonly ScenarioHost _host;
     private readonly ReplicaOptions _options;
     private long _reads;
+    private ReplicaId[] _readOnly = [];
 
     private ScenarioCluster(int replicas, ulong seed, ReplicaOptions? options, Membership? initial)
     {
@@ -90,6 +91,16 @@ internal sealed class ScenarioCluster
     public MembershipResult ProposeMembership(int id, Membership target) => Ask(id, replica => replica.ProposeMembership(target));
 
     public TransferResult Transfer(int id, int target) => Ask(id, replica => replica.TransferLeadership(new ReplicaId(target)));
+
+    /// <summary>Tells every replica, and each again when it restarts.</summary>
+    public void SetReadOnly(params int[] ids)
+    {
+        _readOnly = [.. ids.Select(id => new ReplicaId(id))];
+        foreach (var replica in _replicas.Values)
+        {
+            replica.Live?.SetReadOnlyLearners([.. _readOnly]);
+        }
+    }
 
     public void Suspect(int id, int suspected) => Act(id, replica => replica.NodeSuspected(new ReplicaId(suspected)));
 
@@ -265,6 +276,7 @@ internal sealed class ScenarioCluster
         var state = new RecoveredState(
             disk.HardState, disk.Log.Start, [.. disk.Log], new LogIndex(replica.Applied.Count), disk.Log.Membership);
         replica.Live = new Replica(_options with { Self = replica.Id }, state, Random.NextUInt64());
+        replica.Live.SetReadOnlyLearners([.. _readOnly]);
         replica.Clock.NextTick = replica.Clock.At(_host.Timeline.Now) + TickMilliseconds;
     }
 

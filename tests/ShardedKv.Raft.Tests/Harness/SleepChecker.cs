@@ -1,6 +1,6 @@
 namespace ShardedKv.Raft.Tests.Harness;
 
-/// <summary>A leader sleeps only when every member has its whole log on disk, so nobody waits for anything.</summary>
+/// <summary>A leader sleeps only when every member that is not read-only has its whole log on disk.</summary>
 internal sealed class SleepChecker(IReadOnlyDictionary<ReplicaId, ScenarioReplica> replicas)
 {
     private readonly Dictionary<ReplicaId, (int Life, Term Term)> _asleep = [];
@@ -23,7 +23,8 @@ internal sealed class SleepChecker(IReadOnlyDictionary<ReplicaId, ScenarioReplic
 
         Sleeps++;
         Assert.True(status.Commit == status.LastLog.Index, $"{replica} sleeps with {status.LastLog} not committed");
-        Assert.All(status.Membership.Members, member =>
+        var readOnly = status.Followers.Where(follower => follower.IsReadOnly).Select(follower => follower.Replica);
+        Assert.All(status.Membership.Members.Except(readOnly), member =>
             Assert.True(replicas[member].Disk.Holds(status.LastLog), $"{replica} sleeps, {member} lacks {status.LastLog}"));
     }
 }
