@@ -39,6 +39,7 @@ internal sealed class ReplicaStarter(
             if (replicas.Find(group) is { } replica)
             {
                 locations.Nodes = replica.Nodes;
+                locations.Follow(meta.Placements.GetValueOrDefault(group));
             }
         }
     }
@@ -47,6 +48,7 @@ internal sealed class ReplicaStarter(
     {
         var (group, id) = (replica.Group, replica.Replica);
         var locations = _locations[group] = new ReplicaLocations(replica.Nodes, peers.LinkTo);
+        locations.Follow(_meta?.Placements.GetValueOrDefault(group));
         var store = settings.Store with
         {
             MayUpgrade = MayUpgradeStores,

@@ -25,7 +25,7 @@ internal sealed class MembershipLog(ReplicaSpec spec, ILoggingAdapter log)
                     "Group {0}: {1} on {2} is catching up", spec.Group, learner, spec.ReplicaLocations.NodeOf(learner));
             }
 
-            if (!status.Membership.IsJoint && status.Membership.Learners.IsEmpty)
+            if (!status.Membership.IsJoint && !status.Membership.Learners.Except(spec.ReplicaLocations.ReadOnly).Any())
             {
                 log.Info("Group {0}: members are {1}", spec.Group, status.Membership);
             }

@@ -12,6 +12,7 @@ namespace ShardedKv.Actors.Replicas;
 internal sealed class ReplicaLocations(ImmutableSortedDictionary<ReplicaId, NodeName> nodes, Func<NodeName, IActorRef?> linkTo)
 {
     private volatile ImmutableSortedDictionary<ReplicaId, NodeName> _nodes = nodes;
+    private volatile ReplicaId[] _readOnly = [];
 
     public static ReplicaLocations Empty { get; } = new(ImmutableSortedDictionary<ReplicaId, NodeName>.Empty, _ => null);
 
@@ -20,6 +21,13 @@ internal sealed class ReplicaLocations(ImmutableSortedDictionary<ReplicaId, Node
         get => _nodes;
         set => _nodes = value;
     }
+
+    /// <summary>The replicas that are on read-only nodes. The array is replaced, and never changed.</summary>
+    public ReplicaId[] ReadOnly => _readOnly;
+
+    /// <param name="placement">Null if it is not known.</param>
+    public void Follow(Placement? placement) =>
+        _readOnly = placement is null ? [] : [.. placement.ReadOnly.Select(placed => placed.Replica)];
 
     /// <summary>The node that has the replica; null: not known.</summary>
     public NodeName? NodeOf(ReplicaId? replica) => replica is { } known && _nodes.TryGetValue(known, out var node) ? node : null;

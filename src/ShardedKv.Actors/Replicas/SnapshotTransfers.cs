@@ -68,7 +68,8 @@ internal sealed class SnapshotTransfers
     {
         if (arrived.Sent.Step is SnapshotStep.AskManifest or SnapshotStep.AskChunks)
         {
-            _source.Tell(arrived);
+            var isReadOnly = _spec.ReplicaLocations.ReadOnly.Contains(arrived.Sent.From);
+            _source.Tell(isReadOnly ? new SnapshotSource.AskedByReadOnly(arrived) : arrived);
         }
         else
         {

@@ -73,7 +73,10 @@ internal sealed class SnapshotSource(
                 Forget(_asked.Over());
                 break;
             case SnapshotArrived asked:
-                Queue(asked);
+                Queue(asked, isReadOnly: false);
+                break;
+            case AskedByReadOnly asked:
+                Queue(asked.Question, isReadOnly: true);
                 break;
             case ServeNext:
                 _serves = false;
@@ -179,7 +182,7 @@ internal sealed class SnapshotSource(
 
     private SnapshotStep Miss(SnapshotQuestion<IActorRef> question)
     {
-        var missed = _asked.Missed(question.Id, isManifest: question.Next is null);
+        var missed = _asked.Missed(question.Id, isManifest: question.Next is null, question.IsOfReadOnly);
         Forget(missed.Drop);
         if (missed.Make is { } id)
         {
@@ -204,15 +207,15 @@ internal sealed class SnapshotSource(
         }
     }
 
-    private void Queue(SnapshotArrived asked)
+    private void Queue(SnapshotArrived asked, bool isReadOnly)
     {
-        if (AskedSnapshot.Is(asked.Sent.Id))
+        if (AskedSnapshot.Is(asked.Sent.Id) && !_asked.Refuses(asked.Sent.Id, isReadOnly))
         {
             Timers.StartSingleTimer(nameof(AskedIsOver), AskedIsOver.Instance, AskedSnapshot.SilenceMax);
         }
 
         _sendsRows |= asked.Sent.Step is SnapshotStep.AskManifest { CheckpointFormat: not RocksState.Format };
-        _questions.Ask(asked.Link, asked.Sent.From, asked.Sent.Id, asked.Sent.Step);
+        _questions.Ask(asked.Link, asked.Sent.From, asked.Sent.Id, asked.Sent.Step, isReadOnly);
         ServeSoon();
     }
 
@@ -255,6 +258,9 @@ internal sealed class SnapshotSource(
     internal sealed record Make(SnapshotId Id);
 
     internal sealed record Drop(SnapshotId Id);
+
+    /// <summary>A question from a read-only node, which gives way to those of other replicas.</summary>
+    internal sealed record AskedByReadOnly(SnapshotArrived Question);
 
     private sealed record Written(SnapshotId Id, ISnapshotChunks? File, string? Reason, bool LacksRoom = false);
 

@@ -67,7 +67,7 @@ internal sealed class StoreRefetcher(ReplicaSpec spec, NodeName? first) : Untype
 
     private void Try()
     {
-        if (_sources.Next(spec.ReplicaLocations.Nodes) is not { } source)
+        if (_sources.Next(spec.ReplicaLocations.Nodes, spec.ReplicaLocations.ReadOnly) is not { } source)
         {
             Later("its group has no other member. Stop the node, put back intact copies of the store's files and run "
                 + "`skv repair`, or restore a backup into a new cluster with `skv restore`");

@@ -5,7 +5,8 @@ namespace ShardedKv.Engine.HandOff;
 
 /// <summary>Tells when a copy has to wait for a follower of its own group.</summary>
 /// <remarks>A piece is applied once a majority has it, so a copy runs at the pace of the quicker followers. A slower
-/// one would fall off the end of the log, and then fetch snapshots of the growing shard again and again.</remarks>
+/// one would fall off the end of the log, and then fetch snapshots of the growing shard again and again. A read-only
+/// replica is never waited for; it catches up after the copy.</remarks>
 internal sealed class SlowFollowers
 {
     /// <summary>Nobody waits for a follower that has taken no entry for so many milliseconds.</summary>
@@ -23,7 +24,7 @@ internal sealed class SlowFollowers
         }
 
         var waits = false;
-        foreach (var (replica, match) in followers)
+        foreach (var (replica, match) in followers.Where(follower => !follower.IsReadOnly))
         {
             var isKnown = seen.TryGetValue(replica, out var before);
             var advancedAt = isKnown && match > before.Match ? now : before.AdvancedAt;

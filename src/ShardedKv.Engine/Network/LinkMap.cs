@@ -27,8 +27,11 @@ internal sealed record LinkMap(NodeName Self)
     /// <summary>The longest round trip from this node to a node that it reaches; zero if none is measured.</summary>
     public TimeSpan RoundTripMax => Own.Values.Max(link => link.RoundTrip) ?? TimeSpan.Zero;
 
-    /// <summary>The same between any two nodes, as far as they have reported their links.</summary>
+    /// <summary>The same between any two nodes, as far as they have reported their links. No node waits for a
+    /// read-only node, so the links of one count only in its own map.</summary>
     public TimeSpan LongestRoundTrip { get; private init; }
+
+    private ImmutableHashSet<NodeName> ReadOnlyNodes { get; init; } = [];
 
     private ImmutableSortedDictionary<NodeName, Report> Reports { get; init; } =
         ImmutableSortedDictionary<NodeName, Report>.Empty;
@@ -67,6 +70,11 @@ internal sealed record LinkMap(NodeName Self)
         ImmutableSortedDictionary<NodeName, Route>? detours = null) =>
         Followed(this with { Reports = Reports.SetItem(peer, new Report(links, detours ?? Detours.Clear())) });
 
+    /// <param name="nodes">All read-only nodes of the cluster.</param>
+    /// <returns>This very map if that is no news.</returns>
+    public LinkMap WithReadOnly(IReadOnlyCollection<NodeName> nodes) =>
+        ReadOnlyNodes.SetEquals(nodes) ? this : Followed(this with { ReadOnlyNodes = [.. nodes] });
+
     /// <summary>The best relayed route through each neighbour: fewest relays first, then by round trip.</summary>
     public IReadOnlyList<Route> RoutesTo(NodeName peer) =>
     [
@@ -96,8 +104,10 @@ internal sealed record LinkMap(NodeName Self)
             Detours = detours,
             Version = hasNews ? Version + 1 : next.Version,
             RoutesVersion = hasNews ? RoutesVersion + 1 : RoutesVersion,
-            LongestRoundTrip = next.Reports.Values.Select(report => report.Links).Append(next.Own)
-                .SelectMany(links => links.Values).Max(link => link.RoundTrip) ?? TimeSpan.Zero,
+            LongestRoundTrip = next.Reports.Where(report => !next.ReadOnlyNodes.Contains(report.Key))
+                .SelectMany(report => report.Value.Links).Concat(next.Own)
+                .Where(link => !next.ReadOnlyNodes.Contains(link.Key))
+                .Max(link => link.Value.RoundTrip) ?? TimeSpan.Zero,
         };
     }
 

@@ -11,9 +11,10 @@ internal sealed class GroupNodes(ReplicaLife life)
 {
     private ImmutableSortedDictionary<ReplicaId, NodeName> nodes = ImmutableSortedDictionary<ReplicaId, NodeName>.Empty;
     private ImmutableDictionary<NodeName, DiskReport> reports = ImmutableDictionary<NodeName, DiskReport>.Empty;
+    private ImmutableArray<ReplicaId> readOnly = [];
     private Membership? refusedFor;
 
-    /// <summary>The disks of the group's replicas.</summary>
+    /// <summary>The disks of the group's replicas, without those of read-only nodes, which decide nothing.</summary>
     public GroupDisks Disks { get; private set; } = GroupDisks.Unknown;
 
     /// <summary>What clients that write are told. Null: their writes are accepted, or another replica leads and has to say.</summary>
@@ -50,6 +51,17 @@ internal sealed class GroupNodes(ReplicaLife life)
         }
     }
 
+    /// <summary>Learns which replicas are read-only, and tells Raft.</summary>
+    public void Follow(Placement? placement)
+    {
+        if (placement is not null && !placement.ReadOnly.Select(placed => placed.Replica).SequenceEqual(readOnly))
+        {
+            readOnly = [.. placement.ReadOnly.Select(placed => placed.Replica)];
+            life.SetReadOnlyLearners(readOnly);
+            Update();
+        }
+    }
+
     public void DisksAre(ImmutableDictionary<NodeName, DiskReport> known)
     {
         if (!ReferenceEquals(known, reports))
@@ -69,7 +81,7 @@ internal sealed class GroupNodes(ReplicaLife life)
 
     private void Update()
     {
-        Disks = GroupDisks.Of(nodes, reports);
+        Disks = GroupDisks.Of(nodes.RemoveRange(readOnly.Except(life.Status.Membership.Voters)), reports);
         life.DisksAre(Disks);
         Look();
     }

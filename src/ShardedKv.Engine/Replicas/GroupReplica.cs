@@ -189,7 +189,9 @@ internal sealed class GroupReplica<TOrigin>
     {
         cluster = newest;
         sleep.ClusterIs(newest, shards);
-        members.Follow(newest.Placements.GetValueOrDefault(group));
+        var placement = newest.Placements.GetValueOrDefault(group);
+        nodes.Follow(placement);
+        members.Follow(placement);
         var status = life.Status;
         FollowMembers(status);
         FollowShards(status);

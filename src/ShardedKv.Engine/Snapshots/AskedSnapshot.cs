@@ -9,15 +9,21 @@ internal sealed class AskedSnapshot
     public static readonly TimeSpan SilenceMax = TimeSpan.FromMinutes(1);
 
     private SnapshotId? current;
+    private bool isForReadOnly;
 
     /// <summary>The life has no part in these, and names none with a number below zero.</summary>
     public static bool Is(SnapshotId id) => id.Value < 0;
 
+    /// <summary>A read-only replica must not end another replica's snapshot, so it has to ask elsewhere.</summary>
+    public bool Refuses(SnapshotId id, bool isReadOnly) =>
+        isReadOnly && !isForReadOnly && current is not null && current != id;
+
     /// <summary>What is asked for is not there. Who asks for one of our making waits until it is made.</summary>
     /// <param name="isManifest">False: it asks for chunks, of one that was there.</param>
-    public AskedStep Missed(SnapshotId id, bool isManifest)
+    /// <param name="isReadOnly">The replica that asks is on a read-only node.</param>
+    public AskedStep Missed(SnapshotId id, bool isManifest, bool isReadOnly = false)
     {
-        if (!Is(id) || !isManifest)
+        if (!Is(id) || !isManifest || Refuses(id, isReadOnly))
         {
             return new AskedStep(SnapshotStep.Gone.Instance, null, null);
         }
@@ -28,7 +34,7 @@ internal sealed class AskedSnapshot
         }
 
         var before = current;
-        current = id;
+        (current, isForReadOnly) = (id, isReadOnly);
         return new AskedStep(SnapshotStep.NotYet.Instance, id, before);
     }
 

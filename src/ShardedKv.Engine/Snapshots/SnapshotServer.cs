@@ -11,9 +11,12 @@ internal sealed class SnapshotServer<TOrigin>
     private const int QuestionsMax = 64;
 
     private readonly QuestionTurns<TOrigin> questions = new(QuestionsMax);
+
+    // Read-only replicas have a queue of their own, which is served only while no other replica waits.
+    private readonly QuestionTurns<TOrigin> readOnlyQuestions = new(QuestionsMax);
     private readonly Dictionary<SnapshotId, int> made = [];
 
-    public bool HasQuestions => questions.Count > 0;
+    public bool HasQuestions => questions.Count + readOnlyQuestions.Count > 0;
 
     public void Made(SnapshotId id, int chunks) => made[id] = chunks;
 
@@ -21,9 +24,14 @@ internal sealed class SnapshotServer<TOrigin>
 
     /// <param name="from">The replica that asks.</param>
     /// <param name="asked">The manifest or chunks.</param>
-    public void Ask(TOrigin origin, ReplicaId from, SnapshotId id, SnapshotStep asked) => questions.TryAdd(asked is SnapshotStep.AskChunks chunks
-        ? new SnapshotQuestion<TOrigin>(origin, from, id, chunks.First, Math.Clamp(chunks.Count, 0, FetchOptions.WindowChunksMax))
-        : new SnapshotQuestion<TOrigin>(origin, from, id, null, 0));
+    /// <param name="isReadOnly">The replica that asks is on a read-only node.</param>
+    public void Ask(TOrigin origin, ReplicaId from, SnapshotId id, SnapshotStep asked, bool isReadOnly = false)
+    {
+        var question = new SnapshotQuestion<TOrigin>(origin, from, id, null, 0) { IsOfReadOnly = isReadOnly };
+        (isReadOnly ? readOnlyQuestions : questions).TryAdd(asked is SnapshotStep.AskChunks chunks
+            ? question with { Next = chunks.First, Left = Math.Clamp(chunks.Count, 0, FetchOptions.WindowChunksMax) }
+            : question);
+    }
 
     /// <summary>One chunk at a time, so that what else arrives comes between.</summary>
     /// <param name="isThere">False: no such snapshot is made here.</param>
@@ -31,7 +39,8 @@ internal sealed class SnapshotServer<TOrigin>
     public bool TryNext([NotNullWhen(true)] out SnapshotQuestion<TOrigin>? question, out bool isThere)
     {
         isThere = false;
-        if (!questions.TryTake(out question))
+        var turns = questions.Count > 0 ? questions : readOnlyQuestions;
+        if (!turns.TryTake(out question))
         {
             return false;
         }
@@ -47,7 +56,7 @@ internal sealed class SnapshotServer<TOrigin>
             return false;
         }
 
-        questions.PutBack(question with { Next = next + 1, Left = question.Left - 1 });
+        turns.PutBack(question with { Next = next + 1, Left = question.Left - 1 });
         return true;
     }
 }

@@ -13,10 +13,15 @@ internal sealed class StoreSources(ReplicaId self, NodeName? first)
     private int tries;
 
     /// <param name="nodes">Of the group's replicas as they are now: who was replaced meanwhile has no store any more.</param>
+    /// <param name="readOnly">These are asked last, because they may be far away, far behind or absent.</param>
     /// <returns>Null: the group has no other member.</returns>
-    public ReplicaId? Next(ImmutableSortedDictionary<ReplicaId, NodeName> nodes)
+    public ReplicaId? Next(ImmutableSortedDictionary<ReplicaId, NodeName> nodes, params ReplicaId[] readOnly)
     {
-        var sources = nodes.Where(known => known.Key != self).OrderBy(known => known.Value == first ? 0 : 1).Select(known => known.Key).ToList();
+        var sources = nodes.Where(known => known.Key != self)
+            .OrderBy(known => readOnly.Contains(known.Key))
+            .ThenBy(known => known.Value == first ? 0 : 1)
+            .Select(known => known.Key)
+            .ToList();
         return sources.Count == 0 ? null : sources[tries++ % sources.Count];
     }
 }
