@@ -67,6 +67,12 @@ internal sealed record NodeReport(string Node, string HttpAddress, string Remoti
     /// <summary>The balancer's latest moves while this node led the meta group.</summary>
     public IReadOnlyList<BalanceMoveRow>? BalanceMoves { get; init; }
 
+    /// <summary>What its settings say. The cluster may not have registered it.</summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>Measured in the groups that it leads. Null in reports of programs that do not measure it.</summary>
+    public IReadOnlyList<ReadOnlyLag>? ReadOnlyLags { get; init; }
+
     /// <summary>The load of the node and that of its clients.</summary>
     public IEnumerable<LoadReport> Loads() => new[] { Load, ClientLoad }.OfType<LoadReport>();
 

@@ -24,10 +24,11 @@ internal sealed class ClusterLog
     // Null without leader leases.
     private readonly DistanceWarning? _leaseDistance;
 
-    // The meter reads it from other threads.
+    // The meter reads them from other threads.
     private volatile Dictionary<NodeName, bool> _isUp = [];
+    private volatile MetaState? _meta;
 
-    public ClusterLog(NodeSpec spec, PeerTable peers, ILoggingAdapter log)
+    public ClusterLog(NodeSpec spec, PeerTable peers, ReadOnlyLags lags, ILoggingAdapter log)
     {
         (_spec, _peers, _log) = (spec, peers, log);
         _changes = new ClusterChanges(StartWait);
@@ -41,15 +42,26 @@ internal sealed class ClusterLog
         var node = NodeMeter.TagOf(spec.Meter.Meter);
         spec.Meter.Meter.CreateObservableGauge(
             "shardedkv.peer.missing",
-            () => _isUp.Select(peer => new Measurement<int>(peer.Value ? 0 : 1, new("peer", peer.Key.Value), node)),
+            () => Missing(areReadOnly: false),
             "{node}",
-            "1 if this node is not connected to the given peer, otherwise 0");
+            "1 if this node is not connected to the given peer, otherwise 0; read-only nodes are left out");
+        spec.Meter.Meter.CreateObservableGauge(
+            "shardedkv.readonly.missing",
+            () => Missing(areReadOnly: true),
+            "{node}",
+            "1 if this node is not connected to the given read-only node, otherwise 0");
+        ReadOnlyInstruments.Create(spec.Meter.Meter, spec.Settings.IsReadOnly, lags);
         spec.Meter.Meter.CreateObservableGauge(
             "shardedkv.peer.relayed",
             () => _isUp.Keys.Select(peer =>
                 new Measurement<int>(IsRelayed(peer) ? 1 : 0, new("peer", peer.Value), node)),
             "{node}",
             "1 if this node reaches the given peer only through other nodes, otherwise 0");
+
+        // A read-only node reports nobody: if it is cut off, that must not look like the loss of the voters.
+        IEnumerable<Measurement<int>> Missing(bool areReadOnly) => _isUp
+            .Where(peer => !spec.Settings.IsReadOnly && (_meta?.IsReadOnly(peer.Key) ?? false) == areReadOnly)
+            .Select(peer => new Measurement<int>(peer.Value ? 0 : 1, new("peer", peer.Key.Value), node));
     }
 
     public void Hear(PeerSeen seen) => _changes.Hear(seen.Peer.Node, seen.Disk.IsStopping);
@@ -59,6 +71,7 @@ internal sealed class ClusterLog
     public void LookAtNodes(MetaState? meta)
     {
         var members = meta?.Nodes.Keys ?? _spec.Settings.BootstrapNodes.Select(first => first.Name);
+        _meta = meta;
         _isUp = members.Where(node => node != _spec.Settings.Node).ToDictionary(node => node, IsUp);
         Write(_changes.LookAtNodes(_isUp, _spec.Clock.Now));
         var links = _peers.Network.Now;

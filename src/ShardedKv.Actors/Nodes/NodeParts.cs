@@ -71,7 +71,7 @@ internal sealed class NodeParts : IDisposable
         Availability = new Availability(region, spec.Fence, Entry.Entry, Peers, Replicas.Replicas, Status);
         _reporter = new NodeReporter(spec);
         _rehearsal = new Rehearsal(settings, _log);
-        _clusterLog = new ClusterLog(spec, Peers, _log);
+        _clusterLog = new ClusterLog(spec, Peers, Status.Lags, _log);
         Stop = new NodeStop(Replicas, Connections, Availability, timers, spec.End, Peers.Network);
     }
 
@@ -178,7 +178,7 @@ internal sealed class NodeParts : IDisposable
 
         Replicas.LookAround();
         LookAtNodes();
-        Status.Look(Meta, _spec.Clock.Now);
+        Status.Look(Meta, Replicas.Replicas, _spec.Clock.Now);
         Availability.Look();
         if (_pace.TakeTurn(_spec.Clock.Now, Replicas.Replicas.All.Count))
         {

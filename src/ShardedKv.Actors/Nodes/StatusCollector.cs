@@ -17,18 +17,26 @@ namespace ShardedKv.Actors.Nodes;
 /// </summary>
 internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerScheduler timers, ILoggingAdapter log)
 {
+    /// <summary>Once the other nodes have answered, read-only nodes get this long beyond their round trip.</summary>
+    private static readonly TimeSpan ReadOnlyWaitMax = TimeSpan.FromMilliseconds(500);
+
     private readonly FrozenShards _frozen = new();
     private StatusRound? _round;
 
+    public NodeName Self => self;
+
     public NetworkHealth Network { get; } = new();
 
+    public ReadOnlyLags Lags { get; } = new();
+
     /// <summary>Call on each tick, so that a status can tell lasting faults from passing ones.</summary>
-    public void Look(MetaState? meta, MonotonicTime now)
+    public void Look(MetaState? meta, LocalReplicas<IActorRef> replicas, MonotonicTime now)
     {
         if (meta is { Configurations: [.., var newest] })
         {
             _frozen.Look(newest, now);
             Network.Look(meta, peers.Network.Now, now);
+            Lags.Look(meta, replicas.All.Where(replica => replica.Leads).Select(replica => replica.Report!), now);
         }
     }
 
@@ -36,7 +44,7 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
     {
         if (_round is null)
         {
-            _round = new StatusRound(peers.There);
+            _round = new StatusRound(peers.There, wait);
             _round.Reports[self] = own();
             foreach (var node in peers.There)
             {
@@ -104,6 +112,17 @@ internal sealed class StatusCollector(NodeName self, PeerTable peers, ITimerSche
         if (_round is { IsComplete: true })
         {
             Answer(picture());
+        }
+        else if (_round is { IsShortened: false } round && picture().Meta is { } meta
+            && round.Missing.All(meta.IsReadOnly))
+        {
+            round.IsShortened = true;
+            var links = peers.Network.Now.Own;
+            var roundTrip = round.Missing.Max(node => links.GetValueOrDefault(node)?.RoundTrip ?? TimeSpan.Zero);
+            if (ReadOnlyWaitMax + roundTrip < round.TimeLeft)
+            {
+                timers.StartSingleTimer(nameof(Due), Due.Instance, ReadOnlyWaitMax + roundTrip);
+            }
         }
     }
 

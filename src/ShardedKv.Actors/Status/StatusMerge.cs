@@ -36,7 +36,9 @@ internal static class StatusMerge
                 report is not null,
                 n.Node == self)
             {
-                Replicas = meta?.Placements.Values.Sum(placement => placement.Replicas.Count(replica => replica.Node == n.Node)) ?? 0,
+                IsReadOnly = meta?.Nodes.GetValueOrDefault(n.Node)?.IsReadOnly ?? report?.IsReadOnly ?? false,
+                Zone = Shown(meta?.Nodes.GetValueOrDefault(n.Node)?.Zone),
+                Replicas = meta?.Placements.Values.Sum(group => group.Hosted.Count(one => one.Node == n.Node)) ?? 0,
                 IsDraining = meta?.Draining().Contains(n.Node) ?? false,
                 IsBeingReplaced = meta is not null && IsBeingReplaced(meta, n.Node),
                 IsStopping = report?.IsStopping ?? false,
@@ -68,7 +70,7 @@ internal static class StatusMerge
             .OrderBy(p => p.Group.Value)
             .Select(p => Group(p, reports) with { IsLeaving = meta.Left.ContainsKey(p.Group) })
             .ToImmutableArray();
-        nodes = WithLag(nodes, groups);
+        nodes = WithLag(nodes, groups, reports);
         var status = new ClusterStatus(
             meta.Cluster.Value, meta.LastConfiguration().Number.Value, nodes, groups, Shards(meta, groups, reports))
         {
@@ -102,13 +104,22 @@ internal static class StatusMerge
         return Redundancy.Warning(meta, self, view);
     }
 
-    private static ImmutableArray<NodeRow> WithLag(ImmutableArray<NodeRow> nodes, ImmutableArray<GroupRow> groups)
+    private static ImmutableArray<NodeRow> WithLag(
+        ImmutableArray<NodeRow> nodes,
+        ImmutableArray<GroupRow> groups,
+        IReadOnlyDictionary<NodeName, NodeReport> reports)
     {
         var lags = groups
             .SelectMany(group => group.Replicas, (group, replica) => (replica.Node, Lag: group.Commit - replica.Commit))
+            .Concat(groups.Where(group => group.LeaderNode is not null).SelectMany(
+                group => group.ReadOnlyReplicas,
+                (group, replica) => (replica.Node, Lag: (group.Commit - replica.Applied) ?? replica.Behind)))
             .Where(replica => replica.Lag is not null)
             .ToLookup(replica => replica.Node, replica => (long?)Math.Max(0, replica.Lag!.Value));
-        return [.. nodes.Select(node => node with { LagEntries = lags[node.Name].Max() })];
+        var times = reports.Values.SelectMany(report => report.ReadOnlyLags ?? [])
+            .ToLookup(lag => lag.Node, lag => (long?)lag.Milliseconds);
+        return [.. nodes.Select(node =>
+            node with { LagEntries = lags[node.Name].Max(), LagMs = times[node.Name].Max() })];
     }
 
     private static BalanceRow? BalanceOf(
@@ -165,6 +176,9 @@ internal static class StatusMerge
             leading?.Applied ?? rows.Max(r => r.Report?.Applied ?? 0),
             [.. rows.Select(r => Row(r.Placed, r.Report, members))])
         {
+            ReadOnlyReplicas = [.. placement.ReadOnly
+                .Select(placed => Row(placed, Find(reports, placed, placement.Group), members))
+                .Select(row => row.Role is "follower" or "learner" ? row with { Role = "read-only" } : row)],
             Configuration = newest?.Configuration,
             Frozen = newest is null ? [] : [.. newest.Frozen.Distinct().Order()],
             RefusesWrites = placement.Group != MetaState.MetaGroup && LacksRoom(placement, members, reports),

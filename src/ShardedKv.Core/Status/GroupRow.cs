@@ -8,7 +8,7 @@ namespace ShardedKv.Actors.Status;
 /// <param name="Term">The Raft term.</param>
 /// <param name="Commit">The leader's commit index, or the highest reported one if there is no leader.</param>
 /// <param name="Applied">The index of the last log entry that was applied.</param>
-/// <param name="Replicas">The group's replicas.</param>
+/// <param name="Replicas">The group's replicas, except for those on read-only nodes.</param>
 public sealed record GroupRow(
     int Group, string? LeaderNode, long Term, long Commit, long Applied, ImmutableArray<ReplicaRow> Replicas)
 {
@@ -22,6 +22,13 @@ public sealed record GroupRow(
     /// are ordered by number.
     /// </summary>
     public ImmutableArray<int> Frozen
+    {
+        get => field.IsDefault ? [] : field;
+        init;
+    }
+
+    /// <summary>The replicas on read-only nodes. They never vote, so they count towards no majority.</summary>
+    public ImmutableArray<ReplicaRow> ReadOnlyReplicas
     {
         get => field.IsDefault ? [] : field;
         init;

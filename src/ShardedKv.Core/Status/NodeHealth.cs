@@ -25,6 +25,9 @@ public abstract record NodeHealth
         /// because of it, <see cref="Warning"/> says so.
         /// </summary>
         public string? LinkWarning { get; init; }
+
+        /// <summary>The node is read-only and has lost some group's leader. <see cref="Warning"/> says which.</summary>
+        internal bool IsCutOff { get; init; }
     }
 
     /// <summary>The node cannot serve requests now.</summary>

@@ -10,6 +10,12 @@ namespace ShardedKv.Actors.Status;
 /// <param name="Self">True for the node that made the report.</param>
 public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingAddress, bool Reachable, bool Self)
 {
+    /// <summary>True if the node keeps a copy of every group, and never votes or leads.</summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>The node's failure domain, such as its rack or site, or null if its settings name none.</summary>
+    public string? Zone { get; init; }
+
     /// <summary>The number of replicas on the node, including those that are being removed.</summary>
     public int Replicas { get; init; }
 
@@ -81,9 +87,17 @@ public sealed record NodeRow(string Name, string? HttpAddress, string? RemotingA
 
     /// <summary>
     /// The most log entries by which one of the node's replicas trails its leader. Replicas report five times a second,
-    /// so under load even one that keeps up can seem to trail a little.
+    /// so under load even one that keeps up can seem to trail a little. For a read-only node that did not answer, it
+    /// counts the entries that the node has not confirmed to the present leader.
     /// </summary>
     public long? LagEntries { get; init; }
+
+    /// <summary>
+    /// For a read-only node, the milliseconds since the oldest write that it has not received was committed, or 0 if it
+    /// has received all. The leaders measure it, so it is known for an absent node too. It is a lower bound, because a
+    /// new leader counts from its election. It is null for other nodes, and if no leader has answered.
+    /// </summary>
+    public long? LagMs { get; init; }
 
     /// <summary>The request load on this node, or null if there is none or it is unknown.</summary>
     public LoadRow? Load { get; init; }

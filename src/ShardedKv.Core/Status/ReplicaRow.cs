@@ -7,8 +7,8 @@ namespace ShardedKv.Actors.Status;
 /// <param name="Replica">The replica's number in its group.</param>
 /// <param name="Node">The name of the replica's node.</param>
 /// <param name="Role">
-/// <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c> (not a voter yet) or <c>stopped</c> (after a failed
-/// write to its storage).
+/// <c>leader</c>, <c>follower</c>, <c>candidate</c>, <c>learner</c> (not a voter yet), <c>read-only</c> (never a voter)
+/// or <c>stopped</c> (after a failed write to its storage).
 /// </param>
 /// <param name="Term">The replica's Raft term.</param>
 /// <param name="Commit">The replica's commit index.</param>
@@ -21,7 +21,8 @@ public sealed record ReplicaRow(long Replica, string Node, string? Role, long? T
     public bool IsLeaving { get; init; }
 
     /// <summary>
-    /// For a learner, the number of log entries by which it trails the leader. It is null if the group has no leader.
+    /// For a learner or a read-only replica, the number of log entries by which it trails the leader. It is null if the
+    /// group has no leader.
     /// </summary>
     public long? Behind { get; init; }
 }

@@ -1,5 +1,6 @@
 using ShardedKv.Actors.Status;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Deployments;
 using ShardedKv.Engine.Routing;
 using ShardedKv.Raft;
 
@@ -47,6 +48,17 @@ internal static class HealthRules
             ? new NodeHealth.Serving()
             : new NodeHealth.NotServing("no group has a leader that this node can reach");
     }
+
+    /// <summary>A read-only node stays ready without the leaders, because it still serves eventual reads.</summary>
+    /// <param name="cutOff">The groups whose leader it does not know or does not reach.</param>
+    public static NodeHealth OfReadOnly(NodeHealth.Serving serving, List<GroupId> cutOff) => cutOff.Count == 0
+        ? serving
+        : serving with
+        {
+            IsCutOff = true,
+            Warning = $"this read-only node reaches no leader of {Redundancy.Named(cutOff)}, so its copies may be out "
+                + "of date; it still serves eventual reads",
+        };
 
     /// <summary>Adds what a rollout needs to know before it stops the next node.</summary>
     /// <param name="waitingFor">As <see cref="Engine.Controller.ClusterNode{TAsker}.WaitingFor"/>.</param>

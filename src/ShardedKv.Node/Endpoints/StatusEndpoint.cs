@@ -117,6 +117,10 @@ internal sealed class StatusEndpoint(IStoreDoor door)
     {
         switch (await door.HealthAsync().ConfigureAwait(false))
         {
+            case NodeHealth.Serving { IsCutOff: true, Warning: var warning }:
+                await exchange.ContentAsync(Encoding.UTF8.GetBytes($"ready\nwarning: {warning}\n"), TextMediaType)
+                    .ConfigureAwait(false);
+                break;
             case NodeHealth.Serving:
                 await exchange.ContentAsync(ReadyText, TextMediaType).ConfigureAwait(false);
                 break;

@@ -90,6 +90,9 @@ internal static class StatusNotes
             [nameof(NodeRow.RemotingAddress)] = new("Host and port of its actor system."),
             [nameof(NodeRow.Reachable)] = new("True if the reporting node has heard from this node recently."),
             [nameof(NodeRow.Self)] = new("True for the node that made the report."),
+            [nameof(NodeRow.IsReadOnly)] = new(
+                "True if the node keeps a copy of every group, and never votes or leads."),
+            [nameof(NodeRow.Zone)] = new("Its failure domain, such as its rack or site. Null if it has none."),
             [nameof(NodeRow.Replicas)] = new("The number of replicas placed on the node."),
             [nameof(NodeRow.IsDraining)] = new("True while the node's replicas are being moved to other nodes."),
             [nameof(NodeRow.IsBeingReplaced)] = new(
@@ -116,6 +119,9 @@ internal static class StatusNotes
             [nameof(NodeRow.DiskBytes)] = new("The size of that disk."),
             [nameof(NodeRow.MemoryBytes)] = new("The physical memory that its process uses."),
             [nameof(NodeRow.LagEntries)] = new("The most log entries by which one of its replicas trails the leader."),
+            [nameof(NodeRow.LagMs)] = new(
+                "For a read-only node, a lower bound on the milliseconds since the oldest write that it has not "
+                + "received was committed; 0 if it has received all. Null if no leader has responded."),
             [nameof(NodeRow.Load)] = new("The recent client load. Null if there was none or it is unknown."),
         },
         new(typeof(GroupRow), "GroupStatus", "A group of replicas.")
@@ -132,19 +138,21 @@ internal static class StatusNotes
             [nameof(GroupRow.RefusesWrites)] = new(
                 "True if too few of the group's nodes have free disk space to form a quorum. The group then accepts "
                 + "only writes that free space."),
-            [nameof(GroupRow.Replicas)] = new("Its replicas."),
+            [nameof(GroupRow.Replicas)] = new("Its replicas, except for those on read-only nodes."),
+            [nameof(GroupRow.ReadOnlyReplicas)] = new("Its replicas on read-only nodes, which never vote."),
         },
         new(typeof(ReplicaRow), "ReplicaStatus", "A replica. Its statistics are null if its node did not respond.")
         {
             [nameof(ReplicaRow.Replica)] = new("The replica's number."),
             [nameof(ReplicaRow.Node)] = new("The node that hosts the replica."),
             [nameof(ReplicaRow.Role)] = new(
-                "`leader`, `follower`, `candidate`, `learner`, or `stopped` after a failed write."),
+                "`leader`, `follower`, `candidate`, `learner`, `read-only`, or `stopped` after a failed write."),
             [nameof(ReplicaRow.Term)] = new("Its term."),
             [nameof(ReplicaRow.Commit)] = new("The last log entry that it knows to be committed."),
             [nameof(ReplicaRow.Applied)] = new("The last log entry that it has applied."),
             [nameof(ReplicaRow.IsLeaving)] = new("True if another replica is replacing this one."),
-            [nameof(ReplicaRow.Behind)] = new("The number of log entries by which a learner is behind the leader."),
+            [nameof(ReplicaRow.Behind)] = new(
+                "The number of log entries by which a learner or a read-only replica is behind the leader."),
         },
         new(typeof(ShardRow), "ShardStatus", "A shard of the newest configuration.")
         {

@@ -61,6 +61,34 @@ public sealed class StatusMergeTests
     }
 
     [Fact]
+    public void A_read_only_node_is_listed_apart_from_the_voters_and_has_a_lag_even_while_it_is_absent()
+    {
+        var (meta, placed) = (Meta(), PlacementOf(1));
+        var record = new NodeRecord(Nodes[2], default, "", "") { IsReadOnly = true, Zone = "west" };
+        placed = placed with { Replicas = placed.Replicas[..2], ReadOnly = [placed.Replicas[2]] };
+        meta = meta with
+        {
+            Nodes = meta.Nodes.Add(record.Name, record),
+            Placements = meta.Placements.Clear().Add(placed.Group, placed),
+        };
+        var members = new MembersRow([3, 4], [5], true, 1, [new BehindRow(5, 7)]);
+        var leader = Report("n2", Row(1, "leader", configuration: 2) with { Members = members }) with
+        {
+            ReadOnlyLags = [new ReadOnlyLag("n3", 7, 4_000)],
+        };
+
+        var absent = Merge(meta, NodeReport.Decode(leader.Encode()));
+        var present = Merge(meta, leader, Report("n3", Row(1, "follower", configuration: 2, applied: 6)));
+
+        var node = absent.Nodes[2];
+        Assert.Equal((true, "west", false, 1), (node.IsReadOnly, node.Zone, node.Reachable, node.Replicas));
+        Assert.Equal((7, 4_000), (node.LagEntries!.Value, node.LagMs!.Value));
+        Assert.Equal(["n1", "n2"], present.Groups[0].Replicas.Select(replica => replica.Node));
+        Assert.Equal("read-only", Assert.Single(present.Groups[0].ReadOnlyReplicas).Role);
+        Assert.Equal(3, present.Nodes[2].LagEntries);
+    }
+
+    [Fact]
     public void Plans_operations_and_leaving_groups_are_those_of_g0()
     {
         var meta = Meta() with
