@@ -49,6 +49,24 @@ public sealed partial class OutageTests(ConsoleCluster console) : IClassFixture<
     }
 
     [SkippableFact]
+    public async Task An_absent_read_only_node_is_a_warning_with_its_lag_and_the_cluster_is_healthy()
+    {
+        await using var page = await console.OpenAsync("n1");
+        await Expect(page.Main).ToContainTextAsync("Healthy");
+        using var http = new HttpClient();
+        var status = JsonNode.Parse(await http.GetStringAsync(new Uri($"{page.Node}v1/status")))!;
+        status["nodes"]!.AsArray().Add(JsonNode.Parse(
+            """{"name": "n4", "reachable": false, "isReadOnly": true, "lagEntries": 120, "lagMs": 45000}"""));
+
+        await page.Page.RouteAsync("**/v1/status*", route => route.FulfillAsync(new() { Body = $"{status}" }));
+
+        await Expect(page.Main).ToContainTextAsync("The read-only node n4 does not answer.");
+        await Expect(page.Row("n4")).ToContainTextAsync("no answer, read-only");
+        await Expect(page.Row("n4")).ToContainTextAsync("120 entries, 45 seconds");
+        await Expect(page.Main).ToContainTextAsync("Healthy");
+    }
+
+    [SkippableFact]
     public async Task The_overview_says_which_member_was_declared_dead_when_and_why()
     {
         await using var page = await console.OpenAsync("n1");

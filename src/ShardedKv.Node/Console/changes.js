@@ -4,7 +4,7 @@ import { newIdempotencyKey, write } from './api.js';
 import { cluster } from './cluster.js';
 import { openDialog } from './dialog.js';
 import { h } from './dom.js';
-import { whyNoDrain } from './judge.js';
+import { readOnlyIn, whyNoDrain } from './judge.js';
 import { goTo } from './route.js';
 import { counted, size } from './words.js';
 
@@ -73,7 +73,8 @@ export function askToMove(shard) {
 }
 
 export function askToJoin() {
-  const nodes = cluster.status.nodes.filter(node => node.reachable && !node.isDraining && !node.isDrained);
+  const nodes = cluster.status.nodes
+    .filter(node => node.reachable && !node.isDraining && !node.isDrained && !node.isReadOnly);
   const { shards } = cluster.status;
   open('join', 'Add groups', 'Add', [
     h('fieldset', null,
@@ -105,9 +106,12 @@ export function askToLeave() {
 
 export function askToDrain() {
   const nodes = cluster.status.nodes.filter(node => !node.isDraining && !node.isDrained);
-  const obstacle = whyNoDrain(cluster.status, nodes.every(node => node.reachable) ? 1 : 0);
+  const obstacle = whyNoDrain(cluster.status, nodes.every(node => node.reachable || node.isReadOnly) ? 1 : 0);
+  const readOnly = readOnlyIn(cluster.status).map(node => node.name);
   open('drain', 'Drain nodes', 'Drain', [
     obstacle && warning(obstacle),
+    readOnly.length > 0 && h('p', null,
+      `Read-only nodes (${readOnly.join(', ')}) need no other node, and leave at once.`),
     h('fieldset', null, h('legend', null, 'Which?'),
       nodes.map(node => box('node', node.name, `${node.name}: ${counted(node.replicas, 'copy', 'copies')}${node.reachable ? '' : ', does not answer'}${node.self ? ', serves this page' : ''}`))),
     h('p', null, 'Their data moves to other nodes. These nodes then leave the cluster and can be stopped.'),

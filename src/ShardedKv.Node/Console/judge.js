@@ -1,13 +1,19 @@
 /** Conclusions from a status report; `skv health` and `skv move --wait` draw the same. */
 
-import { counted, listed, some } from './words.js';
+import { counted, listed, some, span } from './words.js';
 
 /** Requests to a shard that is on its way between groups wait for a moment; without a leader they fail. */
 export const isServed = (status, shard) =>
   shard.state !== 'Unknown' && !shard.isFrozen
   && status.groups.some(group => group.group === shard.group && group.leaderNode);
 
-const membersOf = status => status.nodes.filter(node => !node.isDrained);
+/** The cluster does not depend on its read-only nodes, so they count only in its warnings. */
+const membersOf = status => status.nodes.filter(node => !node.isDrained && !node.isReadOnly);
+export const readOnlyIn = status => status.nodes.filter(node => !node.isDrained && node.isReadOnly);
+
+const lagMsMax = 10_000;
+export const isFarBehind = node => node.lagMs >= lagMsMax;
+
 const downIn = status => membersOf(status).filter(node => !node.reachable).map(node => node.name);
 
 /** @param {string[]} down */
@@ -54,7 +60,21 @@ export function outageOf(status) {
 export const warningsOf = status => ['securityWarning', 'certificateWarning'].flatMap(field =>
   [...new Set(status.nodes.map(node => node[field]).filter(Boolean))].map(warning =>
     `${some(status.nodes.filter(node => node[field] === warning).map(node => node.name))}: ${warning}`))
-  .concat((status.linkWarnings ?? []).map(warning => `${warning}.`));
+  .concat((status.linkWarnings ?? []).map(warning => `${warning}.`))
+  .concat(readOnlyIn(status).flatMap(node =>
+    concernsOf(status, node).map(concern => `The read-only node ${node.name} ${concern}.`)));
+
+function concernsOf(status, node) {
+  const stopped = status.groups.filter(group =>
+    group.readOnlyReplicas?.some(replica => replica.node === node.name && replica.role === 'stopped'));
+  return [
+    !node.reachable && 'does not answer. Start it, check the network, or drain it if it will not come back',
+    isFarBehind(node) && `is ${span(node.lagMs)} behind`,
+    node.isDiskFull && 'has a full disk',
+    node.fault && `has a fault: ${node.fault}`,
+    stopped.length > 0 && `has stopped following ${some(stopped.map(group => `g${group.group}`))}; see its log`,
+  ].filter(Boolean);
+}
 
 /** @returns {string | null} Null if all nodes that have reported run the same version. */
 export function versionWarning(status) {

@@ -8,7 +8,7 @@ import { nodeLoad } from './load.js';
 import { lagOf, nodeState, remarksOn, uptimeOf } from './nodes.js';
 import { facts, hint, section, table } from './parts.js';
 import { drawRemote, remote } from './remote.js';
-import { replicaColumns } from './replicas.js';
+import { copiesOf, replicaColumns } from './replicas.js';
 import { redraw } from './route.js';
 import { visibleLine } from './visible.js';
 import { size, unknown } from './words.js';
@@ -34,6 +34,7 @@ export function showNode(target, query) {
     remarksOn(node).map(remark => h('p', { class: 'caution' }, remark)),
     facts([
       ['Version', node.version ?? unknown],
+      ['Zone', node.zone ?? unknown],
       ['Uptime', uptimeOf(node)],
       ['Free disk', disk],
       ['Memory', size(node.memoryBytes)],
@@ -50,7 +51,7 @@ export function showNode(target, query) {
 
 function copiesOn(status, node) {
   const rows = status.groups.flatMap(group =>
-    group.replicas.filter(replica => replica.node === node.name).map(replica => ({ group, replica })));
+    copiesOf(group).filter(replica => replica.node === node.name).map(replica => ({ group, replica })));
   const shardsOf = ({ group }) => status.shards.filter(shard => shard.group === group.group).length;
   return rows.length === 0 ? hint('No copy is known on this node.')
     : table(rows, ({ group, replica }) => `${group.group} ${replica.replica}`, [

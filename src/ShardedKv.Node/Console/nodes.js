@@ -1,7 +1,7 @@
 /** The table of all nodes, and the words for a node's state. */
 
 import { h } from './dom.js';
-import { versionWarning } from './judge.js';
+import { isFarBehind, versionWarning } from './judge.js';
 import { linked, nodeLink } from './links.js';
 import { section, table } from './parts.js';
 import { signOf } from './signs.js';
@@ -11,12 +11,15 @@ export const remarksOn = node =>
   [node.fault, node.detour && `${node.name} ${node.detour}`, node.certificateWarning, node.securityWarning]
     .filter(Boolean);
 
-export const nodeState = node => node.isDrained ? [signOf('ok'), ' drained, can be stopped']
+export const nodeState = node => [stateOf(node), node.isReadOnly && ', read-only'];
+
+const stateOf = node => node.isDrained ? [signOf('ok'), ' drained, can be stopped']
   : node.isBeingReplaced ? [signOf('busy'), ` being replaced, ${counted(node.replicas, 'copy', 'copies')} left`]
-  : !node.reachable ? [signOf('failure'), ' no answer']
+  : !node.reachable ? [signOf(node.isReadOnly ? 'warning' : 'failure'), ' no answer']
   : node.isStopping ? [signOf('warning'), ' stopping']
   : node.isDraining ? [signOf('busy'), ` draining, ${counted(node.replicas, 'copy', 'copies')} left`]
   : node.isDiskFull ? [signOf('warning'), ' disk full']
+  : isFarBehind(node) ? [signOf('warning'), ' far behind']
   : remarksOn(node).length > 0 ? [signOf('warning'), ' has a warning']
   : [signOf('ok'), ' answers'];
 
@@ -24,7 +27,7 @@ export const uptimeOf = node => node.uptimeMs == null ? unknown : span(node.upti
 
 /** Without a leader there is nothing to measure it by. */
 export const lagOf = (status, node) => node.lagEntries == null || !status.groups.some(group => group.leaderNode)
-  ? unknown : counted(node.lagEntries, 'entry', 'entries');
+  ? unknown : counted(node.lagEntries, 'entry', 'entries') + (node.lagMs >= 1000 ? `, ${span(node.lagMs)}` : '');
 
 export function nodesOf(status) {
   const warning = versionWarning(status);

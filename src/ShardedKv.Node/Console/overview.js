@@ -56,7 +56,8 @@ function groupsOf(status) {
       h('tbody', null, status.groups.map(group => h('tr', { key: group.group },
         h('th', { scope: 'row' }, `g${group.group}`),
         h('td', null, group.leaderNode ? nodeLink(group.leaderNode) : [signOf('failure'), ' none']),
-        h('td', null, group.replicas.map((replica, index) => [index > 0 && ', ', copyOf(replica)])),
+        h('td', null, group.replicas.map((replica, index) => [index > 0 && ', ', copyOf(replica)]),
+          group.readOnlyReplicas?.map(replica => [', ', nodeLink(replica.node), ' (read-only)'])),
         h('td', { class: 'number' }, group.group === 0 ? unknown : shardsOf(status, group))))))));
 }
 

@@ -3,9 +3,13 @@
 import { signOf } from './signs.js';
 import { counted, unknown } from './words.js';
 
+/** The voting copies come first. */
+export const copiesOf = group => [...group.replicas, ...group.readOnlyReplicas ?? []];
+
 const roles = {
   leader: ['ok', 'leader'],
   follower: ['ok', 'follower'],
+  'read-only': ['ok', 'read-only'],
   candidate: ['warning', 'seeking votes'],
   learner: ['busy', 'catching up'],
   fetching: ['busy', 'fetching the data again'],

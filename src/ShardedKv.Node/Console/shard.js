@@ -9,7 +9,7 @@ import { groupLink, nodeLink } from './links.js';
 import { shardLoad } from './load.js';
 import { movesOf } from './moves.js';
 import { facts, hint, section, table } from './parts.js';
-import { replicaColumns } from './replicas.js';
+import { copiesOf, replicaColumns } from './replicas.js';
 import { shardState } from './shards.js';
 import { signOf } from './signs.js';
 import { busiestKeys } from './top.js';
@@ -27,7 +27,7 @@ export function showShard(target, query) {
 
   followShard(shard.shard);
   const group = status.groups.find(one => one.group === shard.group);
-  const copies = group?.replicas.map(replica => ({ group, replica })) ?? [];
+  const copies = group ? copiesOf(group).map(replica => ({ group, replica })) : [];
   const obstacle = whyNoChange(status);
   const [level, state] = shardState(status, shard);
   show(target,
