@@ -55,10 +55,10 @@ public class ClusterTests(ITestOutputHelper output)
     }
 
     [Fact]
-    public async Task All_data_is_there_after_a_stop_and_a_start()
+    public async Task All_data_is_there_after_a_stop_and_a_start_that_adds_a_read_only_node()
     {
         using var folder = new TestFolder();
-        var ports = FreePorts.Blocks(3);
+        var ports = FreePorts.Blocks(4);
         IReadOnlyList<int> children;
         await using (var first = await RunningCluster.StartAsync(folder.Sub("data"), ports))
         {
@@ -70,9 +70,20 @@ public class ClusterTests(ITestOutputHelper output)
 
         Assert.All(children, child => Assert.False(IsAlive(child), $"process {child} is still there"));
 
-        await using var second = await RunningCluster.StartAsync(folder.Sub("data"), ports);
+        await using var second = await RunningCluster.StartAsync(folder.Sub("data"), ports, "--read-only-nodes", "1");
         using var after = new Writers(second.Addresses, 1_000, Parallel);
         Assert.Empty(await after.MissingAsync());
+
+        var voter = second.AddressOf("n1");
+        await second.WaitForAsync(voter, "n4 has everything", status => status.Nodes is
+            [_, _, _, { Name: "n4", IsReadOnly: true, Reachable: true, LagEntries: 0, LagMs: 0 }]);
+        Signals.Send(second.NodeProcessId("n4"), Signals.Stop);
+        var health = await SkvProcess.RunAsync("health", "--address", voter.Authority);
+        var drain = await SkvProcess.RunAsync("drain", "n4", "--wait", "--address", voter.Authority);
+
+        Assert.Contains("warning: read-only node n4: not reachable from n1.", health.Output, StringComparison.Ordinal);
+        Assert.Contains("The read-only node n4 has left the cluster.", drain.Error, StringComparison.Ordinal);
+        Assert.Equal((0, 0), (health.Code, drain.Code));
     }
 
     [Fact]

@@ -59,7 +59,9 @@ internal static class NodeVerb
     private static async Task<int> CheckAsync(string file, string[] overrides)
     {
         var settings = await ReadAsync(file, overrides).ConfigureAwait(false);
-        var announced = ShardedKvSettings.From(settings.Akka).HttpAddress;
+        var own = ShardedKvSettings.From(settings.Akka);
+        var announced = own.HttpAddress;
+        var kind = own.RefusesWrites ? " (read-only, refuses writes)" : own.IsReadOnly ? " (read-only)" : "";
         string?[] warnings =
             [RemotingTls.Check(settings.Akka), .. HttpsCheck.BeforeStart(settings.Http.Tls, announced)];
         foreach (var warning in warnings.OfType<string>())
@@ -68,7 +70,8 @@ internal static class NodeVerb
         }
 
         await Output.LineAsync(
-            $"The settings are right: node {settings.Name}, HTTP on {settings.Http.EndPoint}, remoting on {settings.RemotingHost}:{settings.RemotingPort}, data in {settings.DataDirectory}.")
+            $"The settings are right: node {settings.Name}{kind}, HTTP on {settings.Http.EndPoint}, "
+            + $"remoting on {settings.RemotingHost}:{settings.RemotingPort}, data in {settings.DataDirectory}.")
             .ConfigureAwait(false);
         return (int)ExitCode.Ok;
     }

@@ -27,7 +27,7 @@ internal static class HealthVerb
             + "0 all shards are served, all nodes are ready and all replicas are complete; 1 all shards are served, "
             + "but a node or a replica is missing, a node is stopping, one more loss would stop a group, "
             + "or a disk is full; 3 you may not monitor the cluster; "
-            + "4 a shard is not served, or no node responds.");
+            + "4 a shard is not served, or no node responds. A problem of a read-only node is only a warning.");
         connection.AddTo(command);
         command.Options.Add(timeout);
         command.SetAction((arguments, cancellation) =>
@@ -52,7 +52,8 @@ internal static class HealthVerb
         }
 
         // A drained node is of the cluster no more: that it is not ready is as it should be.
-        var asked = first.Nodes.Where(node => !node.IsDrained).ToArray();
+        // An absent read-only node is not asked either, because its silence would hold up the verdict.
+        var asked = first.Nodes.Where(node => !node.IsDrained && (node.Reachable || !node.IsReadOnly)).ToArray();
         var asking = Task.WhenAll(asked.Select(node => AskAsync(cluster, node, patience, cancellation)));
         var views = await OtherViews.AskAsync(cluster, first, patience, cancellation).ConfigureAwait(false);
         var answers = asked.Zip(await asking.ConfigureAwait(false)).ToList();
@@ -65,8 +66,14 @@ internal static class HealthVerb
             .ToLookup(one => one.First.Name, one => one.Second);
         var status = views.Best;
         var nodes = status.Nodes.Where(node => !node.IsDrained).ToArray();
-        var faults = nodes.Select(node => FaultOf(status, node, heard[node.Name].FirstOrDefault()));
-        var (code, text) = Verdict(status, [.. faults.OfType<string>()], nodes.Length, views.Running);
+        var faults = nodes.ToLookup(
+            node => node.IsReadOnly, node => FaultOf(status, node, heard[node.Name].FirstOrDefault()));
+        var (code, text) = Verdict(
+            status,
+            [.. faults[false].OfType<string>()],
+            faults[false].Count(),
+            views.Running,
+            [.. faults[true].OfType<string>()]);
         await Output.TextAsync(text).ConfigureAwait(false);
         var answered = answers.Where(one => one.Second is NodeAnswer.Answered).Select(one => one.First.Name);
         if (Outage.Help([first, .. views.Others], answered) is { } help)
@@ -85,10 +92,16 @@ internal static class HealthVerb
         return (int)code;
     }
 
-    /// <param name="faults">A line for each node that is not ready.</param>
+    /// <param name="faults">A line for each voting node that is not ready.</param>
+    /// <param name="nodes">The number of voting nodes.</param>
     /// <param name="running">As in <see cref="Outage.Lines"/>.</param>
+    /// <param name="readOnlyFaults">A line for each read-only node that is not ready.</param>
     internal static (ExitCode Code, string Text) Verdict(
-        ClusterStatus status, IReadOnlyList<string> faults, int nodes, IReadOnlyList<string>? running = null)
+        ClusterStatus status,
+        IReadOnlyList<string> faults,
+        int nodes,
+        IReadOnlyList<string>? running = null,
+        IReadOnlyList<string>? readOnlyFaults = null)
     {
         if (Outage.HasYielded(status))
         {
@@ -106,9 +119,13 @@ internal static class HealthVerb
                 || Outage.Missing(status).Intersect(running ?? []).Any()
                 || status.Recovery is not null || status.RedundancyWarning is not null ? (ExitCode.Failed, "degraded")
             : (ExitCode.Ok, "healthy");
+        var readOnly = ReadOnlyHealth.Nodes(status).Count();
+        var readOnlyReady = readOnly - (readOnlyFaults?.Count ?? 0);
         string[] lines =
         [
-            $"{word}: {Serving.Count(status)} of {status.Shards.Length} shards are served, {nodes - faults.Count} of {nodes} nodes are ready",
+            $"{word}: {Serving.Count(status)} of {status.Shards.Length} shards are served, "
+                + $"{nodes - faults.Count} of {nodes} nodes are ready"
+                + (readOnly == 0 ? "" : $", {readOnlyReady} of {readOnly} read-only nodes are ready"),
             .. Outage.Lines(status, running),
             .. Serving.Frozen(status),
             .. leaderless.Length > 0 ? [$"without a leader: {leaderless}"] : Array.Empty<string>(),
@@ -121,6 +138,8 @@ internal static class HealthVerb
             .. full,
             .. faults,
             .. StatusTable.Pending(status),
+            .. (readOnlyFaults ?? []).Select(ReadOnlyHealth.Line),
+            .. ReadOnlyHealth.Warnings(status),
             .. StatusTable.Links(status),
             .. status.Nodes.Where(node => node.Detour is not null).Select(node => $"{node.Name} {node.Detour}"),
             .. status.Nodes.Where(node => node.RefusesCopies)
@@ -150,6 +169,7 @@ internal static class HealthVerb
     /// <returns>Null: it is ready, or cannot be asked and the others know of no fault.</returns>
     private static string? FaultOf(ClusterStatus status, NodeRow node, NodeAnswer? answer) => answer switch
     {
+        _ when node.IsReadOnly && (answer is null || !node.Reachable) => ReadOnlyHealth.FaultOf(status, node),
         NodeAnswer.Answered { IsSuccess: true } => null,
         not null => $"{node.Name}: {answer.Words}",
         _ when !node.Reachable => $"{node.Name}: {Outage.NotReachable(status)}",

@@ -26,7 +26,7 @@ internal sealed record OtherViews(ClusterStatus First, IReadOnlyList<ClusterStat
     public static async Task<OtherViews> AskAsync(
         ClusterHttp cluster, ClusterStatus first, TimeSpan patience, CancellationToken cancellation)
     {
-        var missed = first.Nodes.Where(node => node is { Reachable: false, IsDrained: false }).ToList();
+        var missed = first.Nodes.Where(Outage.IsMissed).ToList();
         var announced = missed.ConvertAll(node => AddressOf(cluster, node));
 
         // A node that was started during a partition has not learned the others' addresses.

@@ -42,7 +42,8 @@ internal static class Serving
                 + "a disk with no room at all refuses deletes, too";
         }
 
-        if (status.Nodes.Where(node => node is { IsDiskFull: true, IsDrained: false }).ToList() is [_, ..] nodes)
+        var full = status.Nodes.Where(node => node is { IsDiskFull: true, IsDrained: false, IsReadOnly: false });
+        if (full.ToList() is [_, ..] nodes)
         {
             yield return $"the disk is full on {string.Join(", ", nodes.Select(node => node.Name))}";
         }

@@ -68,6 +68,8 @@ internal static class StatusTable
             var http = (node.HttpAddress ?? "-").PadRight(width);
             text.AppendLine($"{node.Name,-12}{http}{node.RemotingAddress ?? "-",-24}"
                 + $"{(node.Reachable ? "yes" : "no")}{(node.IsStopping ? ", stopping" : "")}{Going(node)}"
+                + (node.IsReadOnly ? ", read-only" : "")
+                + (node.IsReadOnly && ReadOnlyHealth.Lag(node) is { } lag ? $", {lag}" : "")
                 + (!node.Reachable && running?.Contains(node.Name) == true
                     ? $", running but {Outage.NotReachable(status)}"
                     : "")
@@ -99,7 +101,7 @@ internal static class StatusTable
         foreach (var group in status.Groups)
         {
             var shards = status.Shards.Count(shard => shard.Group == group.Group);
-            var replicas = string.Join(", ", group.Replicas.Select(Replica));
+            var replicas = string.Join(", ", group.Replicas.Select(Replica).Concat(ReadOnlyReplicas(group)));
             var number = group.Group == 0 ? "-" : group.Configuration?.ToString(CultureInfo.InvariantCulture) ?? "?";
             text.AppendLine($"{"g" + group.Group,-8}{group.LeaderNode ?? "none",-12}{group.Term,-8}{group.Commit,-12}{group.Applied,-12}"
                 + $"{number,-8}{shards,-8}{replicas}{(group.IsLeaving ? ", leaving" : "")}");
@@ -131,7 +133,7 @@ internal static class StatusTable
 
     private static string Going(NodeRow node) => node.IsDrained ? ", drained: stop it"
         : node.IsDraining ? $", {(node.IsBeingReplaced ? "being replaced" : "draining")}: {Replicas(node)} left"
-        : node.Reachable || node.Replicas == 0 ? ""
+        : node.Reachable || node.IsReadOnly || node.Replicas == 0 ? ""
         : $", {Replicas(node)} away with it";
 
     private static string Replicas(NodeRow node) => node.Replicas == 1 ? "1 replica" : $"{node.Replicas} replicas";
@@ -144,6 +146,9 @@ internal static class StatusTable
         ? ""
         : $"{copy.Rows} rows, {copy.Bytes} bytes copied from g{copy.From} to g{copy.To}{(copy.IsAnnounced ? $" ahead of configuration {copy.Number}" : "")}"
             + (copy.IsClose ? ", close" : "");
+
+    private static IEnumerable<string> ReadOnlyReplicas(GroupRow group) => group.ReadOnlyReplicas.Select(row =>
+        Replica(row with { Role = row.Role == "read-only" ? row.Role : $"read-only {row.Role ?? "no answer"}" }));
 
     private static string Replica(ReplicaRow row) =>
         $"{row.Node} {row.Role ?? "no answer"}{(row.Applied is { } applied ? $" ({applied})" : "")}"

@@ -21,6 +21,7 @@ internal static class DrainVerb
             "Move all data off nodes and remove them from the cluster, so that they can be stopped. "
             + "The cluster keeps serving requests. Prints the number of the latest shard map. "
             + "If fewer nodes remain than the meta group has replicas, that group shrinks and does not grow again. "
+            + "A read-only node has no data to move, and leaves at once even if it is not running. "
             + "Returns at once for nodes that are already drained." + ChangeVerb.Codes)
         {
             nodes,
@@ -30,6 +31,13 @@ internal static class DrainVerb
             arguments, new Drain([.. arguments.GetValue(nodes)!.Select(node => new NodeName(node))]), cancellation));
         return command;
     }
+
+    /// <summary>Nothing moves when a read-only node is drained, so this says that the drain is complete.</summary>
+    /// <param name="before">Read before the drain, because a node that is not running is not listed after it.</param>
+    public static IEnumerable<string> Notes(Drain drain, ClusterStatus before) => before.Nodes
+        .Where(node => node.IsReadOnly && drain.Nodes.Contains(new NodeName(node.Name)))
+        .Select(node => $"The read-only node {node.Name} has left the cluster. {(node.Reachable ? "Stop it. " : "")}"
+            + "It can join again with an empty data directory.");
 
     /// <summary>A drained node holds no data, but a majority may still need it as a relay.</summary>
     /// <param name="status">Read after the drain.</param>

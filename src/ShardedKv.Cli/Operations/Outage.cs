@@ -57,9 +57,10 @@ internal static class Outage
             : null;
     }
 
-    /// <summary>The cluster's nodes that the reporting node does not reach.</summary>
-    public static string[] Missing(ClusterStatus status) =>
-        [.. status.Nodes.Where(node => node is { Reachable: false, IsDrained: false }).Select(node => node.Name)];
+    /// <summary>The cluster's voting nodes that the reporting node does not reach.</summary>
+    public static string[] Missing(ClusterStatus status) => [.. status.Nodes.Where(IsMissed).Select(node => node.Name)];
+
+    public static bool IsMissed(NodeRow node) => node is { Reachable: false, IsDrained: false, IsReadOnly: false };
 
     /// <returns>The node that made the report; null if it has no cluster yet.</returns>
     public static string? Reporter(ClusterStatus status) => status.Nodes.FirstOrDefault(node => node.Self)?.Name;
@@ -73,7 +74,7 @@ internal static class Outage
 
     private static string Advice(ClusterStatus status, string[] down)
     {
-        var nodes = status.Nodes.Where(node => !node.IsDrained).ToArray();
+        var nodes = status.Nodes.Where(node => !node.IsDrained && !node.IsReadOnly).ToArray();
 
         // Where a majority is lost, the nodes that would each bring it back alone.
         var enough = HasMajorities(status, down) ? [] : down.Where(one => HasMajorities(status, down.Except([one])));

@@ -9,6 +9,9 @@ namespace ShardedKv.Cli.Up;
 /// <param name="IsSecure">Once it is set it stays, so that a forgotten option does not turn TLS off.</param>
 internal sealed record ClusterShape(int Nodes, int Shards, string Groups, bool IsSecure = false)
 {
+    /// <summary>They come after the other nodes. Unlike the rest of the shape, a later start may change this.</summary>
+    public int ReadOnlyNodes { get; init; }
+
     public static ClusterShape Default { get; } = new(3, 64, "auto");
 
     public string Write() => new StringBuilder()
@@ -17,6 +20,7 @@ internal sealed record ClusterShape(int Nodes, int Shards, string Groups, bool I
         .AppendLine(CultureInfo.InvariantCulture, $"shards = {Shards}")
         .AppendLine(CultureInfo.InvariantCulture, $"groups = {Groups}")
         .Append(IsSecure ? $"secure = true{Environment.NewLine}" : "")
+        .Append(ReadOnlyNodes > 0 ? $"read-only-nodes = {ReadOnlyNodes}{Environment.NewLine}" : "")
         .ToString();
 
     /// <exception cref="FormatException">The text is not what <see cref="Write"/> writes.</exception>
@@ -29,7 +33,10 @@ internal sealed record ClusterShape(int Nodes, int Shards, string Groups, bool I
                 root.GetInt("nodes"),
                 root.GetInt("shards"),
                 root.GetString("groups"),
-                root.HasPath("secure") && root.GetBoolean("secure"));
+                root.HasPath("secure") && root.GetBoolean("secure"))
+            {
+                ReadOnlyNodes = root.HasPath("read-only-nodes") ? root.GetInt("read-only-nodes") : 0,
+            };
         }
         catch (Exception failure) when (failure is HoconException or HoconParserException)
         {

@@ -22,8 +22,11 @@ internal static class LocalCluster
         directory.Secure?.Prepare(plans);
         var secure = directory.Secure is { } files ? new SecureStart(plans, files, console) : null;
         var where = Cli.Terminal.MessageText.Line(directory.Path);
+        var readOnly = string.Join(", ", plans.Skip(directory.Shape.Nodes).Select(plan => plan.Name));
         await console.WriteLineAsync(
-            $"starting {plans.Count} {(plans.Count == 1 ? "node" : "nodes")} over {where}, shards {directory.Shape.Shards}, groups {directory.Shape.Groups}")
+            $"starting {plans.Count} {(plans.Count == 1 ? "node" : "nodes")}"
+            + (readOnly.Length == 0 ? "" : $" (read-only: {readOnly})")
+            + $" over {where}, shards {directory.Shape.Shards}, groups {directory.Shape.Groups}")
             .ConfigureAwait(false);
         var supervisors = plans.Select(plan => new NodeSupervisor(plan, settings.Overrides, console)).ToArray();
         var running = supervisors.Select(supervisor => supervisor.RunAsync()).ToArray();

@@ -23,7 +23,8 @@ internal sealed record NodePlan(string Name, string Directory, IPEndPoint Http, 
 
     public static IReadOnlyList<NodePlan> For(UpSettings settings, UpDirectory directory)
     {
-        var count = directory.Shape.Nodes;
+        var voters = directory.Shape.Nodes;
+        var count = voters + directory.Shape.ReadOnlyNodes;
         if (Math.Abs(settings.RemotePort - settings.HttpPort) < count)
         {
             throw new UsageException(
@@ -39,13 +40,15 @@ internal sealed record NodePlan(string Name, string Directory, IPEndPoint Http, 
         }
 
         var names = Enumerable.Range(1, count).Select(number => $"n{number}").ToArray();
-        var bootstrap = string.Join(", ", names.Select((name, at) => $"\"{name}@127.0.0.1:{settings.RemotePort + at}\""));
+        var bootstrap = string.Join(
+            ", ", names.Take(voters).Select((name, at) => $"\"{name}@127.0.0.1:{settings.RemotePort + at}\""));
         return [.. names.Select((name, at) =>
         {
             var http = new IPEndPoint(settings.Bind, settings.HttpPort + at);
             var remoting = new IPEndPoint(IPAddress.Loopback, settings.RemotePort + at);
             var folder = directory.NodeDirectory(name);
-            var text = Write(name, folder, http, remoting, bootstrap, directory.Shape);
+            var text = Write(name, folder, http, remoting, bootstrap, directory.Shape)
+                + (at < voters ? "" : $"sharded-kv.node.read-only = on{Environment.NewLine}");
             var plan = new NodePlan(name, folder, http, remoting, text);
             return directory.Secure is { } secure ? plan.SecuredWith(secure.Certificates) : plan;
         })];

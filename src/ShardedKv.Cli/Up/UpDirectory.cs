@@ -95,7 +95,7 @@ internal sealed class UpDirectory : IDisposable
                 settings.Shards ?? ClusterShape.Default.Shards,
                 settings.Groups ?? ClusterShape.Default.Groups,
                 settings.IsSecure);
-            return Write(file, asked);
+            return Write(file, asked with { ReadOnlyNodes = settings.ReadOnlyNodes ?? 0 });
         }
 
         var made = Read(file);
@@ -103,7 +103,12 @@ internal sealed class UpDirectory : IDisposable
         Same(path, "shards", made.Shards, settings.Shards ?? made.Shards);
         Same(path, "groups", made.Groups, settings.Groups ?? made.Groups);
 
-        return settings.IsSecure && !made.IsSecure ? Write(file, made with { IsSecure = true }) : made;
+        var wanted = made with
+        {
+            IsSecure = made.IsSecure || settings.IsSecure,
+            ReadOnlyNodes = settings.ReadOnlyNodes ?? made.ReadOnlyNodes,
+        };
+        return wanted == made ? made : Write(file, wanted);
     }
 
     private static ClusterShape Write(string file, ClusterShape shape)

@@ -6,6 +6,7 @@ namespace ShardedKv.Cli.Up;
 /// <param name="Nodes">Absent: what the directory was made with, 3 for a new one. Likewise Shards (64) and Groups (auto).</param>
 /// <param name="Bind">Where HTTP listens; the nodes' own traffic stays on loopback.</param>
 /// <param name="Overrides">"path=value" settings for every node.</param>
+/// <param name="ReadOnlyNodes">Null: as many as at the last start, and none for a new cluster.</param>
 internal sealed record UpSettings(
     string Directory,
     int? Nodes,
@@ -15,4 +16,5 @@ internal sealed record UpSettings(
     int HttpPort,
     int RemotePort,
     IReadOnlyList<string> Overrides,
-    bool IsSecure = false);
+    bool IsSecure = false,
+    int? ReadOnlyNodes = null);

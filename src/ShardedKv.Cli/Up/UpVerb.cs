@@ -2,6 +2,7 @@ using System.CommandLine;
 using System.Net;
 using ShardedKv.Cli.Options;
 using ShardedKv.Cli.Terminal;
+using ShardedKv.Engine.Meta;
 
 namespace ShardedKv.Cli.Up;
 
@@ -24,6 +25,12 @@ internal static class UpVerb
         };
         var nodes = WholeNumber.Option<int>(
             "--nodes", "Number of node processes, 1 to 9 (3 for a new cluster).", 1, 9);
+        var readOnly = WholeNumber.Option<int>(
+            "--read-only-nodes",
+            $"Number of read-only nodes to run after the others, 0 to {ReadOnlyReplicas.NodesMax}. They keep a copy of "
+            + "all data and never vote. Later starts keep the number, or can change it; drain a node before you "
+            + "leave it out.",
+            0, ReadOnlyReplicas.NodesMax);
         var shards = WholeNumber.Option<int>(
             "--shards", "Number of shards, 1 to 4096 (64 for a new cluster).", 1, 4096);
         var groups = new Option<string?>("--groups")
@@ -56,7 +63,7 @@ internal static class UpVerb
         var command = new Command(
             "up", "Run a cluster on this machine, with one process per node, until Ctrl-C or SIGTERM.")
         {
-            data, nodes, shards, groups, http, remote, bind, secure, set,
+            data, nodes, readOnly, shards, groups, http, remote, bind, secure, set,
         };
         command.SetAction((arguments, _) =>
         {
@@ -75,7 +82,8 @@ internal static class UpVerb
                     httpPort,
                     arguments.GetValue(remote) ?? httpPort + RemotePortDistance,
                     arguments.GetValue(set)!,
-                    arguments.GetValue(secure)),
+                    arguments.GetValue(secure),
+                    arguments.GetValue(readOnly)),
                 TextWriter.Synchronized(new BestEffortWriter(Console.Out)));
         });
         return command;

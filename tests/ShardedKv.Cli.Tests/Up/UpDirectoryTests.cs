@@ -81,6 +81,24 @@ public sealed class UpDirectoryTests : IDisposable
     }
 
     [Fact]
+    public void Read_only_nodes_come_after_the_voters_and_can_be_added_and_left_out_at_later_starts()
+    {
+        UpDirectory.Open(Settings(nodes: 2)).Dispose();
+        UpDirectory.Open(Settings() with { ReadOnlyNodes = 1, IsSecure = true }).Dispose();
+
+        using (var kept = UpDirectory.Open(Settings()))
+        {
+            var plans = NodePlan.For(Settings(), kept);
+            var added = Assert.Single(plans, plan => plan.Text.Contains("read-only = on", StringComparison.Ordinal));
+            Assert.Equal(("n3", 7002, true), (added.Name, added.Http.Port, added.IsSecure));
+            Assert.DoesNotContain("n3@", added.Text, StringComparison.Ordinal);
+        }
+
+        using var without = UpDirectory.Open(Settings() with { ReadOnlyNodes = 0 });
+        Assert.Equal(["n1", "n2"], NodePlan.For(Settings(), without).Select(plan => plan.Name));
+    }
+
+    [Fact]
     public void Ports_that_overlap_are_refused()
     {
         using var directory = UpDirectory.Open(Settings());
