@@ -30,6 +30,15 @@ internal sealed record NodePlan(string Node, string DataDirectory, ImmutableArra
                 DnsBootstrap.NamePath, "cannot be combined with ShardedKvOptions.Bootstrap; remove one of them");
         }
 
+        var isReadOnly = Text(settings, "node.read-only")?.ToUpperInvariant() is "ON" or "TRUE" or "YES";
+        if (isReadOnly && named.IsEmpty && !hasDnsName && bootstrap is null or KvBootstrap.OfOne)
+        {
+            throw new SettingsException(
+                "ShardedKvOptions.Bootstrap",
+                "must find the cluster's other nodes, because a read-only node cannot run alone. "
+                + "Use KvBootstrap.Nodes, FromCluster or FromDiscovery");
+        }
+
         return !named.IsEmpty || hasDnsName ? new NodePlan(node, directory, named)
             : new NodePlan(node, directory, Unnamed(node, bootstrap, around), bootstrap as KvBootstrap.OfSearch);
     }

@@ -19,7 +19,9 @@ internal static class OptionsConfig
         Add("node.data-directory", options.DataDirectory);
         Add("node.zone", options.Zone);
         Add("preferred-leader-zone", options.PreferredLeaderZone);
-        Add("node.temporary", options.Temporary is { } isTemporary ? isTemporary ? "on" : "off" : null);
+        Add("node.temporary", Switch(options.Temporary));
+        Add("node.read-only", Switch(options.ReadOnly));
+        Add("node.refuse-writes", Switch(options.RefuseWrites));
         Add("groups", options.Groups?.ToString());
         Add("shards", options.Shards?.ToString());
         Add("replication-factor", options.ReplicationFactor?.ToString());
@@ -46,6 +48,8 @@ internal static class OptionsConfig
         {Root}.node.data-directory = {Quoted(plan.DataDirectory)}
         {Root}.bootstrap.nodes = {List(plan.Nodes)}
         """);
+
+    private static string? Switch(bool? option) => option is { } isOn ? isOn ? "on" : "off" : null;
 
     private static Config Parse(string text) => ConfigurationFactory.ParseString(text);
 

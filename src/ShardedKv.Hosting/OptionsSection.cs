@@ -27,9 +27,13 @@ internal static class OptionsSection
                     options.PreferredLeaderZone = entry.Value;
                     break;
                 case "TEMPORARY":
-                    options.Temporary = bool.TryParse(entry.Value, out var isTemporary)
-                        ? isTemporary
-                        : throw new SettingsException(entry.Path, $"must be true or false, but is '{entry.Value}'");
+                    options.Temporary = Switch(entry);
+                    break;
+                case "READONLY":
+                    options.ReadOnly = Switch(entry);
+                    break;
+                case "REFUSEWRITES":
+                    options.RefuseWrites = Switch(entry);
                     break;
                 case "GROUPS":
                     options.Groups = Number(entry);
@@ -61,6 +65,11 @@ internal static class OptionsSection
 
         return options;
     }
+
+    private static bool Switch(IConfigurationSection entry) =>
+        bool.TryParse(entry.Value, out var isOn)
+            ? isOn
+            : throw new SettingsException(entry.Path, $"must be true or false, but is '{entry.Value}'");
 
     private static int Number(IConfigurationSection entry) =>
         int.TryParse(entry.Value, out var number)

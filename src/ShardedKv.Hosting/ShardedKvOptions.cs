@@ -45,6 +45,18 @@ public sealed class ShardedKvOptions
     public bool? Temporary { get; set; }
 
     /// <summary>
+    /// True if this node keeps a copy of every group, but never votes or leads. It answers eventual, bounded and
+    /// session reads from its own disk, and passes other requests on. It joins an existing cluster, so it needs a
+    /// <see cref="Bootstrap"/> that finds the other nodes. The default is false.
+    /// </summary>
+    public bool? ReadOnly { get; set; }
+
+    /// <summary>
+    /// True if this <see cref="ReadOnly"/> node refuses writes instead of passing them on. The default is false.
+    /// </summary>
+    public bool? RefuseWrites { get; set; }
+
+    /// <summary>
     /// The number of Raft groups that a new cluster starts with. By default there is one for each node, and more are
     /// added as nodes join.
     /// </summary>

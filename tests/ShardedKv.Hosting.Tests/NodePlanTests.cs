@@ -50,6 +50,16 @@ public sealed class NodePlanTests
     }
 
     [Fact]
+    public void A_read_only_node_must_be_told_how_to_find_the_others()
+    {
+        var settings = OptionsConfig.Of(new ShardedKvOptions { ReadOnly = true });
+
+        var refused = Assert.Throws<SettingsException>(() => NodePlan.Of(settings, null, Machine));
+
+        Assert.Contains("a read-only node cannot run alone", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void A_machines_name_is_cut_to_a_nodes()
     {
         var name = NodePlan.Of(Config.Empty, null, Machine with { Machine = new string('m', 200) }).Node;

@@ -42,6 +42,14 @@ public sealed class OptionsTests
         Assert.Equal("east", OptionsConfig.Of(options).GetString("sharded-kv.preferred-leader-zone"));
     }
 
+    [Theory, InlineData("ReadOnly", "node.read-only"), InlineData("RefuseWrites", "node.refuse-writes")]
+    public void The_options_of_a_read_only_node_go_from_a_section_to_their_settings(string option, string setting)
+    {
+        var options = OptionsSection.Read(Section((option, "true")));
+
+        Assert.Equal("on", OptionsConfig.Of(options).GetString($"sharded-kv.{setting}"));
+    }
+
     [Fact]
     public void A_section_of_the_applications_configuration_is_read_whole()
     {

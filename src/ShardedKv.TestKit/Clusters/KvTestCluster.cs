@@ -7,6 +7,7 @@ using ShardedKv.Actors.Status;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Meta;
 using ShardedKv.Core.Requests;
+using ShardedKv.Engine.Meta;
 using ShardedKv.Raft;
 using ShardedKv.TestKit.Clusters;
 
@@ -36,8 +37,12 @@ public sealed class KvTestCluster : IAsyncDisposable
     private KvTestCluster(int nodes, KvTestClusterOptions options)
     {
         Options = options;
-        _sides = new NetworkSides(_network, nodes);
-        _nodes = [.. Enumerable.Range(0, nodes).Select(index => new KvTestNode(this, _network, index, KvTestSettings.Of(index, nodes, _folder.Path, options)))];
+        _sides = new NetworkSides(_network, nodes + options.ReadOnlyNodes);
+        _nodes = [.. Enumerable.Range(0, nodes + options.ReadOnlyNodes).Select(index =>
+            new KvTestNode(this, _network, index, KvTestSettings.Of(index, nodes, _folder.Path, options))
+            {
+                IsReadOnly = index >= nodes,
+            })];
     }
 
     /// <summary>All nodes, including those that are not running.</summary>
@@ -51,6 +56,7 @@ public sealed class KvTestCluster : IAsyncDisposable
     /// <summary>Starts a cluster and waits until every node is serving.</summary>
     /// <param name="nodes">
     /// The number of nodes, at least 1. Each group has three replicas, or one on each node if there are fewer nodes.
+    /// <see cref="KvTestClusterOptions.ReadOnlyNodes"/> are started in addition.
     /// </param>
     /// <param name="configure">Changes the default options.</param>
     /// <exception cref="KvTestTimeoutException">
@@ -62,6 +68,8 @@ public sealed class KvTestCluster : IAsyncDisposable
         ArgumentOutOfRangeException.ThrowIfLessThan(nodes, 1);
         var options = new KvTestClusterOptions();
         configure?.Invoke(options);
+        ArgumentOutOfRangeException.ThrowIfNegative(options.ReadOnlyNodes);
+        ArgumentOutOfRangeException.ThrowIfGreaterThan(options.ReadOnlyNodes, ReadOnlyReplicas.NodesMax);
         var cluster = new KvTestCluster(nodes, options);
         try
         {
@@ -232,8 +240,9 @@ public sealed class KvTestCluster : IAsyncDisposable
 
     private static bool IsThere(KvTestNode node) => node is { IsRunning: true, IsPaused: false };
 
-    /// <summary>The first node of the largest side.</summary>
+    /// <summary>The first node of the side with the most voting nodes.</summary>
     private KvTestNode Door() =>
-        _nodes.Where(IsThere).GroupBy(node => _sides.Of(node.Index)).MaxBy(side => side.Count())?.First()
+        _nodes.Where(IsThere).GroupBy(node => _sides.Of(node.Index))
+            .MaxBy(side => side.Count(node => !node.IsReadOnly))?.First()
         ?? throw new InvalidOperationException("Every node of this cluster is stopped or paused.");
 }

@@ -25,6 +25,18 @@ public sealed class KvTestClusterOptions
     public int Shards { get; set; } = 12;
 
     /// <summary>
+    /// The number of read-only nodes, which come after the other nodes: with three of those, the first read-only node
+    /// has the index 3. The default is 0, and the limit is 16.
+    /// </summary>
+    public int ReadOnlyNodes { get; set; }
+
+    /// <summary>
+    /// HOCON for the read-only nodes alone, such as <c>sharded-kv.node.refuse-writes = on</c> or their zone. It
+    /// overrides <see cref="Config"/>.
+    /// </summary>
+    public Config ReadOnlyConfig { get; set; } = Config.Empty;
+
+    /// <summary>
     /// How long the cluster's methods wait before they throw <see cref="KvTestTimeoutException"/>. The default is 30
     /// seconds.
     /// </summary>

@@ -31,6 +31,9 @@ public sealed class KvTestNode
     /// </summary>
     public string Name { get; }
 
+    /// <summary>True if this is one of the <see cref="KvTestClusterOptions.ReadOnlyNodes"/>.</summary>
+    public bool IsReadOnly { get; internal init; }
+
     /// <summary>The node's actor system. Each restart creates a new one.</summary>
     /// <exception cref="InvalidOperationException">The node is not running.</exception>
     public ActorSystem System => _system

@@ -6,6 +6,7 @@ namespace ShardedKv.TestKit.Clusters;
 /// <summary>The settings of a node in a <see cref="KvTestCluster"/>. What the options have goes before the defaults, and what makes it a node of this cluster before both.</summary>
 internal static class KvTestSettings
 {
+    /// <param name="nodes">The number of voting nodes. A node with a higher index is read-only.</param>
     /// <param name="folder">Of the cluster: each node has its data below it.</param>
     public static Config Of(int index, int nodes, string folder, KvTestClusterOptions options)
     {
@@ -17,9 +18,11 @@ internal static class KvTestSettings
             akka.coordinated-shutdown.exit-clr = off
             sharded-kv {
               node { name = {{KvTestNode.NameOf(index)}}, data-directory = "{{directory}}" }
+              {{(index < nodes ? "" : "node.read-only = on")}}
               bootstrap.nodes = [{{Bootstrap(nodes)}}]
             }
             """)
+            .WithFallback(index < nodes ? Config.Empty : options.ReadOnlyConfig)
             .WithFallback(options.Config)
             .WithFallback(ConfigurationFactory.ParseString($$"""
                 akka.loglevel = WARNING
