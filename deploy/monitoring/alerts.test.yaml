@@ -109,6 +109,39 @@ tests:
       - { eval_time: 10m, expr: *firing, exp_samples: [] }
       - { eval_time: 14m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvNodeMissing"}', value: 1 }] }
 
+  - name: a read-only node is restarted, and later stays down, which pages nobody
+    interval: 1m
+    input_series:
+      - *led
+      - { series: 'up{job="skv",instance="n4:8084"}', values: '1x3 0 1x5 0x60' }
+      - { series: 'shardedkv_node_readonly{job="skv",instance="n4:8084",node="n4"}', values: '1x3 stale 1x5 stale' }
+      - { series: 'shardedkv_readonly_missing{node="n1",peer="n4"}', values: '0x3 1 0x5 1x60' }
+      - { series: 'shardedkv_readonly_lag_seconds{node="n1",peer="n4"}', values: '0x10 0+60x60' }
+    promql_expr_test:
+      - { eval_time: 14m, expr: *firing, exp_samples: [] }
+      - { eval_time: 1h, expr: *firing, exp_samples: [{ labels: '{alertname="SkvReadOnlyNodeMissing"}', value: 1 }] }
+
+  - name: a read-only node is connected, but falls behind
+    interval: 1m
+    input_series:
+      - *led
+      - { series: 'shardedkv_readonly_missing{node="n1",peer="n4"}', values: '0x30' }
+      - { series: 'shardedkv_readonly_lag_seconds{node="n1",peer="n4"}', values: '0x3 90 0x5 0+30x20' }
+    promql_expr_test:
+      - { eval_time: 12m, expr: *firing, exp_samples: [] }
+      - { eval_time: 25m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvReadOnlyNodeBehind"}', value: 1 }] }
+
+  - name: a read-only node that remembers a leader hides neither its loss nor that of all voting nodes
+    interval: 1m
+    input_series:
+      - { series: 'shardedkv_group_has_leader{group="g1",node="n1"}', values: '1x5 0x5 stale' }
+      - { series: 'shardedkv_group_has_leader{group="g1",node="n4"}', values: '1x20' }
+      - { series: 'shardedkv_node_readonly{node="n1"}', values: '0x11 stale' }
+      - { series: 'shardedkv_node_readonly{node="n4"}', values: '1x20' }
+    promql_expr_test:
+      - { eval_time: 9m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvGroupWithoutLeader"}', value: 1 }] }
+      - { eval_time: 16m, expr: *firing, exp_samples: [{ labels: '{alertname="SkvNoNodeAnswers"}', value: 1 }] }
+
   - name: a link is relayed for a moment, and later stays broken
     interval: 1m
     input_series:

@@ -3,18 +3,18 @@ groups:
   - name: shardedkv-service
     rules:
       - alert: SkvNoNodeAnswers
-        expr: absent(shardedkv_group_has_leader)
+        expr: absent(shardedkv_group_has_leader unless on (node) shardedkv_node_readonly == 1)
         for: 1m
         labels:
           severity: critical
         annotations:
-          summary: "Prometheus receives no metrics from any node of the store."
+          summary: "Prometheus receives no metrics from any voting node of the store."
           description: >-
             Start the nodes. If `skv health` shows that they are serving, make their HTTP ports reachable from
             Prometheus.
 
       - alert: SkvGroupWithoutLeader
-        expr: max by (group) (shardedkv_group_has_leader) < 1
+        expr: max by (group) (shardedkv_group_has_leader unless on (node) shardedkv_node_readonly == 1) < 1
         for: 30s
         labels:
           severity: critical
@@ -64,8 +64,9 @@ groups:
 
   - name: shardedkv-nodes
     rules:
+      # A node that is down cannot say that it is read-only, so this goes by what it said last.
       - alert: SkvNodeDown
-        expr: up{job="skv"} == 0
+        expr: up{job="skv"} == 0 unless on (job, instance) last_over_time(shardedkv_node_readonly[15d]) == 1
         for: 2m
         labels:
           severity: critical
@@ -86,6 +87,28 @@ groups:
           description: >-
             Start the node. If its pod is pending, `kubectl describe pod` says why; each pod needs a machine of its own.
             If it is running, check the network between the nodes.
+
+      - alert: SkvReadOnlyNodeMissing
+        expr: count by (peer) (shardedkv_readonly_missing > 0)
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "{{ $value }} nodes cannot reach the read-only node {{ $labels.peer }}."
+          description: >-
+            The cluster works without it, but its copy of the data is getting out of date. Start the node, or check the
+            network. If it will not come back, remove it with `skv drain`.
+
+      - alert: SkvReadOnlyNodeBehind
+        expr: max by (peer) (shardedkv_readonly_lag_seconds) > 60 unless on (peer) shardedkv_readonly_missing > 0
+        for: 5m
+        labels:
+          severity: warning
+        annotations:
+          summary: "The read-only node {{ $labels.peer }} is {{ $value | humanizeDuration }} behind."
+          description: >-
+            Its eventual reads return old values, and a recovery from it would lose the writes that it lacks. A new node
+            catches up by itself. Otherwise check its disk, and the bandwidth between it and the leaders.
 
       - alert: SkvLinkBroken
         expr: count by (peer) (shardedkv_peer_relayed > 0)

@@ -43,7 +43,8 @@ public sealed partial class MonitoringTests
         Skip.IfNot(Prometheus.IsInstalled, Missing);
         using var folder = new TestFolder();
         await using var cluster = await RunningCluster.StartAsync(
-            folder.Sub("data"), FreePorts.Blocks(3), "--set", $"sharded-kv.backup.target=\"{folder.Sub("backups")}\"");
+            folder.Sub("data"), FreePorts.Blocks(4), "--read-only-nodes", "1",
+            "--set", $"sharded-kv.backup.target=\"{folder.Sub("backups")}\"");
         await using var writers = new SteadyWriters(cluster.Addresses);
         await using var prometheus = await Prometheus.StartAsync(folder.Sub("prometheus"), cluster.Addresses);
 
