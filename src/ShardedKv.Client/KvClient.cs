@@ -55,8 +55,11 @@ public sealed class KvClient(KvClientOptions options) : IKvStore, IServesBlockin
     /// <exception cref="OperationCanceledException">A read was cancelled.</exception>
     public Task<KvAnswer> AskAsync(KvRequest request, AskOptions? with = null, CancellationToken cancellation = default) => WithinAsync(options.Timeout, request, with, cancellation);
 
-    async Task<KvReply> IKvStore.AskAsync(KvRequest request, TimeSpan? deadline, CancellationToken cancellation) =>
-        (await WithinAsync(deadline ?? options.Timeout, request, null, cancellation).ConfigureAwait(false)).Reply;
+    async Task<KvReply> IKvStore.AskAsync(KvRequest request, TimeSpan? deadline, CancellationToken cancellation)
+    {
+        var answer = await WithinAsync(deadline ?? options.Timeout, request, null, cancellation).ConfigureAwait(false);
+        return answer.SessionToken is { } token ? answer.Reply with { ReceivedToken = token } : answer.Reply;
+    }
 
     /// <summary>
     /// Yields every row of a scan, in order. At most two pages are in memory, and each can come from a different node.

@@ -80,6 +80,17 @@ public sealed record KvClientOptions(IReadOnlyList<Uri> Nodes)
     public bool SendsToLeaders { get; init; } = true;
 
     /// <summary>
+    /// The zone that this client is in, as in <c>sharded-kv.node.zone</c>. Session, bounded and eventual reads then go
+    /// to the nodes of that zone, including read-only ones, at the addresses that they announce. The default is null.
+    /// </summary>
+    /// <remarks>
+    /// The first such read starts a search for these nodes in the background. If none of them serves a read, it goes to
+    /// the other nodes, and a node that has failed is passed over for 10 s. Other requests go to a read-only node only
+    /// if it is one of <see cref="Nodes"/>.
+    /// </remarks>
+    public string? Zone { get; init; }
+
+    /// <summary>
     /// Whether concurrent gets, puts and deletes of small values share HTTP requests. Each still has its own result,
     /// timeout and retries. Null means true unless there is a <see cref="Handler"/>, which might add different headers
     /// for different callers.

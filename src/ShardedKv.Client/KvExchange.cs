@@ -42,7 +42,14 @@ internal static class KvExchange
                 $"The HTTP client cannot send a {request.GetType().Name}.", nameof(request)),
         };
         var isKeyed = request.Type.IsOperation || request is Batch || request.Type.Subject == Subject.Lock;
-        return http with { TakesTimeout = true, Keyed = isKeyed ? request : null, SpansShards = !isKeyed };
+        var isWeak = request is { ReadAt.AnyReplica: true, Holding: null } and not Watch;
+        return http with
+        {
+            TakesTimeout = true,
+            Keyed = isKeyed ? request : null,
+            SpansShards = !isKeyed,
+            WeakTier = isWeak ? request.ReadAt : null,
+        };
     }
 
     /// <returns>Null unless the request itself has a session token.</returns>

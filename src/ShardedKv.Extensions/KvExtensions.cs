@@ -85,7 +85,8 @@ public static class KvExtensions
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(prefix);
         builder.Services.AddOptions<KeyManagementOptions>().Configure<IKvStore>(
-            (options, store) => options.XmlRepository = new KvXmlRepository(store.WithPrefix(prefix)));
+            (options, store) =>
+                options.XmlRepository = new KvXmlRepository(KvStore.LinearizableOf(store).WithPrefix(prefix)));
 
         // The registered store can be a view with a prefix of its own.
         builder.Services.AddSingleton(provider =>
@@ -118,6 +119,9 @@ public static class KvExtensions
     {
         ArgumentNullException.ThrowIfNull(builder);
         ArgumentException.ThrowIfNullOrEmpty(prefix);
-        return builder.Add(new KvConfigurationSource(store.WithPrefix(prefix), optional, onError));
+
+        // A listing that is older than the start of the watch would miss changes for good.
+        var view = KvStore.LinearizableOf(store).WithPrefix(prefix);
+        return builder.Add(new KvConfigurationSource(view, optional, onError));
     }
 }

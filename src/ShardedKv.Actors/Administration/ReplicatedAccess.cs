@@ -54,9 +54,9 @@ internal sealed class ReplicatedAccess
     /// <summary>The node's own copy; null until it knows its cluster.</summary>
     public StoredAccess? Current => Known.State is { } state ? Of(state) : null;
 
-    /// <summary>The HTTP addresses that the nodes have registered.</summary>
-    public IEnumerable<string> HttpAddresses =>
-        Known.State?.Nodes.Values.Select(node => node.HttpAddress).Where(address => address.Length > 0) ?? [];
+    /// <summary>The nodes that have registered an HTTP address.</summary>
+    public IEnumerable<NodeRecord> HttpNodes =>
+        Known.State?.Nodes.Values.Where(node => node.HttpAddress.Length > 0) ?? [];
 
     /// <returns>The newest version, or null if no leader of the meta group confirms one in time.</returns>
     public async Task<StoredAccess?> ConfirmAsync(TimeSpan wait)

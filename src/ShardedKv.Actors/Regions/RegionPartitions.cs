@@ -66,8 +66,8 @@ internal sealed class RegionPartitions
     {
         var member = settings.Failover is null ? null : SystemMember.Get(system);
         Func<MemberStanding>? standing = member is null ? null : () => member.Standing;
-        var (self, region) =
-            (settings.Node, settings.Region with { Router = settings.Region.Router with { Standing = standing } });
+        var router = settings.Region.Router with { Standing = standing, RefusesWrites = settings.RefusesWrites };
+        var (self, region) = (settings.Node, settings.Region with { Router = router });
         gate.Fence.Now = gate.Fence.Now with { AwaitsLease = member is not null };
         var regions = new RegionPartitions(
             region.Partitions,

@@ -20,6 +20,9 @@ internal sealed class ClusterHttp : IDisposable
         Nodes = new KnownNodes(Http, options.Nodes, asksForStatus: options.LearnsLeaders || !options.IdentifiesUser);
         Updates = new NodeUpdates(Http, Nodes, time ?? TimeProvider.System);
         _shortcuts = new Shortcuts(Http, Nodes.Given, options, TimeProvider.System);
+        Zone = string.IsNullOrWhiteSpace(options.Zone)
+            ? null
+            : new ZoneNodes(Http, Nodes, _shortcuts, options.Zone, time ?? TimeProvider.System);
     }
 
     public NodeHttp Http { get; }
@@ -27,6 +30,9 @@ internal sealed class ClusterHttp : IDisposable
     public KnownNodes Nodes { get; }
 
     public NodeUpdates Updates { get; }
+
+    /// <summary>Null if the client has no zone.</summary>
+    public ZoneNodes? Zone { get; }
 
     /// <summary>Asks until an attempt settles it, or the time has run out.</summary>
     /// <param name="first">Null: the node that helped last.</param>
@@ -102,10 +108,39 @@ internal sealed class ClusterHttp : IDisposable
     /// <summary>Sends a request for as long as <see cref="Retries"/> says, within the patience.</summary>
     /// <returns>The answer that counts; when none came, the reasons of all. <see cref="NodeAnswer.Lost"/>: a write may have been done.</returns>
     /// <exception cref="OperationCanceledException">The caller gave up.</exception>
-    public async Task<NodeAnswer> SendAsync(NodeRequest request, TimeSpan patience, CancellationToken cancellation)
+    public Task<NodeAnswer> SendAsync(NodeRequest request, TimeSpan patience, CancellationToken cancellation)
+    {
+        var leader = _shortcuts.FirstNodeFor(request.Keyed);
+        return Zone is not null && request.WeakTier is not null
+            ? SendNearbyFirstAsync(Zone, request, patience, cancellation)
+            : SendToAnyAsync(request, patience, leader, first: leader, cancellation);
+    }
+
+    /// <inheritdoc />
+    public void Dispose() => Http.Dispose();
+
+    private async Task<NodeAnswer> SendNearbyFirstAsync(
+        ZoneNodes zone, NodeRequest read, TimeSpan patience, CancellationToken cancellation)
+    {
+        var began = TimeProvider.System.GetTimestamp();
+        var nearby = await zone.ReadAsync(read, patience, cancellation).ConfigureAwait(false);
+        if (nearby is not null && ZoneNodes.Settles(read, nearby))
+        {
+            return nearby;
+        }
+
+        var left = patience - TimeProvider.System.GetElapsedTime(began);
+        var first = zone.IsPassedOver(Nodes.First, read) ? Nodes.After(Nodes.First) : null;
+        var distant = await SendToAnyAsync(read, left, leader: null, first, cancellation).ConfigureAwait(false);
+
+        // That the nearby copy is too old says more than that the other nodes cannot be reached.
+        return distant is not NodeAnswer.Answered && nearby is NodeAnswer.Answered ? nearby : distant;
+    }
+
+    private async Task<NodeAnswer> SendToAnyAsync(
+        NodeRequest request, TimeSpan patience, Uri? leader, Uri? first, CancellationToken cancellation)
     {
         var retries = new Retries(request, Nodes.Only, _waitsForConnection);
-        var leader = _shortcuts.FirstNodeFor(request.Keyed);
         var next = leader is null ? request : request with { IsShortcut = true };
         var verdict = await AskAsync<NodeAnswer>(
             patience,
@@ -137,11 +172,8 @@ internal sealed class ClusterHttp : IDisposable
                     : new Verdict<NodeAnswer>.Elsewhere("the request is being retried");
             },
             cancellation,
-            leader,
+            first,
             isShortcut: leader is not null).ConfigureAwait(false);
         return verdict is Verdict<NodeAnswer>.Settled settled ? settled.Value : retries.Outcome;
     }
-
-    /// <inheritdoc />
-    public void Dispose() => Http.Dispose();
 }

@@ -9,8 +9,10 @@ internal sealed record ClusterMap(ImmutableArray<NodePlace> Nodes, ImmutableArra
 {
     public static ClusterMap Empty { get; } = new([], [], []);
 
-    /// <summary>A drained node holds nothing, and may be stopped at any moment.</summary>
-    public IEnumerable<Uri> Addresses => Nodes.Where(node => !node.IsDrained).Select(AddressOf).OfType<Uri>();
+    /// <summary>A drained node holds nothing, and may be stopped at any moment. A read-only node may be distant, or
+    /// refuse writes.</summary>
+    public IEnumerable<Uri> Addresses =>
+        Nodes.Where(node => !node.IsDrained && !node.IsReadOnly).Select(AddressOf).OfType<Uri>();
 
     /// <returns>Null when it is not known.</returns>
     public Uri? LeaderOf(int shard)
@@ -30,7 +32,7 @@ internal sealed record ClusterMap(ImmutableArray<NodePlace> Nodes, ImmutableArra
 }
 
 /// <param name="HttpAddress">host:port or a URL; null when it serves no HTTP.</param>
-internal sealed record NodePlace(string Name, string? HttpAddress, bool IsDrained);
+internal sealed record NodePlace(string Name, string? HttpAddress, bool IsDrained, bool IsReadOnly = false);
 
 /// <param name="LeaderNode">Null while none is known.</param>
 internal sealed record GroupPlace(int Group, string? LeaderNode);

@@ -17,6 +17,7 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
     /// <summary>Many requests that fail at once must not each ask a struggling cluster for its status.</summary>
     private static readonly TimeSpan RefreshIntervalMin = TimeSpan.FromMilliseconds(500);
 
+    private readonly Lock _following = new();
     private readonly Uri[] _given = [.. given.Select(NodeAddress.RootOf).Distinct()];
     private volatile Uri[] _all = [.. given.Select(NodeAddress.RootOf).Distinct()];
     private volatile Uri _first = NodeAddress.RootOf(given[0]);
@@ -79,15 +80,18 @@ internal sealed class KnownNodes(NodeHttp http, IReadOnlyList<Uri> given, bool a
     }
 
     /// <summary>Takes the cluster's list before any node has failed, unless that could bypass a load balancer. An
-    /// address that the cluster has never announced counts as one. Calls must not overlap.</summary>
+    /// address that the cluster has never announced counts as one.</summary>
     /// <returns><see cref="IsFollowing"/>.</returns>
     public bool Follow(NodeAddressesDocument list)
     {
         var announced = AddressesIn(list);
-        _givenNodes = [.. _givenNodes.Union(_given.Intersect(announced))];
-        if (IsFollowing && announced.Length > 0)
+        lock (_following)
         {
-            Replace(announced);
+            _givenNodes = [.. _givenNodes.Union(_given.Intersect(announced))];
+            if (IsFollowing && announced.Length > 0)
+            {
+                Replace(announced);
+            }
         }
 
         return IsFollowing;

@@ -25,6 +25,9 @@ internal abstract record NodeAnswer
     /// <summary>The store or a proxy has refused the request because of who sent it.</summary>
     public bool IsAccessDenied => this is Answered { Status: 401 or 403 };
 
+    /// <summary>The node refuses all writes, but another node may take this one.</summary>
+    public bool RefusesWrites => this is Answered { Received.NodeRefusesWrites: true };
+
     /// <summary>The answer for a request that is not sent, because its credentials cannot work.</summary>
     public static NodeAnswer NotLoggedIn(string detail)
     {

@@ -57,6 +57,9 @@ internal sealed record NodeRequest(HttpMethod Method, string Target, ReadOnlyMem
     /// <summary>The request to the store, if it goes to the shard of its key.</summary>
     public KvRequest? Keyed { get; init; }
 
+    /// <summary>The tier of a read that any replica may serve; null for every other request.</summary>
+    public ReadTier? WeakTier { get; init; }
+
     /// <summary>Gets the body of a successful response as it arrives. Null: the body is returned whole.</summary>
     public Func<Stream, CancellationToken, Task>? ReadStream { get; init; }
 

@@ -31,6 +31,10 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
     private bool _isRetrying;
     private int _slowConnections;
 
+    /// <summary>If another node has failed as well, then that failure is the one that a later retry can overcome.
+    /// </summary>
+    private bool _allRefuseWrites = true;
+
     /// <summary>The write may have been done.</summary>
     private bool _isOpen;
 
@@ -38,7 +42,8 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
     private bool _mayLearnOutcome;
 
     /// <summary>What is known so far. A node's refusal says more than another node's silence.</summary>
-    public NodeAnswer Outcome => _partial ?? (_isOpen ? null : _refusal) ?? Failure;
+    public NodeAnswer Outcome =>
+        _partial ?? (_isOpen ? null : _refusal) ?? (_allRefuseWrites ? _last : null) ?? Failure;
 
     private NodeAnswer Failure => _isOpen || _last is NodeAnswer.Lost
         ? new NodeAnswer.Lost(Reasons) { Foreign = _last?.Foreign }
@@ -63,6 +68,7 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
     {
         (_last, _isRetrying) = (answer, attempt.IsLast);
         _slowConnections += answer is NodeAnswer.Unreachable { IsSlow: true } ? 1 : 0;
+        _allRefuseWrites &= answer.RefusesWrites;
         switch (answer)
         {
             case NodeAnswer.Lost when !request.IsRead:
@@ -91,6 +97,7 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
                 };
 
             // This attempt did nothing, which says nothing about an earlier one.
+            case { RefusesWrites: true }:
             case NodeAnswer.Answered { Status: 507 } when _isOpen || _partial is not null:
             case NodeAnswer.Answered { IsSuccess: false, Problem.Name: "" } when _isOpen || _partial is not null:
                 break;
@@ -110,7 +117,7 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
     }
 
     /// <summary>Some part's problem document has a status that begins so. In JSON, quotes inside a string are escaped, so only a member's name is found.</summary>
-    private static bool HasStatus(ReadOnlyMemory<byte> parts, ReadOnlySpan<byte> status) =>
+    public static bool HasStatus(ReadOnlyMemory<byte> parts, ReadOnlySpan<byte> status) =>
         parts.Span.IndexOf([.. "\"status\":"u8, .. status]) >= 0;
 
     private bool IsOver(Attempt attempt, NodeAnswer answer)
@@ -124,7 +131,7 @@ internal sealed class Retries(NodeRequest request, Uri? only, bool waitsForConne
         {
             NodeAnswer.Answered { IsSuccess: true } some => !HasStatus(some.Body, "503"u8),
             NodeAnswer.Answered { RetryAfter: { } wait } busy when busy.Is(ProblemTypes.Busy) => wait > attempt.Left,
-            { IsLasting: true } => attempt.Node == only,
+            { IsLasting: true } or { RefusesWrites: true } => attempt.Node == only,
             NodeAnswer.Unreachable { IsSlow: true } when _slowConnections < SlowConnectionsMax => false,
             NodeAnswer.Unreachable => !waitsForConnection && _refusal is null && _partial is null,
             _ => false,

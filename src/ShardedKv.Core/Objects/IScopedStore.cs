@@ -15,4 +15,7 @@ internal interface IScopedStore
     LockToken? Fence { get; }
 
     Key WholeKeyOf(Key key);
+
+    /// <summary>Adds a reply that has gone around the view to the view's session, if it has one.</summary>
+    void AddToSession(KvReply reply);
 }

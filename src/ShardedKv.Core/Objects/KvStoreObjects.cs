@@ -50,7 +50,9 @@ public static class KvStoreObjects
         with ??= new ObjectPut();
         with = with with { Holding = with.Holding ?? (store as IScopedStore)?.Fence };
         using var upload = new ObjectUpload(new ObjectRequests(Whole(store), with.Timeout), Whole(store, key), with);
-        return await upload.RunAsync(content, cancellation).ConfigureAwait(false);
+        var reply = await upload.RunAsync(content, cancellation).ConfigureAwait(false);
+        (store as IScopedStore)?.AddToSession(reply);
+        return reply;
     }
 
     /// <summary>Finds the position at which an interrupted upload can be resumed.</summary>

@@ -52,6 +52,8 @@ public sealed record GetMany(ImmutableArray<Key> Keys) : KvRequest(Keys.IsDefaul
 
     internal override ReadTier? ReadAt => Tier;
 
+    internal override KvRequest WithTier(ReadTier tier) => this with { Tier = tier };
+
     internal override RequestType Type => RequestTypes.GetMany;
 
     internal override KvRequest WithPrefix(KeyPrefix prefix) =>

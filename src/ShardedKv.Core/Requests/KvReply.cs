@@ -33,8 +33,8 @@ public readonly record struct Revision(long Value) : IComparable<Revision>
 /// <para>
 /// Each request type documents its normal replies. A request can also fail with <see cref="Rejected"/> (it is invalid),
 /// <see cref="Busy"/> (the store is overloaded) or <see cref="Unavailable"/> (no leader answered in time). A write can
-/// also get <see cref="ReadOnly"/> (the disks are full) or <see cref="OutcomeUnknown"/>, and a session or bounded read
-/// can get <see cref="TooStale"/>.
+/// also get <see cref="ReadOnly"/> (the disks are full, or the node refuses writes) or <see cref="OutcomeUnknown"/>,
+/// and a session or bounded read can get <see cref="TooStale"/>.
 /// </para>
 /// <para>
 /// <see cref="OutcomeUnknown"/> is the only failure after which the request may have been applied.
@@ -60,6 +60,9 @@ public abstract record KvReply : GroupReply
 
     /// <summary>What a reply from several shards has in place of a <see cref="Mark"/>.</summary>
     internal virtual SessionToken? SeenInShards => null;
+
+    /// <summary>The session token that the HTTP client has received with the reply, as text.</summary>
+    internal string? ReceivedToken { get; init; }
 
     /// <summary>To a write: the shard's time when it was judged, by which the asking region opens its sessions. Null when no shard has judged it.</summary>
     internal LogTime? ShardTime { get; init; }
@@ -263,7 +266,7 @@ public sealed record NotLeader(NodeName? Hint) : KvReply
 
 /// <summary>
 /// A read at <see cref="ReadTier.Session"/> or <see cref="ReadTier.Bounded"/> found no replica that was recent enough
-/// before the deadline. Retry, or use a weaker tier.
+/// before the deadline, or was sent to a read-only node that is cut off. Retry, or use a weaker tier.
 /// </summary>
 /// <param name="Hint">
 /// The leader's node, which nodes use to redirect a read. It is null in the replies that applications get.
@@ -314,14 +317,21 @@ public sealed record Unavailable(string Reason) : KvReply
 
 /// <summary>
 /// The write was not applied, because too many of the nodes that hold the key are out of disk space. Reads still work.
-/// Retry when space has been freed.
+/// Retry when space has been freed. A node that refuses all writes gives this reply too, with
+/// <see cref="NodeRefusesWrites"/> set.
 /// </summary>
 /// <param name="Reason">A description for people, which says what to do. Do not parse it.</param>
 public sealed record ReadOnly(string Reason) : KvReply
 {
-    public override bool MaySendAgain => true;
+    /// <summary>
+    /// True if the node has the setting <c>sharded-kv.node.refuse-writes</c>. A retry there never succeeds, so send the
+    /// write to another node.
+    /// </summary>
+    public bool NodeRefusesWrites { get; init; }
 
-    internal override ReplyOutcome Outcome => ReplyOutcome.NoRoom;
+    public override bool MaySendAgain => !NodeRefusesWrites;
+
+    internal override ReplyOutcome Outcome => NodeRefusesWrites ? ReplyOutcome.Rejected : ReplyOutcome.NoRoom;
 }
 
 /// <summary>

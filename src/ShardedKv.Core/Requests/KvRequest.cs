@@ -58,7 +58,7 @@ public abstract record KvRequest
     /// <summary>How new what is shown must be; null: it is no read.</summary>
     internal virtual ReadTier? ReadAt => null;
 
-    /// <summary>The same read of one shard at another tier. Other requests return themselves.</summary>
+    /// <summary>The same read at another tier. Other requests return themselves.</summary>
     internal virtual KvRequest WithTier(ReadTier tier) => this;
 
     /// <summary>This request, if one row in a replica's memory can answer it; otherwise null.</summary>

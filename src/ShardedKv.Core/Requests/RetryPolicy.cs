@@ -59,5 +59,5 @@ internal sealed record RetryPolicy
     /// <summary>Whether the reply also answers for an earlier attempt whose outcome was unknown.</summary>
     /// <remarks>A request that is denied never reaches the shard that knows about the earlier attempt.</remarks>
     public bool Settles(KvReply reply) => reply.IsResult || (IsIdempotent && !IsTemporary(reply)
-        && reply is not Rejected { Reason: RejectReason.Unauthenticated or RejectReason.Forbidden });
+        && reply is not (ReadOnly or Rejected { Reason: RejectReason.Unauthenticated or RejectReason.Forbidden }));
 }

@@ -75,6 +75,8 @@ public sealed record Scan(KeyRange Range) : KvRequest(default(Key))
 
     internal override ReadTier? ReadAt => Tier;
 
+    internal override KvRequest WithTier(ReadTier tier) => this with { Tier = tier };
+
     /// <summary>Each shard shows its first row, however large. Beyond this, rows that the answer has no room for are
     /// dropped before the other shards have replied.</summary>
     internal const long HeldBytesMax = 2L * BytesMax;

@@ -76,7 +76,10 @@ public sealed class SessionToken : IEquatable<SessionToken>
     public SessionToken After(KvReply reply)
     {
         ArgumentNullException.ThrowIfNull(reply);
-        return reply.SeenInShards is { } shards
+        var seen = reply.ReceivedToken is { } received && TryParse(received, out var parsed)
+            ? parsed
+            : reply.SeenInShards;
+        return seen is { } shards
             ? shards.Marks.Aggregate(this, (token, mark) => token.With(mark with { Cluster = shards.Cluster }))
             : With(reply.Mark);
     }

@@ -57,7 +57,7 @@ public static class KvElections
     public static async Task<string?> GetLeaderAsync(
         this IKvStore store, string election, CancellationToken cancellation = default)
     {
-        var (view, name) = (KvStore.Of(store), TextKeys.Of(election));
+        var (view, name) = (KvStore.LinearizableOf(store), TextKeys.Of(election));
         if (await view.SendAsync(new GetLock(name), cancellation).ConfigureAwait(false) is not LockTaken taken)
         {
             return null;

@@ -20,7 +20,8 @@ public abstract class KvException : Exception
 
 /// <summary>
 /// The store could not serve the request in time, because it is overloaded, has no majority, cannot be reached or has
-/// full disks. Nothing was changed. Try again later.
+/// full disks. Nothing was changed. Try again later, or at another node if this one refuses writes
+/// (<see cref="ReadOnly.NodeRefusesWrites"/>).
 /// </summary>
 public sealed class KvUnavailableException : KvException
 {

@@ -5,7 +5,8 @@ using ShardedKv.Core.Typed;
 namespace ShardedKv;
 
 /// <summary>
-/// Typed, linearizable reads. They retry until the store's deadline, and then throw a <see cref="KvException"/>.
+/// Typed reads, which are linearizable unless <see cref="KvViews.WithReadTier"/> chooses another tier. They retry until
+/// the store's deadline, and then throw a <see cref="KvException"/>.
 /// </summary>
 /// <remarks>
 /// In listings and watches, bytes of a key that are not UTF-8 appear as U+FFFD.

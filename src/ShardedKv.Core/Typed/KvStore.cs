@@ -1,16 +1,17 @@
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Objects;
 using ShardedKv.Core.Requests;
+using ShardedKv.Core.Typed;
 
 namespace ShardedKv;
 
 /// <summary>
-/// A view of a store with its own key prefix, serializer, timeout or fencing token. It is immutable and thread-safe.
+/// A view of a store with its own key prefix, serializer, timeout, read tier or fencing token. It is thread-safe.
 /// Get one from the methods of <see cref="KvViews"/>, such as <c>store.WithPrefix("shop/")</c>.
 /// </summary>
 /// <remarks>
-/// A view is an <see cref="IKvStore"/> too, so it has all typed methods, and it also applies its prefix, timeout and
-/// token to the requests that you give to <see cref="AskAsync"/>.
+/// A view is an <see cref="IKvStore"/> too, so it has all typed methods, and it also applies its prefix, timeout, read
+/// tier and token to the requests that you give to <see cref="AskAsync"/>.
 /// </remarks>
 public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
 {
@@ -21,6 +22,12 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
     public const int ValueBytesMax = 64 * 1024 * 1024;
 
     internal KvStore(IKvStore whole, ViewOptions options) => (Whole, Options) = (whole, options);
+
+    /// <summary>
+    /// What this view's session has read and written so far, or null if the view has no session. Give it to
+    /// <see cref="KvViews.WithReadTier"/> to continue the session at another node or in another process.
+    /// </summary>
+    public SessionToken? SessionToken => Options.Session?.Token;
 
     IKvStore IScopedStore.Whole => Whole;
 
@@ -43,10 +50,19 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
             request = request with { Holding = fence };
         }
 
-        return Options.Prefix is { } prefix
+        // The holder of a lock must see what the holders before it have written.
+        if (Options is { Tier: { } tier, Fence: null } && request.ReadAt is ReadTier.LinearizableTier)
+        {
+            request = request.WithTier(tier is ReadTier.SessionTier ? ReadTier.Session(Options.Session!.Token) : tier);
+        }
+
+        var reply = Options.Prefix is { } prefix
             ? AskWithinAsync(prefix, request, deadline ?? Options.Timeout, cancellation)
             : BlockingCall.AskAsync(Whole, request, deadline ?? Options.Timeout, cancellation);
+        return Options.Session is { } session ? AddAsync(session, reply) : reply;
     }
+
+    void IScopedStore.AddToSession(KvReply reply) => Options.Session?.Add(reply);
 
     Key IScopedStore.WholeKeyOf(Key key) => Options.Prefix?.Add(key) ?? key;
 
@@ -54,6 +70,18 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
     {
         ArgumentNullException.ThrowIfNull(store);
         return store as KvStore ?? new KvStore(store, ViewOptions.Default);
+    }
+
+    /// <summary>The view for methods that decide by what they read, and would fail or repeat for ever on old data.
+    /// </summary>
+    internal static KvStore LinearizableOf(IKvStore store) =>
+        Of(store) is var view && view.Options.Tier is null ? view : new(view.Whole, view.Options with { Tier = null });
+
+    private static async Task<KvReply> AddAsync(ViewSession session, Task<KvReply> asked)
+    {
+        var reply = await asked.ConfigureAwait(false);
+        session.Add(reply);
+        return reply;
     }
 
     private static Rejected? RefusalOf(KvRequest request) =>
@@ -100,4 +128,9 @@ public sealed class KvStore : IKvStore, IScopedStore, IServesBlockingCalls
 internal sealed record ViewOptions(IKvSerializer Serializer, KeyPrefix? Prefix, TimeSpan? Timeout, LockToken? Fence)
 {
     public static readonly ViewOptions Default = new(new KvJsonSerializer(), null, null, null);
+
+    public ReadTier? Tier { get; init; }
+
+    /// <summary>It stays when the tier changes, so that the session also covers what such a view writes.</summary>
+    public ViewSession? Session { get; init; }
 }

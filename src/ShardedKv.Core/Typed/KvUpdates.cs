@@ -27,7 +27,7 @@ public static class KvUpdates
         this IKvStore store, string key, Func<T?, T> update, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(update);
-        var (view, name) = (KvStore.Of(store), TextKeys.Of(key));
+        var (view, name) = (KvStore.LinearizableOf(store), TextKeys.Of(key));
         return RepeatAsync(view, $"The update of '{name}'", TryAsync, cancellation);
 
         async Task<(bool, T)> TryAsync()
@@ -56,7 +56,7 @@ public static class KvUpdates
     public static Task<T?> GetAndDeleteAsync<T>(
         this IKvStore store, string key, CancellationToken cancellation = default)
     {
-        var (view, name) = (KvStore.Of(store), TextKeys.Of(key));
+        var (view, name) = (KvStore.LinearizableOf(store), TextKeys.Of(key));
         return RepeatAsync(view, $"The deletion of '{name}'", TryAsync, cancellation);
 
         // The request GetAndDelete would save a round trip, but it would lose a value that cannot be converted.
@@ -98,7 +98,7 @@ public static class KvUpdates
         this IKvStore store, Func<KvTransaction, Task<T>> body, CancellationToken cancellation = default)
     {
         ArgumentNullException.ThrowIfNull(body);
-        var view = KvStore.Of(store);
+        var view = KvStore.LinearizableOf(store);
         ImmutableArray<Key> readTogether = [];
         return RepeatAsync(view, "The transaction", TryAsync, cancellation);
 

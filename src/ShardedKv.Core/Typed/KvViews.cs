@@ -55,6 +55,29 @@ public static class KvViews
     }
 
     /// <summary>
+    /// Returns a view whose gets, listings and counts use <paramref name="tier"/>, so that a nearby replica can serve
+    /// them. So does each <see cref="Get"/>, <see cref="GetMany"/> and <see cref="Scan"/> with the default tier.
+    /// </summary>
+    /// <remarks>
+    /// <para>
+    /// Updates, transactions, locks and elections still read the newest data, and so does a view with a fencing token.
+    /// </para>
+    /// <para>
+    /// <see cref="ReadTier.Session"/> starts a session at the given token. The view, and the views that you make from
+    /// it, add every reply to <see cref="KvStore.SessionToken"/>, so they read their own writes.
+    /// </para>
+    /// </remarks>
+    public static KvStore WithReadTier(this IKvStore store, ReadTier tier)
+    {
+        ArgumentNullException.ThrowIfNull(tier);
+        return Change(store, options => options with
+        {
+            Tier = tier is ReadTier.LinearizableTier ? null : tier,
+            Session = tier is ReadTier.SessionTier session ? new ViewSession(session.Token) : options.Session,
+        });
+    }
+
+    /// <summary>
     /// Returns a view that sends the lock's fencing token with every write and every read of one key, so that these are
     /// rejected once a later holder has taken over. Listings and watches have no token.
     /// </summary>

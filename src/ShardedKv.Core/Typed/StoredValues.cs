@@ -16,7 +16,7 @@ internal static class StoredValues
             // This shuts out earlier holders. A get with the token would too, but it cannot return long values or TTLs.
             var fenced = new Transaction([new Compare(key, new IfPresent())], [], []);
             await store.SendAsync(fenced, cancellation).ConfigureAwait(false);
-            store = new KvStore(store.Whole, store.Options with { Fence = null });
+            store = new KvStore(store.Whole, store.Options with { Fence = null, Tier = null });
         }
 
         return await store.SendAsync(new Get(key), cancellation).ConfigureAwait(false) is Found found

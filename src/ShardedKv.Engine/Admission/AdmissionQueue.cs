@@ -14,7 +14,10 @@ namespace ShardedKv.Engine.Admission;
 /// of its own, so that a group without a leader holds up nobody else. Pure: time comes in with each call.
 /// </remarks>
 /// <param name="groupOf">The group of a request's first key; null while that is not known.</param>
-internal sealed class AdmissionQueue<TClient>(LaneLimits limits, Func<KvRequest, GroupId?> groupOf)
+/// <param name="hasReadOnlyReplica">The eventual reads of such a group have a lane of their own, so that they do not
+/// wait behind reads that need the voters while this node is cut off.</param>
+internal sealed class AdmissionQueue<TClient>(
+    LaneLimits limits, Func<KvRequest, GroupId?> groupOf, Func<GroupId, bool>? hasReadOnlyReplica = null)
 {
     /// <summary>What each operation of a request weighs beside its bytes, for the time that it takes.</summary>
     private const long OperationBytes = 512;
@@ -27,7 +30,7 @@ internal sealed class AdmissionQueue<TClient>(LaneLimits limits, Func<KvRequest,
     private readonly AdmissionLane _unplaced =
         new(limits.RequestsMax, limits.RequestsMax, limits.BytesMax, limits.BytesMax);
 
-    private readonly Dictionary<(GroupId Group, bool Reads, bool Rewrites), AdmissionLane> _groups = [];
+    private readonly Dictionary<(GroupId Group, bool Reads, bool Rewrites, bool IsLocal), AdmissionLane> _groups = [];
     private readonly Dictionary<AdmissionLane, LinkedList<Waiter>> _waiting = [];
     private readonly Queue<AdmissionTurn<TClient>> _turns = new();
     private long _nextRefusalAt = long.MaxValue;
@@ -121,14 +124,15 @@ internal sealed class AdmissionQueue<TClient>(LaneLimits limits, Func<KvRequest,
         }
 
         var rewrites = Rewrites(request);
-        if (!_groups.TryGetValue((group, !request.IsWrite, rewrites), out var lane))
+        var isLocal = request.ReadAt is ReadTier.EventualTier && hasReadOnlyReplica?.Invoke(group) == true;
+        if (!_groups.TryGetValue((group, !request.IsWrite, rewrites, isLocal), out var lane))
         {
             var requestsMin = rewrites ? limits.RewritesMin : limits.RequestsMax;
             lane = new AdmissionLane(requestsMin, limits.RequestsMax, limits.BytesMin, limits.BytesMax)
             {
                 CountsReplies = !request.IsWrite,
             };
-            _groups.Add((group, !request.IsWrite, rewrites), lane);
+            _groups.Add((group, !request.IsWrite, rewrites, isLocal), lane);
         }
 
         var operationBytes = rewrites ? RewriteOperationBytes : OperationBytes;

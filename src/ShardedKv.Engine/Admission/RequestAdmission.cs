@@ -54,7 +54,7 @@ internal sealed class RequestAdmission<TClient>(
 
     private readonly SenderOrder<TClient> _order = new();
     private readonly AdmissionQueue<(TClient Client, AdmissionHold<TClient> Hold)> _queue =
-        new(options.Lanes, request => routes.IsKnown ? routes.ShardOf(request).Group : null);
+        new(options.Lanes, request => routes.IsKnown ? routes.ShardOf(request).Group : null, caller.HasReadOnlyReplica);
 
     private readonly Busy _busy = new(options.RetryPauseMax);
     private long _small;
@@ -87,6 +87,12 @@ internal sealed class RequestAdmission<TClient>(
         if (facts.Refusal is { } reason)
         {
             return new Unavailable(reason);
+        }
+
+        // A write is also refused here if the node's settings say so.
+        if (options.RefusesWrites && RequestRules.ChangesKeysOrLocks(request))
+        {
+            return RequestRules.WritesRefused;
         }
 
         // Step 4. A request is refused if the node has too many. Overload must not cost a holder its lock, or keep the

@@ -63,8 +63,18 @@ internal sealed class ClientRequests<TOrigin>
     }
 
     /// <param name="read">From <see cref="Decode"/>.</param>
-    public void Read(TOrigin origin, KvRequest read, MonotonicTime now) =>
-        reads.Ask(new KeyRead<TOrigin>(origin, read), ReadMode.Of(read.ReadAt!), now);
+    public void Read(TOrigin origin, KvRequest read, MonotonicTime now)
+    {
+        // A new replica replays its group's history, and would say that keys are absent which have existed for long.
+        if (read is { ReadAt.AnyReplica: true, MayBeHeld: false } && life.Status is { IsJoining: true } status)
+        {
+            Refuse(origin, Refusals.Reply(RefusalKind.NotLeader, nodes.NodeOf(status.Leader)));
+        }
+        else
+        {
+            reads.Ask(new KeyRead<TOrigin>(origin, read), ReadMode.Of(read.ReadAt!), now);
+        }
+    }
 
     public void Read(StateRead read, MonotonicTime now) => reads.Ask(read, now);
 

@@ -109,8 +109,8 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>To be published before each effect is carried out, and after the last one.</summary>
     /// <returns>Null if all reads have to come to the replica.</returns>
     public ReadPermit? RenewPermit() => permit = life is { ReadStanding: { } standing, LogTime: { } time }
-        ? ReadPermit.Renew(permit, standing, now, time)
-        : null;
+        && (standing.Leads is not null || !life.Status.IsJoining)
+            ? ReadPermit.Renew(permit, standing, now, time) : null;
 
     /// <summary>Clients have read under a permit.</summary>
     public void PermitUsed() => handOffs.Used(now);

@@ -9,6 +9,10 @@ internal sealed class KnownLeaders(NodeName? local)
 {
     private readonly Dictionary<GroupId, NodeName> _leaders = [];
 
+    /// <returns>This node, if it has a read-only replica of the group; otherwise null.</returns>
+    public NodeName? ReadOnlyHost(Placement? placement) =>
+        local is { } self && placement is { ReadOnly.IsEmpty: false } && Hosts(placement, self) ? self : null;
+
     public NodeName? Of(GroupId group) => _leaders.TryGetValue(group, out var leader) ? leader : null;
 
     /// <returns>False when it was known.</returns>
@@ -47,6 +51,9 @@ internal sealed class KnownLeaders(NodeName? local)
 
         return Of(group) ?? (placement is { Replicas.IsEmpty: false } ? placement.Replicas[attempts % placement.Replicas.Length].Node : null);
     }
+
+    private static bool Hosts(Placement placement, NodeName node) =>
+        placement.ReadOnly.Any(placed => placed.Node == node);
 
     // A method of its own, so that a write does not allocate the lambda's closure.
     private static bool HasReplicaOn(Placement? placement, NodeName node) =>

@@ -68,6 +68,9 @@ public sealed class PendingRequest<TClient>
     /// <summary>A replica that was asked was not as new as the read asks for.</summary>
     internal bool WasTooStale { get; set; }
 
+    /// <summary>Null unless this node is read-only, and may serve the read itself.</summary>
+    internal OwnCopyRead? OwnCopy { get; set; }
+
     /// <summary>The shard's leader has been asked whether the read's session token can be valid.</summary>
     internal bool IsTokenQuestioned { get; set; }
 
@@ -148,7 +151,7 @@ public sealed class PendingRequest<TClient>
         { WaitsForLease: true } => new Unavailable(
             "the deadline passed while this member waited for its membership lease, or for the key's group to revoke the "
             + "writes of a member that was replaced; this attempt did nothing"),
-        { WasTooStale: true } => new TooStale(null),
+        { WasTooStale: true } or { OwnCopy.NeedsRecentData: true } => new TooStale(null),
         { Request: KvWrite { Id: not null } } =>
             new Unavailable($"{Obstacle(routes)}; this attempt did nothing{Unavailable.RetryAdvice}"),
         { IsWrite: true } => new Unavailable($"{Obstacle(routes)}; nothing was done"),

@@ -9,6 +9,21 @@ namespace ShardedKv.Engine.Routing;
 /// <summary>What a region refuses by itself: requests that no shard would take.</summary>
 internal static class RequestRules
 {
+    public static readonly ReadOnly WritesRefused = new(
+        "this node is read-only and refuses writes, because sharded-kv.node.refuse-writes is on; "
+        + "send the write to another node; nothing was done")
+    {
+        NodeRefusesWrites = true,
+    };
+
+    /// <summary>Whether a node that refuses writes refuses this request. It passes on batches and transactions that
+    /// only read, and the writes that the store needs for itself.</summary>
+    /// <param name="request">Need not be valid.</param>
+    public static bool ChangesKeysOrLocks(KvRequest? request) => request is Batch or Transaction
+        ? request.Parts.Any(ChangesKeysOrLocks)
+        : request is { IsWrite: true, RevokedWriter: null, FillsNewCluster: false }
+            && request.Type != RequestTypes.FinishTransaction;
+
     /// <summary>As soon as it comes.</summary>
     /// <param name="limits">Null: the cluster's are not known yet, and replicas judge by them.</param>
     public static Rejected? Refusal(KvRequest request, StoreLimits? limits) =>

@@ -23,6 +23,9 @@ public sealed record RouterOptions
     /// <summary>The memory that requests are charged to. Null if they are not charged.</summary>
     internal IClientMemory? Memory { get; init; }
 
+    /// <summary>The node is read-only, and does not pass writes on to the voters.</summary>
+    internal bool RefusesWrites { get; init; }
+
     internal LaneLimits Lanes { get; init; } = new();
 
     /// <summary>Requests that may wait at once; the next one is answered Busy.</summary>

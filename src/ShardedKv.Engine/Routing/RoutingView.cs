@@ -56,6 +56,17 @@ internal sealed class RoutingView
     /// <summary>The shard that a request goes to. The cluster must be known.</summary>
     public ShardAssignment ShardOf(KvRequest request) => Configuration.Find(request.PlaceBy(Meta.Limits.Hashing))!;
 
+    /// <summary>The data groups that do not have a request's shard now, beginning with those that had it last.
+    /// </summary>
+    public IEnumerable<GroupId> OtherGroupsFor(KvRequest request)
+    {
+        var place = request.PlaceBy(Meta.Limits.Hashing);
+        return Meta.Configurations.Reverse().Select(earlier => earlier.Find(place)?.Group).OfType<GroupId>()
+            .Concat(Meta.Placements.Keys)
+            .Where(Meta.Placements.ContainsKey)
+            .Except([MetaState.MetaGroup, ShardOf(request).Group]);
+    }
+
     /// <summary>Names a group and its nodes for an error message, such as "g2 (on n1, n2, n3)".</summary>
     public string Describe(GroupId group) => _meta?.Placements.GetValueOrDefault(group) is { } placement
         ? $"{group} (on {string.Join(", ", placement.Replicas.Select(replica => replica.Node).Distinct().Order())})"

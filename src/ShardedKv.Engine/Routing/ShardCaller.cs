@@ -13,7 +13,8 @@ namespace ShardedKv.Engine.Routing;
 /// passed.</summary>
 /// <remarks>
 /// Every attempt of a write has the same session and sequence number, so a retry is always safe. A read that any
-/// replica may serve goes to this node's replica first, and to the leader if that one cannot serve it.
+/// replica may serve goes to this node's replica first, and to the leader if that one cannot serve it. On a
+/// read-only node it goes on as <see cref="OwnCopyRead"/> says.
 /// </remarks>
 internal sealed class ShardCaller<TClient>(
     RouterOptions options,
@@ -29,6 +30,10 @@ internal sealed class ShardCaller<TClient>(
 
     /// <summary>Whether a write that starts now can tell its shard to apply it after this one.</summary>
     public bool CanFollow(PendingRequest<TClient> write, MonotonicTime now) => sessions.IsInCurrentSession(write, now);
+
+    /// <summary>Whether this node has a read-only replica of the group.</summary>
+    public bool HasReadOnlyReplica(GroupId group) =>
+        leaders.ReadOnlyHost(routes.Meta.Placements.GetValueOrDefault(group)) is not null;
 
     /// <summary>Starts a request that has been admitted, and is in the table.</summary>
     public void Start(PendingRequest<TClient> request, MonotonicTime now)
@@ -68,9 +73,15 @@ internal sealed class ShardCaller<TClient>(
     public void Replied(PendingRequest<TClient> request, KvReply reply, MonotonicTime now)
     {
         request.Refused(reply);
+        request.OwnCopy?.Heard(request.Target, reply);
         sessions.Heard(request, reply, now);
         switch (reply)
         {
+            case WrongShard when request.OwnCopy is { } own && request.Target == own.Self
+                && own.NextGroup(routes, request.Request) is { } group:
+                request.Group = group;
+                Send(request, own.Self, now);
+                break;
             case Rejected when request.MayOpenAnew(reply):
                 ReopenSession(request, now);
                 break;
@@ -184,7 +195,13 @@ internal sealed class ShardCaller<TClient>(
 
         request.Group = assignment.Group;
         var placement = routes.Meta.Placements.GetValueOrDefault(request.Group);
-        if (leaders.Candidate(request.Group, placement, request.AnyReplica, request.Attempts) is not { } target)
+        if (request is { WasTooStale: true, OwnCopy: { } own } && own.IsCutOff(placement))
+        {
+            outbox.Complete(request, new TooStale(null), now);
+            return;
+        }
+
+        if (TargetOf(request, placement) is not { } target)
         {
             Pause(request, now);
             return;
@@ -192,17 +209,36 @@ internal sealed class ShardCaller<TClient>(
 
         RegionSessions.UpdateOrder(request);
         request.GiveUp();
-        request.Target = target;
         request.Attempts++;
+        Send(request, target, now);
+        if (request.Follower is { InFlight: false, IsAnswered: false } follower)
+        {
+            Attempt(follower, now);
+        }
+    }
+
+    private NodeName? TargetOf(PendingRequest<TClient> request, Placement? placement)
+    {
+        if (!request.AnyReplica || leaders.ReadOnlyHost(placement) is not { } self)
+        {
+            return leaders.Candidate(request.Group, placement, request.AnyReplica, request.Attempts);
+        }
+
+        request.OwnCopy ??= new OwnCopyRead(self, request.Request.ReadAt!);
+        return request.OwnCopy.IsOwnTurn(request.Target, request.Redirects)
+            ? self
+            : leaders.Candidate(request.Group, placement, anyReplica: false, request.Attempts / 2);
+    }
+
+    private void Send(PendingRequest<TClient> request, NodeName target, MonotonicTime now)
+    {
+        request.OwnCopy?.SentTo(target);
+        request.Target = target;
         request.InFlight = true;
         request.SentAt = now.Milliseconds;
         var timeout = options.TimeoutOf(request.Request, request.Bytes.Length, request.Attempts, Links);
         request.WakeAt = Math.Min(request.Deadline, now.Milliseconds + (long)timeout.TotalMilliseconds);
         outbox.Send(request, target);
-        if (request.Follower is { InFlight: false, IsAnswered: false } follower)
-        {
-            Attempt(follower, now);
-        }
     }
 
     private void Redirect(PendingRequest<TClient> request, NodeName? leader, MonotonicTime now)

@@ -37,4 +37,7 @@ internal sealed class ErrorDocument
 
     [Field("The number of keys that a range delete had deleted before it was refused.", Minimum = 1)]
     public long? Count { get; set; }
+
+    [Field("True if this node refuses all writes. Send the write to another node instead of retrying it here.")]
+    public bool? NodeRefusesWrites { get; set; }
 }

@@ -73,12 +73,29 @@ internal sealed class CallerDocument
 [Document("NodeAddresses", "Where clients can reach the cluster.")]
 internal sealed class NodeAddressesDocument
 {
-    [Field("The HTTP address of each node that has one, as `httpAddress` in the status.")]
+    [Field("The HTTP address of each node that has one, as `httpAddress` in the status. Read-only nodes are left out.")]
     [JsonRequired]
     public string[] Addresses { get; set; } = [];
 
+    [Field("The nodes that have an HTTP address and a zone, or are read-only. It is left out if there are none.")]
+    public NodeLocationDocument[]? Nodes { get; set; }
+
     [Field("What the answering node offers. Nodes of earlier versions leave it out.")]
     public AnsweringNodeDocument? ThisNode { get; set; }
+}
+
+[Document("NodeLocation", "What lets a client read from a node near it.")]
+internal sealed class NodeLocationDocument
+{
+    [Field("The node's HTTP address.")]
+    [JsonRequired]
+    public string Address { get; set; } = "";
+
+    [Field("The node's zone. It is left out if the node has none.")]
+    public string? Zone { get; set; }
+
+    [Field("Whether the node is read-only.")]
+    public bool IsReadOnly { get; set; }
 }
 
 [Document("AnsweringNode", "What lets a client send its requests the shortest way.")]

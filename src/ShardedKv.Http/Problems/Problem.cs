@@ -34,6 +34,9 @@ internal sealed record Problem(ProblemType Type, string Detail)
     /// <summary>Set when a range delete is refused after it has deleted keys: their number.</summary>
     public long? Count { get; private init; }
 
+    /// <summary>Set with 507 only, if the cause is the node's setting and not a full disk.</summary>
+    public bool NodeRefusesWrites { get; init; }
+
     /// <summary>Set with 415 only, when the body's coding is what is not taken: the codings that are.</summary>
     public string? AcceptEncoding { get; init; }
 
@@ -74,6 +77,7 @@ internal sealed record Problem(ProblemType Type, string Detail)
             Status = Status,
             Detail = Detail,
             Count = Count,
+            NodeRefusesWrites = NodeRefusesWrites ? true : null,
             Revision = Current?.Revision.Value,
             Value64 = Current?.Value is { } value ? new Base64Bytes(value) : null,
         };

@@ -43,8 +43,10 @@ internal static class ProblemTypes
         "the write may have been applied. Retry with the same `Idempotency-Key`.");
 
     public static readonly ProblemType ReadOnly = For<ReadOnly>(
-        507, "read-only", "Writes are refused", problem => new ReadOnly(problem.Detail),
-        "too few of the key's replicas have free disk space to form a quorum.");
+        507, "read-only", "Writes are refused",
+        problem => new ReadOnly(problem.Detail) { NodeRefusesWrites = problem.NodeRefusesWrites },
+        "too few of the key's replicas have free disk space to form a quorum, or this node refuses all writes "
+        + "(`nodeRefusesWrites`).");
 
     // Rejections by the store.
     public static readonly ProblemType Malformed = For(RejectReason.Malformed, 400, "malformed", "Invalid request");

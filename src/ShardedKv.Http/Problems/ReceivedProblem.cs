@@ -23,6 +23,9 @@ internal sealed record ReceivedProblem(int Status, string Name, string Title, st
     /// <summary>The number of keys that a refused range delete had already deleted; otherwise null.</summary>
     public long? Count { get; init; }
 
+    /// <inheritdoc cref="ReadOnly.NodeRefusesWrites"/>
+    public bool NodeRefusesWrites { get; init; }
+
     /// <summary>Null if the response has no <c>Retry-After</c> header.</summary>
     public TimeSpan? RetryAfter { get; init; }
 
@@ -47,6 +50,7 @@ internal sealed record ReceivedProblem(int Status, string Name, string Title, st
         {
             Key = BytesJson.KeyOf(document.Key, document.Key64),
             Count = document.Count,
+            NodeRefusesWrites = document.NodeRefusesWrites == true,
             Current = document.Revision is { } revision
                 ? new PresentValue(new Revision(revision), document.Value64?.Bytes)
                 : null,

@@ -58,6 +58,8 @@ internal static class ReplyProblems
         TooStale => Later(
             reply, "No reachable replica is recent enough for this read. Retry later, or allow an older value."),
         Unavailable unavailable => Later(reply, unavailable.Reason),
+        ReadOnly { NodeRefusesWrites: true } refused =>
+            new(ProblemTypes.Of(reply), refused.Reason) { NodeRefusesWrites = true },
         ReadOnly readOnly => new(ProblemTypes.Of(reply), readOnly.Reason) { RetryAfter = OperatorTime },
         OutcomeUnknown unknown => Open(unknown.Reason, isIdentified),
         ConditionFailed { Current: null } => ConditionOnAbsent,

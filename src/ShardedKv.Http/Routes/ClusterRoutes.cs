@@ -30,7 +30,7 @@ internal static class ClusterRoutes
         Tag = RouteTags.Cluster,
         Rule = RouteRule.LoggedIn,
         Summary = "List the nodes' addresses",
-        Description = "Lets a client that may not read the status find the other nodes.",
+        Description = "Lets a client that may not read the status find the other nodes, and those of its own zone.",
         Responses = () =>
         [
             new(200, "The addresses.") { Contents = [new(typeof(NodeAddressesDocument))] },

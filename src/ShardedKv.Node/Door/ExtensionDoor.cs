@@ -103,7 +103,7 @@ internal sealed class ExtensionDoor(ShardedKvExtension extension)
     public string? RestartReason => extension.RestartReason;
 
     /// <inheritdoc />
-    public IEnumerable<string> HttpAddresses => extension.Access.HttpAddresses;
+    public IEnumerable<NodeRecord> HttpNodes => extension.Access.HttpNodes;
 
     /// <inheritdoc />
     public (IEnumerable<RoutingRange> Ranges, KeyHashing Hashing)? Led =>

@@ -38,8 +38,23 @@ internal sealed class StatusEndpoint(IStoreDoor door)
 
     public Task AddressesAsync(Exchange exchange)
     {
-        var addresses = (door as IKnowsAddresses)?.HttpAddresses.Select(exchange.AddressOf);
-        var document = new NodeAddressesDocument { Addresses = [.. addresses ?? []], ThisNode = OfferTo(exchange) };
+        var nodes = (door as IKnowsAddresses)?.HttpNodes.ToArray() ?? [];
+        NodeLocationDocument[] locations =
+        [
+            .. nodes.Where(node => node.IsReadOnly || node.Zone.Length > 0).Select(node => new NodeLocationDocument
+            {
+                Address = exchange.AddressOf(node.HttpAddress),
+                Zone = node.Zone.Length > 0 ? node.Zone : null,
+                IsReadOnly = node.IsReadOnly,
+            }),
+        ];
+        var document = new NodeAddressesDocument
+        {
+            // Clients send any request to these, and a read-only node may be distant or refuse writes.
+            Addresses = [.. nodes.Where(node => !node.IsReadOnly).Select(node => exchange.AddressOf(node.HttpAddress))],
+            Nodes = locations.Length > 0 ? locations : null,
+            ThisNode = OfferTo(exchange),
+        };
         var json = ContractJson.Line(document, ContractJson.Types.NodeAddressesDocument);
         return exchange.ContentAsync(json, "application/json").AsTask();
     }

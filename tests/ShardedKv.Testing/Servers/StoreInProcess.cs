@@ -58,7 +58,7 @@ public sealed class StoreInProcess : IStoreDoor, IKnowsAddresses, IAsyncDisposab
     /// <summary>The hashes that it claims to lead. Null: like an earlier version, it offers clients nothing.</summary>
     public IEnumerable<RoutingRange>? Leads { get; set; }
 
-    IEnumerable<string> IKnowsAddresses.HttpAddresses => [];
+    IEnumerable<NodeRecord> IKnowsAddresses.HttpNodes => [];
 
     (IEnumerable<RoutingRange> Ranges, KeyHashing Hashing)? IKnowsAddresses.Led =>
         Leads is null ? null : (Leads, _record.Limits.Hashing);

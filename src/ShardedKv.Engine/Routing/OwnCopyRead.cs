@@ -1,0 +1,51 @@
+using ShardedKv.Core.Configurations;
+using ShardedKv.Core.Requests;
+using ShardedKv.Raft;
+
+namespace ShardedKv.Engine.Routing;
+
+/// <summary>The attempts of a read that a read-only node may serve from its own replicas.</summary>
+/// <remarks>
+/// Such a node has to serve while it reaches no voter. The attempts therefore alternate between its own replica and
+/// the voters, where other nodes ask their own replica only once.
+/// </remarks>
+internal sealed class OwnCopyRead(NodeName self, ReadTier tier)
+{
+    /// <summary>How many other groups on this node are asked for a shard that is moving.</summary>
+    public const int OtherGroupsMax = 16;
+
+    private Queue<GroupId>? _otherGroups;
+    private int _unansweredAttempts;
+
+    public NodeName Self => self;
+
+    /// <summary>If no replica serves the read, then the reason is that this node's copy is too old for it.</summary>
+    public bool NeedsRecentData => tier is not ReadTier.EventualTier;
+
+    public bool IsOwnTurn(NodeName? lastTarget, int redirects) => lastTarget != self && redirects == 0;
+
+    public void SentTo(NodeName target) => _unansweredAttempts += target == self ? 0 : 1;
+
+    public void Heard(NodeName? target, KvReply reply)
+    {
+        if (target != self && reply is not Unavailable)
+        {
+            _unansweredAttempts = 0;
+        }
+    }
+
+    /// <summary>The last known leader and each of the voters have failed to answer.</summary>
+    public bool IsCutOff(Placement? placement) => _unansweredAttempts > placement?.Replicas.Length;
+
+    /// <summary>
+    /// This node's replicas and its copy of the shard map lag by different amounts, so a shard that has moved can be in
+    /// a group other than the one that the map names. Any group that serves the shard may answer an eventual read, and
+    /// also a session read, because the shard's revision moves with it.
+    /// </summary>
+    /// <returns>The next group to ask on this node; null if there is none.</returns>
+    public GroupId? NextGroup(RoutingView routes, KvRequest read)
+    {
+        _otherGroups ??= new(tier is ReadTier.BoundedTier ? [] : routes.OtherGroupsFor(read).Take(OtherGroupsMax));
+        return _otherGroups.TryDequeue(out var group) ? group : null;
+    }
+}
