@@ -1,0 +1,52 @@
+using ShardedKv.Core.HandOff;
+using ShardedKv.Core.Keys;
+using ShardedKv.Core.Life;
+using ShardedKv.Core.Requests;
+using ShardedKv.Core.Sessions;
+using ShardedKv.Engine.Replicas;
+using ShardedKv.Engine.Tests.Life;
+using ShardedKv.Raft;
+using static ShardedKv.Engine.Tests.Life.LifeUnderTest;
+
+namespace ShardedKv.Engine.Tests.Replicas;
+
+/// <summary>A learner that replays the log of a group which was founded without it.</summary>
+public sealed class JoiningReplicaTests
+{
+    [Fact]
+    public void A_learner_serves_weak_reads_once_it_has_applied_the_entry_that_added_it()
+    {
+        var founders = Membership.Of(Second, Third);
+        var life = new Recovery(Self, founders).Finish(StoreState.Empty, new ReplicaOptions { Self = Self }, seed: 1);
+        var replica = new GroupReplica<string>(new GroupId(1), life, null, new GroupReplicaOptions
+        {
+            TickInterval = TimeSpan.FromMilliseconds(20),
+            LagMax = 10,
+            HandOffs = new HandOffOptions(),
+        });
+        replica.Tick(new LogTime(1));
+
+        var added = LifeUnderTest.Change(2, 1, founders.WithLearners(Self));
+        Receive(LifeUnderTest.Append(1, LogPosition.Zero, 1, Noop(1, 1), added));
+        Assert.IsType<NotLeader>(Assert.IsType<AnswerRequests<string>>(Read()).Reply);
+        Assert.Null(replica.RenewPermit());
+
+        // A later change that is not committed must not stop the reads of a learner that is then cut off.
+        var later = LifeUnderTest.Change(3, 1, founders.WithLearners(Self, new ReplicaId(4)));
+        Receive(LifeUnderTest.Append(1, Position(2, 1), 2, later));
+        Assert.IsType<ReadKeys<string>>(Read());
+        Assert.NotNull(replica.RenewPermit());
+
+        void Receive(Message message)
+        {
+            replica.Receive(message);
+            Drive.AllOf(life);
+        }
+
+        LifeEffect? Read()
+        {
+            replica.Read("caller", RequestCodec.Encode(new Get(Key.FromText("k")) { Tier = ReadTier.Eventual }));
+            return replica.TryNextEffect(out var effect) ? effect : null;
+        }
+    }
+}
