@@ -4,12 +4,14 @@ using System.Text.RegularExpressions;
 namespace ShardedKv.EndToEnd.Tests;
 
 /// <summary>Runs the commands of recovery.md in their order, as an operator would paste them.</summary>
-internal sealed partial class Runbook(string folder, Uri survivor)
+/// <param name="section">The heading above the commands.</param>
+internal sealed partial class Runbook(string folder, Uri survivor, string section = "Runbook")
 {
     private static readonly TimeSpan CommandMax = TimeSpan.FromSeconds(120);
 
     private readonly Queue<string> _commands = new(Block()
-        .Matches(File.ReadAllText(Path.Combine(DeployFiles.Root, "src", "docs", "recovery.md")))
+        .Matches(File.ReadAllText(Path.Combine(DeployFiles.Root, "src", "docs", "recovery.md")).Split("\n## ")
+            .Single(text => text.StartsWith(section + "\n", StringComparison.Ordinal)))
         .Select(block => block.Groups[1].Value));
 
     private string _current = "";

@@ -5,6 +5,7 @@ using ShardedKv.Actors.Links;
 using ShardedKv.Actors.Messages;
 using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Placements;
+using ShardedKv.Actors.Recoveries;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Stores;
 using ShardedKv.Core.Bootstrap;
@@ -70,6 +71,7 @@ internal sealed class NodeParts : IDisposable
         Replicas = new ReplicaHost(context, settings, directory, clock, region, Peers, timers, _log, spec.Meter, spec.Condition);
         Availability = new Availability(region, spec.Fence, Entry.Entry, Peers, Replicas.Replicas, Status);
         _reporter = new NodeReporter(spec);
+        Standby = new Standby(record, directory.Path, clock, _log);
         _rehearsal = new Rehearsal(settings, _log);
         _clusterLog = new ClusterLog(spec, Peers, Status.Lags, _log);
         Stop = new NodeStop(Replicas, Connections, Availability, timers, spec.End, Peers.Network);
@@ -95,6 +97,8 @@ internal sealed class NodeParts : IDisposable
     public Availability Availability { get; }
 
     public NodeStop Stop { get; }
+
+    public Standby Standby { get; }
 
     /// <summary>The node speaks with other nodes.</summary>
     public bool IsOpen => !Stop.IsClosing && Entry.Entry.IsOver is null;
@@ -128,6 +132,7 @@ internal sealed class NodeParts : IDisposable
     {
         Greet(seen.Peer, seen.Detour);
         _clusterLog.Hear(seen);
+        Standby.Hear(seen.Peer, Meta);
         LookAtNodes();
         _placements.Hear(seen.Leads);
         Entry.See(seen.Peer);
@@ -167,6 +172,7 @@ internal sealed class NodeParts : IDisposable
         }
 
         Entry.Tick();
+        Standby.Tick();
         Founding.Look();
         Cluster.Tick(MetaReplica);
         Replicas.Disks.Rank(Cluster.SuccessorRanks);
@@ -195,6 +201,7 @@ internal sealed class NodeParts : IDisposable
         }
 
         _stores.StoreIs(meta.Cluster);
+        Self = Standby.Follow(meta, Self, Peers);
         Connections.Follow(meta, Self, Replicas.Hosted(), Entry.Entry.Drained is not null);
         _pace.Changed(_spec.Clock.Now);
         CompareSettingsOnce(meta);

@@ -157,7 +157,8 @@ internal sealed class ReplicaActor : UntypedPersistentActor, IWithTimers
                 using (var held = _opened.Store.Hold())
                 {
                     var shards = held.Generation.Shards is null ? null : held.Snapshot;
-                    Sender.Tell(ReplicaFindings.Of(_spec.Group, _replica.Status, _replica.HasCaughtUp, shards));
+                    var findings = ReplicaFindings.Of(_spec.Group, _replica.Status, _replica.HasCaughtUp, shards);
+                    Sender.Tell(findings with { KnownCommit = _replica.KnownCommit });
                 }
 
                 break;

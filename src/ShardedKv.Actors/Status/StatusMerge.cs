@@ -145,7 +145,7 @@ internal static class StatusMerge
         var lost = meta.Nodes.Values.Where(node => node.Incarnation == RecoveryRecord.NoDirectory);
         var tooSmall = meta.Placements.Values.Where(placement => !meta.Left.ContainsKey(placement.Group)
             && placement.Staying.Count()
-                < Math.Min(meta.Nodes.Count, meta.Recovery?.Sizes.GetValueOrDefault(placement.Group) ?? 0));
+                < Math.Min(meta.VotingNodes.Count, meta.Recovery?.Sizes.GetValueOrDefault(placement.Group) ?? 0));
 
         // A replica that is catching up passes through old halts, so only leaders count.
         var row = new RecoveryRow(

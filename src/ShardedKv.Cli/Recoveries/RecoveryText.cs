@@ -1,5 +1,7 @@
 using System.Collections.Immutable;
+using System.Globalization;
 using System.Text;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Keys;
 using ShardedKv.Core.Operations;
 
@@ -25,10 +27,16 @@ internal static class RecoveryText
                 groups.Key is { } node ? $"Rebuilt on {node}: {names}" : $"Dissolved, with no replica left: {names}");
         }
 
+        AppendReadOnlyNodes(text, plan);
         text.AppendLine()
             .AppendLine($"Shards that may lose acknowledged writes: {Ranges(plan.ShardsAtRisk)}")
-            .AppendLine($"Of those, shards that lose all their keys: {Ranges(plan.EmptyShards)}")
-            .AppendLine(OfLogins);
+            .AppendLine($"Of those, shards that lose all their keys: {Ranges(plan.EmptyShards)}");
+        if (!plan.IncompleteShards.IsEmpty)
+        {
+            text.AppendLine($"Shards that were moving, and may lose keys of any age: {Ranges(plan.IncompleteShards)}");
+        }
+
+        text.AppendLine(OfLogins);
         if (!plan.LostNodes.IsEmpty)
         {
             text.AppendLine()
@@ -53,10 +61,46 @@ internal static class RecoveryText
                 .AppendLine(string.Join(',', done.EmptyShards));
         }
 
+        if (!done.IncompleteShards.IsEmpty)
+        {
+            text.AppendLine($"Shards that may lack keys of any age: {Ranges(done.IncompleteShards)}")
+                .AppendLine("'skv restore --overwrite --shards' fills them from a backup, but replaces newer values.");
+        }
+
+        if (Promoted(done) is { IsEmpty: false } promoted)
+        {
+            text.AppendLine($"Voters from now on: {List(promoted)}")
+                .AppendLine("Remove sharded-kv.node.read-only and refuse-writes from their settings.");
+        }
+
         return done.LostNodes.IsEmpty ? text.ToString() : text
             .AppendLine($"Next, start {List(done.LostNodes)} with empty data directories, so that they join again.")
             .ToString();
     }
+
+    private static void AppendReadOnlyNodes(StringBuilder text, RecoveryPlan plan)
+    {
+        if (plan.ReadOnlyNodes.IsEmpty)
+        {
+            return;
+        }
+
+        text.AppendLine().AppendLine($"Read-only nodes that become voters: {List(Promoted(plan))}");
+        foreach (var node in plan.ReadOnlyNodes)
+        {
+            var time = node.LastContact?.UtcDateTime.ToString("yyyy-MM-dd HH:mm:ss", CultureInfo.InvariantCulture);
+            text.AppendLine(time is null
+                    ? $"{node.Node} has no record of when it last heard from the lost voters."
+                    : $"{node.Node} last heard from the lost voters at {time} UTC, and has nothing newer from them.")
+                .AppendLine($"Log entries that {node.Node} is known to lack: {node.MissingEntries}");
+        }
+
+        text.AppendLine("More may be missing. A node cannot count what it has not heard of since its last start.")
+            .AppendLine("Its groups lag independently, so a transaction across shards can remain applied in part.");
+    }
+
+    private static ImmutableArray<NodeName> Promoted(RecoveryPlan plan) =>
+        [.. plan.ReadOnlyNodes.Where(node => node.BecomesVoter).Select(node => node.Node)];
 
     private static string List<T>(ImmutableArray<T> items) => items.IsEmpty ? "none" : string.Join(", ", items);
 

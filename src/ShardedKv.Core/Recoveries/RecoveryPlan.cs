@@ -17,7 +17,7 @@ namespace ShardedKv.Core.Operations;
 /// The shards that may lose acknowledged writes. No other shard loses any.
 /// </param>
 /// <param name="EmptyShards">
-/// Those of <paramref name="ShardsAtRisk"/> of which no survivor has a complete copy. They start empty.
+/// Those of <paramref name="ShardsAtRisk"/> of which no survivor has a usable copy. They start empty.
 /// </param>
 public sealed record RecoveryPlan(
     ClusterId Cluster,
@@ -27,11 +27,23 @@ public sealed record RecoveryPlan(
     ImmutableArray<ShardId> ShardsAtRisk,
     ImmutableArray<ShardId> EmptyShards)
 {
+    /// <summary>The survivors that are read-only nodes, and how far behind they were.</summary>
+    public ImmutableArray<ReadOnlySurvivor> ReadOnlyNodes { get; init; } = [];
+
+    /// <summary>
+    /// Those of <see cref="ShardsAtRisk"/> of which a read-only node has only the part that a move had copied. They
+    /// keep that part, and may lack keys of any age.
+    /// </summary>
+    public ImmutableArray<ShardId> IncompleteShards { get; init; } = [];
+
     /// <summary>Shows the items of the lists.</summary>
     public override string ToString() =>
         $"RecoveryPlan {{ Cluster = {Cluster}, Survivors = {Text(Survivors)}, LostNodes = {Text(LostNodes)}, "
         + $"RebuiltGroups = {Text(RebuiltGroups)}, ShardsAtRisk = {Text(ShardsAtRisk)}, "
-        + $"EmptyShards = {Text(EmptyShards)} }}";
+        + $"EmptyShards = {Text(EmptyShards)}"
+        + (IncompleteShards.IsDefaultOrEmpty ? "" : $", IncompleteShards = {Text(IncompleteShards)}")
+        + (ReadOnlyNodes.IsDefaultOrEmpty ? "" : $", ReadOnlyNodes = {Text(ReadOnlyNodes)}")
+        + " }";
 
     private static string Text<T>(ImmutableArray<T> items) => $"[{string.Join(", ", items.IsDefault ? [] : items)}]";
 }

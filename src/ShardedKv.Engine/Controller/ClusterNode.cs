@@ -105,8 +105,9 @@ internal sealed class ClusterNode<TAsker>
     {
         // A replica of g0 that restarts without a leader may not apply the end of its log. Without a saved copy, its
         // node would then accept credentials that were revoked, or wait for a restore that is over.
+        // A read-only node saves every state, because it has to route by it after a restart without any voter.
         var isRestored = Meta is { Origin.IsRestoring: true } && !meta.Origin.IsRestoring;
-        if (isRestored || meta.Access.Version != (Meta?.Access.Version ?? 0))
+        if (isRestored || meta.IsReadOnly(name) || meta.Access.Version != (Meta?.Access.Version ?? 0))
         {
             effects.Enqueue(new ClusterEffect.Save(MetaStateCodec.Encode(meta)));
         }

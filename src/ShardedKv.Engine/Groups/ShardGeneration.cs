@@ -185,6 +185,12 @@ internal sealed class ShardGeneration(ShardId shard, ShardRecord record)
         Revision = Revision < floor ? floor : Revision;
     }
 
+    /// <summary>A recovery has found no complete copy of the shard, so this one ends where it is.</summary>
+    /// <param name="time">The shard's own time, from which it goes on.</param>
+    /// <param name="logTime">Of this group.</param>
+    public void KeepUnfinished(Revision revision, LogTime time, LogTime logTime) =>
+        (Revision, TimeOffset, Copy) = (revision, time.UnixMilliseconds - logTime.UnixMilliseconds, null);
+
     /// <summary>Ends an entry.</summary>
     /// <param name="logTime">Of this group.</param>
     public void Flush(LogTime logTime, StoreLimits limits, ApplyScope scope)

@@ -1,6 +1,7 @@
 using System.Collections.Immutable;
 using ShardedKv.Core.Configurations;
 using ShardedKv.Core.Meta;
+using ShardedKv.Engine.Recoveries;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Meta;
@@ -19,6 +20,7 @@ internal static class ReadOnlyReplicas
     {
         var draining = state.Draining();
         var nodes = state.Nodes.Values.Where(node => node.IsReadOnly && !draining.Contains(node.Name)).ToList();
+        nodes.RemoveAll(node => node.Incarnation == RecoveryRecord.NoDirectory);
         foreach (var placement in state.Placements.Values)
         {
             if (nodes.Count > 0 || !placement.ReadOnly.IsEmpty)
@@ -33,9 +35,12 @@ internal static class ReadOnlyReplicas
     private static MetaState Place(MetaState state, Placement placement, List<NodeRecord> nodes)
     {
         var kept = placement.ReadOnly.RemoveAll(replica => !nodes.Exists(node => IsOn(replica, node)));
+
+        // A node hosts one replica of a group. After a recovery, that may be one which is handing over to a voter.
+        var taken = kept.AddRange(placement.Replicas);
         ImmutableArray<ReplicaPlacement> added =
         [
-            .. nodes.Where(node => !kept.Any(replica => IsOn(replica, node))).Select((node, index) =>
+            .. nodes.Where(node => !taken.Any(replica => IsOn(replica, node))).Select((node, index) =>
                 new ReplicaPlacement(new ReplicaId(state.NextReplica + index), node.Name, node.Incarnation)),
         ];
         if (added.IsEmpty && kept.Length == placement.ReadOnly.Length)

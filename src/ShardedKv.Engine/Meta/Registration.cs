@@ -17,7 +17,12 @@ public static class Registration
     {
         Zone = state.FeatureLevel < FeatureLevels.HandOff ? "" : node.Zone,
         LinkAddress = state.FeatureLevel < FeatureLevels.LinkAddresses ? "" : node.LinkAddress,
+        IsReadOnly = node.IsReadOnly && !IsPromoted(state, node),
+        IsTemporary = node.IsTemporary && !IsPromoted(state, node),
     };
+
+    /// <summary>A recovery has made this data directory a voter, whatever the node's settings say.</summary>
+    internal static bool IsPromoted(MetaState state, NodeRecord node) => state.Recovery?.HasPromoted(node) == true;
 
     /// <summary>The node was drained with the data directory that it comes with, or still has.</summary>
     public static bool IsDrained(MetaState state, NodeRecord node) => state.Drained.Contains(new DrainedNode(node.Name, node.Incarnation));
@@ -55,9 +60,16 @@ public static class Registration
                 + $"{FeatureLevels.ReadOnlyNodes}; upgrade all its nodes first";
         }
 
+        if (IsPromoted(state, node))
+        {
+            return null;
+        }
+
         var votes = state.Placements.Values.SelectMany(placement => placement.Replicas)
             .Any(replica => replica.Node == node.Name && replica.Incarnation == node.Incarnation);
-        if (votes)
+
+        // After a recovery, a read-only node leads a group until a voter has copied it.
+        if (votes && !state.IsReadOnly(node.Name))
         {
             return $"{node.Name} holds replicas that vote; to make it read-only, drain it and start it again with an "
                 + "empty data directory";

@@ -266,6 +266,9 @@ internal sealed class GroupReplica<TOrigin>
     /// <summary>The outcome shows in the group's <see cref="RecoveryMark"/>.</summary>
     public void Halt(HaltOrder order) => recovery.Halt(order);
 
+    /// <inheritdoc cref="GroupRecovery.KnownCommit"/>
+    public LogIndex KnownCommit => recovery.KnownCommit;
+
     /// <summary>Starts an election now, without waiting for the timeout.</summary>
     public void Campaign() => life.Campaign();
 
@@ -284,6 +287,7 @@ internal sealed class GroupReplica<TOrigin>
             heartbeats?.Paused();
         }
 
+        recovery.Hear(message);
         life.Receive(message);
     }
 

@@ -33,7 +33,10 @@ internal static class LocalRecovery
             node.IsOpen ? self.Cluster : null,
             node.Meta,
             [.. heard],
-            [.. replicas.Select(replica => ReplicaSurvey.Of(self.Node, replica))]);
+            [.. replicas.Select(replica => ReplicaSurvey.Of(self.Node, replica))])
+        {
+            Contacts = node.Standby.Contacts,
+        };
         return new SurveyDraft(
             survey,
             replicas.Where(replica => replica.IsWhole)

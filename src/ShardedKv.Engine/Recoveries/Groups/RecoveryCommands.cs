@@ -36,6 +36,9 @@ internal sealed record ResumeGroup(
     /// <summary>In GroupCommandMessage.</summary>
     public const int Field = 12;
 
+    /// <summary>The shards that keep the rows of an unfinished copy, instead of starting empty.</summary>
+    public ImmutableArray<ShardId> IncompleteShards { get; init; } = [];
+
     public byte[] Encode() => new GroupCommandMessage
     {
         Format = 1,
@@ -50,6 +53,7 @@ internal sealed record ResumeGroup(
             },
             ShardsAtRisk = { ShardsAtRisk.Select(shard => shard.Value) },
             RevisionFloor = RevisionFloor.Value,
+            IncompleteShards = { IncompleteShards.Select(shard => shard.Value) },
         },
     }.ToByteArray();
 
@@ -61,7 +65,10 @@ internal sealed record ResumeGroup(
             message.Recovery,
             new ApplyConfiguration(Messages.Read(next.Configuration), Messages.Read(next.Limits)),
             [.. message.ShardsAtRisk.Select(shard => new ShardId(shard))],
-            new Revision(message.RevisionFloor));
+            new Revision(message.RevisionFloor))
+        {
+            IncompleteShards = [.. message.IncompleteShards.Select(shard => new ShardId(shard))],
+        };
     }
 }
 

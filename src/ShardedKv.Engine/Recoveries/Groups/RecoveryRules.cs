@@ -34,6 +34,7 @@ internal static class RecoveryRules
         var configuration = resume.Next.Configuration;
         var kept = configuration.Shards.Where(assigned => assigned.Group == state.Group).Select(assigned =>
             state.ShardGenerations.Of(assigned.Shard).LastOrDefault(copy => copy.State != ShardState.Staging)
+            ?? UnfinishedCopies.Keep(assigned.Shard, resume, state, scope)
             ?? state.ShardGenerations.Add(
                 assigned.Shard, new ShardRecord(ShardState.Serving, configuration.Number, assigned.Range, default)))
             .ToList();

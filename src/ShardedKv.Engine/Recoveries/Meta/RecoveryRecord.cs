@@ -34,11 +34,19 @@ internal sealed record RecoveryRecord(
     /// missing, its replicas are not listened to, and a node with an empty directory can take its name.</summary>
     public static readonly IncarnationId NoDirectory = new(Guid.AllBitsSet);
 
+    /// <summary>The data directories of read-only nodes that this and earlier recoveries have made voters.</summary>
+    public ImmutableArray<DrainedNode> Promoted { get; init; } = [];
+
+    /// <summary>Those of <see cref="ShardsAtRisk"/> that go on from the unfinished copy of a move.</summary>
+    public ImmutableArray<ShardId> IncompleteShards { get; init; } = [];
+
     /// <summary>Whether one state comes from a later recovery than another.</summary>
     public static bool IsLater(MetaState state, MetaState? than) =>
         state.Version > (than?.Version ?? 0) + (VersionGap / 2);
 
     public bool Bars(NodeName node, IncarnationId incarnation) => Barred.Contains(new DrainedNode(node, incarnation));
+
+    public bool HasPromoted(NodeRecord node) => Promoted.Contains(new DrainedNode(node.Name, node.Incarnation));
 
     public RecoveryMessage ToMessage() => new()
     {
@@ -49,6 +57,8 @@ internal sealed record RecoveryRecord(
         ShardsAtRisk = { ShardsAtRisk.Select(shard => shard.Value) },
         Barred = { Barred.Select(MetaStateCodec.Write) },
         Sizes = { Sizes.Select(size => new GroupSizeMessage { Group = size.Key.Value, Replicas = size.Value }) },
+        Promoted = { Promoted.Select(MetaStateCodec.Write) },
+        IncompleteShards = { IncompleteShards.Select(shard => shard.Value) },
     };
 
     public static RecoveryRecord Of(RecoveryMessage message) => new(
@@ -58,7 +68,11 @@ internal sealed record RecoveryRecord(
         new Revision(message.RevisionFloor),
         [.. message.ShardsAtRisk.Select(shard => new ShardId(shard))],
         [.. message.Barred.Select(MetaStateCodec.Read)],
-        message.Sizes.ToImmutableSortedDictionary(size => new GroupId(size.Group), size => size.Replicas));
+        message.Sizes.ToImmutableSortedDictionary(size => new GroupId(size.Group), size => size.Replicas))
+    {
+        Promoted = [.. message.Promoted.Select(MetaStateCodec.Read)],
+        IncompleteShards = [.. message.IncompleteShards.Select(shard => new ShardId(shard))],
+    };
 }
 
 /// <summary>The first command of the meta group that a recovery has founded. Any other meta group ignores it.</summary>

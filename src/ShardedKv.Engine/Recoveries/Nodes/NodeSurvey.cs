@@ -16,7 +16,15 @@ namespace ShardedKv.Engine.Recoveries;
 /// <param name="Heard">The nodes that have not been silent for long enough to count as lost.</param>
 internal sealed record NodeSurvey(
     NodeRecord Node, ClusterId? Cluster, MetaState? Meta, ImmutableArray<NodeName> Heard,
-    ImmutableArray<ReplicaSurvey> Replicas);
+    ImmutableArray<ReplicaSurvey> Replicas)
+{
+    /// <summary>What the node's settings say. The JSON of a <see cref="NodeRecord"/> leaves that out.</summary>
+    public bool IsReadOnly { get; init; } = Node.IsReadOnly;
+
+    /// <summary>When a read-only node last heard from each voter, by the voter's name, in milliseconds since 1970.
+    /// Null from a version that does not record it.</summary>
+    public IReadOnlyDictionary<string, long>? Contacts { get; init; }
+}
 
 /// <summary>A replica that a node hosts.</summary>
 /// <param name="Founders">The members with which its group began.</param>
@@ -37,6 +45,12 @@ internal sealed record ReplicaFindings(
     Term Term, LogPosition LastLog, Membership Members, bool Leads, RecoveryMark Mark, ConfigNumber Configuration,
     ImmutableArray<ShardCopyFindings> Copies)
 {
+    /// <summary>The store has the whole log, so taking over will not change <see cref="Copies"/>.</summary>
+    public bool IsApplied { get; init; }
+
+    /// <inheritdoc cref="GroupRecovery.KnownCommit"/>
+    public LogIndex KnownCommit { get; init; }
+
     /// <param name="store">Null for the meta group.</param>
     public static ReplicaFindings Of(
         GroupId group, ReplicaStatus status, bool hasCaughtUp, IStoreSnapshot? store) => new(
@@ -46,14 +60,23 @@ internal sealed record ReplicaFindings(
         hasCaughtUp && Core.Members.GroupMembers.Settled(status) is not null,
         store is null ? default : GroupRecord.LoadRecovery(store),
         store is null ? default : GroupRecord.Load(group, store).Configuration.Number,
-        store is null ? [] : [.. ShardGenerations.Records(store).Select(ShardCopyFindings.Of)]);
+        store is null ? [] : [.. ShardGenerations.Records(store).Select(ShardCopyFindings.Of)])
+    {
+        IsApplied = status.Applied >= status.LastLog.Index,
+    };
 }
 
 /// <summary>One generation of a shard. The fields are those of <see cref="ShardRecord"/>.</summary>
 internal sealed record ShardCopyFindings(
     ShardId Shard, ConfigNumber Generation, ShardState State, long Revision, ConfigNumber? LostAt, GroupId? To)
 {
+    /// <summary>A move has copied some of the shard's rows, and has not finished.</summary>
+    public bool IsUnfinished { get; init; }
+
     public static ShardCopyFindings Of((ShardId Shard, ShardRecord Record) stored) => new(
         stored.Shard, stored.Record.Generation, stored.Record.State, stored.Record.Revision.Value,
-        stored.Record.LostAt, stored.Record.To);
+        stored.Record.LostAt, stored.Record.To)
+    {
+        IsUnfinished = stored.Record.Copy is not null,
+    };
 }

@@ -29,11 +29,14 @@ internal static class RecoveredMeta
             .Select(node => new DrainedNode(node.Name, node.Incarnation));
         var highestRevision = survivors.Findings.SelectMany(state => state.Copies).Select(copy => copy.Revision)
             .Append(old.Recovery?.RevisionFloor.Value ?? 0).Max();
-        return old with
+        var promoted = survivors.Nodes.Select(node => node.Node)
+            .Where(node => survivors.Promoted.Contains(node.Name) || old.Recovery?.HasPromoted(node) == true)
+            .Select(node => new DrainedNode(node.Name, node.Incarnation));
+        return ReadOnlyReplicas.Place(old with
         {
             Version = version,
             Nodes = survivors.Lost.Select(node => node with { Incarnation = RecoveryRecord.NoDirectory })
-                .Concat(survivors.Nodes.Select(node => node.Node))
+                .Concat(survivors.Nodes.Select(node => RecordOf(node.Node, survivors)))
                 .ToImmutableSortedDictionary(node => node.Name, node => node),
             Configurations = configurations,
             Placements = placements,
@@ -50,9 +53,16 @@ internal static class RecoveredMeta
                 new Revision(highestRevision + RevisionGap),
                 [.. fates.Where(fate => fate.IsAtRisk).Select(fate => fate.Shard)],
                 [.. (old.Recovery?.Barred ?? []).Concat(barred).TakeLast(MetaState.DrainedMax)],
-                Sizes(old, groups)),
-        };
+                Sizes(old, groups))
+            {
+                Promoted = [.. promoted],
+                IncompleteShards = [.. fates.Where(fate => fate.IsIncomplete).Select(fate => fate.Shard)],
+            },
+        });
     }
+
+    private static NodeRecord RecordOf(NodeRecord node, Survivors survivors) =>
+        survivors.Promoted.Contains(node.Name) ? node with { IsReadOnly = false, IsTemporary = false } : node;
 
     private static MetaState WithoutOperations(MetaState state) => state.Operations
         .Where(operation => operation.IsPending)

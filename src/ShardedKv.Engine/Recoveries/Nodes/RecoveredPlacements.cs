@@ -25,30 +25,56 @@ internal sealed class RecoveredPlacements(Survivors survivors)
     /// <summary>The old meta group may have no replica left, so there always is a new one. It begins with one replica,
     /// on the node that takes the recovered state first.</summary>
     public Placement OfMetaGroup() =>
-        new(MetaState.MetaGroup, VersionOf(MetaState.MetaGroup), [NewOn(survivors.Names[0])]);
+        new(MetaState.MetaGroup, VersionOf(MetaState.MetaGroup), [NewOn(survivors.Voters[0])]);
 
     /// <remarks>The other replicas of a group that was rolled back are deleted, and made again. One of them may have
     /// applied an entry that the most advanced log lacks.</remarks>
     public Placement Of(SurvivingGroup group) =>
-        new(group.Id, VersionOf(group.Id), group.IsIntact ? ReplicasOf(group) : [PlaceOf(group.Leader!)])
+        new(group.Id, VersionOf(group.Id), group.IsIntact ? ReplicasOf(group) : Rebuilt(group))
         {
             Founders = group.Leader!.Founders.Voters,
+            Newest = group.Leader.State!.Members.Members[^1],
+            ReadOnly = group.IsIntact ? [.. ReadOnlyOf(group).Where(replica => IsHosted(replica, group))] : [],
         };
+
+    private static bool IsHosted(ReplicaPlacement replica, SurvivingGroup group) =>
+        group.Hosted.Any(hosted => hosted.Replica == replica.Replica);
+
+    /// <summary>A node that stays read-only leads the group only until a voter has copied it. Its replica is placed
+    /// as one that is leaving, so the group replaces it in the usual way.</summary>
+    private ImmutableArray<ReplicaPlacement> Rebuilt(SurvivingGroup group)
+    {
+        var (source, voters) = (PlaceOf(group.Leader!), survivors.Voters);
+        return voters.Contains(source.Node)
+            ? [source]
+            : [NewOn(voters[group.Id.Value % voters.Length]), source with { IsLeaving = true }];
+    }
+
+    private ImmutableArray<ReplicaPlacement> ReadOnlyOf(SurvivingGroup group) =>
+        survivors.Meta.Placements.GetValueOrDefault(group.Id)?.ReadOnly ?? [];
 
     /// <summary>The old placement, corrected by what the group has done since. Lost replicas stay in it, and the
     /// controller replaces them as usual.</summary>
     private ImmutableArray<ReplicaPlacement> ReplicasOf(SurvivingGroup group)
     {
         var placed = survivors.Meta.Placements.GetValueOrDefault(group.Id)?.Replicas ?? [];
-        var replicas = group.Leader!.State!.Members.Members
-            .Except(placed.Select(replica => replica.Replica))
+        var (members, readOnly) = (group.Leader!.State!.Members, ReadOnlyOf(group));
+
+        // A learner that nobody knows may be a read-only node's, and must not be replaced by a voter.
+        var replicas = members.Members
+            .Except(placed.Concat(readOnly).Select(replica => replica.Replica))
+            .Where(member => readOnly.IsEmpty || members.HasVoter(member) || HostOf(member) is not null)
             .Select(member => HostOf(member) is { } hosted ? PlaceOf(hosted) : Unknown(member))
             .ToList();
         var hasNewer = replicas.Select(replica => replica.Node).ToHashSet();
-        replicas.InsertRange(0, placed.Select(Corrected).OfType<ReplicaPlacement>());
+        replicas.InsertRange(0, placed.Select(Recalled).Select(Corrected).OfType<ReplicaPlacement>());
         return [.. replicas];
 
         ReplicaSurvey? HostOf(ReplicaId replica) => group.Hosted.FirstOrDefault(hosted => hosted.Replica == replica);
+
+        // A read-only node that was handing the group over keeps it if it is promoted.
+        ReplicaPlacement Recalled(ReplicaPlacement replica) =>
+            survivors.Promoted.Contains(replica.Node) ? replica with { IsLeaving = false } : replica;
 
         // A survivor that lacks its replica may have removed it, and never takes that number again.
         ReplicaPlacement? Corrected(ReplicaPlacement replica) =>
@@ -59,8 +85,10 @@ internal sealed class RecoveredPlacements(Survivors survivors)
     }
 
     /// <summary>A member that no survivor hosts, and that no surviving state places.</summary>
-    private ReplicaPlacement Unknown(ReplicaId member) =>
-        new(member, survivors.Lost.FirstOrDefault()?.Name ?? new NodeName("unknown"), RecoveryRecord.NoDirectory);
+    private ReplicaPlacement Unknown(ReplicaId member) => new(
+        member,
+        survivors.Lost.FirstOrDefault(node => !node.IsReadOnly)?.Name ?? new NodeName("unknown"),
+        RecoveryRecord.NoDirectory);
 
     private long VersionOf(GroupId group) =>
         (survivors.Meta.Placements.GetValueOrDefault(group)?.Version ?? 0) + NumberGap;

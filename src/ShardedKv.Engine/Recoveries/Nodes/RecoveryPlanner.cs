@@ -52,10 +52,12 @@ internal static class RecoveryPlanner
     {
         var (atRisk, empty) =
             (plan.ShardsAtRisk.Except(confirmed.ShardsAtRisk), plan.EmptyShards.Except(confirmed.EmptyShards));
+        var incomplete = plan.IncompleteShards.Except(confirmed.IncompleteShards).Except(confirmed.EmptyShards);
         return plan.Cluster != confirmed.Cluster ? "the plan is for another cluster"
             : !plan.Survivors.SequenceEqual(confirmed.Survivors)
                 ? $"the survivors are now {string.Join(", ", plan.Survivors)}"
             : empty.Any() ? $"no complete copy of {string.Join(", ", empty)} survives, which the plan did not say"
+            : incomplete.Any() ? $"only a part of {string.Join(", ", incomplete)} survives, which the plan did not say"
             : atRisk.Any() ? $"{string.Join(", ", atRisk)} may lose writes, which the plan did not say"
             : null;
     }
@@ -100,10 +102,38 @@ internal static class RecoveryPlanner
             survivors.Meta.Cluster,
             survivors.Names,
             [.. survivors.Lost.Select(node => node.Name)],
-            [new RebuiltGroup(MetaState.MetaGroup, survivors.Names[0]), .. rebuilt],
+            [new RebuiltGroup(MetaState.MetaGroup, survivors.Voters[0]), .. rebuilt],
             [.. fates.Where(fate => fate.IsAtRisk || IsUnapplied(fate)).Select(fate => fate.Shard)],
-            [.. fates.Where(fate => fate.Group is null && !IsUnapplied(fate)).Select(fate => fate.Shard)]);
+            [.. fates.Where(fate => fate.Group is null && !MayAppear(fate)).Select(fate => fate.Shard)])
+        {
+            IncompleteShards = [.. fates.Where(fate => fate.IsIncomplete).Select(fate => fate.Shard)],
+            ReadOnlyNodes = [.. survivors.Nodes.Where(node => node.Node.IsReadOnly).Select(one => Lag(one, survivors))],
+        };
 
         bool IsUnapplied(ShardFate fate) => owners[fate.Shard] is { HasMajority: false, Source: not null };
+
+        // The groups of a read-only node lag independently, so it may well lack a shard that its configuration names.
+        bool MayAppear(ShardFate fate) => IsUnapplied(fate)
+            && !(owners[fate.Shard]!.Source is { State.IsApplied: true } source && survivors.IsReadOnly(source.Node));
+    }
+
+    private static ReadOnlySurvivor Lag(NodeSurvey node, Survivors survivors)
+    {
+        var heardAt = survivors.Lost.Where(lost => !lost.IsReadOnly)
+            .Select(lost => node.Contacts?.GetValueOrDefault(lost.Name.Value) ?? 0).Append(0).Max();
+        return new ReadOnlySurvivor
+        {
+            Node = node.Node.Name,
+            BecomesVoter = survivors.Promoted.Contains(node.Node.Name),
+            LastContact = heardAt > 0 ? DateTimeOffset.FromUnixTimeMilliseconds(heardAt) : null,
+            MissingEntries = survivors.DataGroups.Values.Sum(MissingIn),
+        };
+
+        long MissingIn(SurvivingGroup group)
+        {
+            var committed = group.Hosted.Select(replica => replica.State?.KnownCommit.Value ?? 0).Append(0).Max();
+            var own = group.Hosted.FirstOrDefault(replica => replica.Node == node.Node.Name)?.State;
+            return Math.Max(0, committed - (own?.LastLog.Index.Value ?? 0));
+        }
     }
 }

@@ -14,7 +14,7 @@ internal sealed record RecoveryOrders(NodeName Node, ImmutableArray<HaltOrder> H
 /// <remarks>
 /// <para>
 /// First every data group is halted, and a group without a majority is taken over by its most advanced replica. From
-/// the halted groups a new state of the meta group is built. The first survivor takes only one such state, so two
+/// the halted groups a new state of the meta group is built. The first voter takes only one such state, so two
 /// recoveries at once cannot split the cluster. That state then spreads, and the groups' leaders resume by it.
 /// </para>
 /// <para>Nothing but this object is lost if it is interrupted. Another run, with a higher number, begins again.</para>
@@ -106,13 +106,14 @@ internal sealed class RecoveryRun
         {
             ShardsAtRisk = [.. fates.Where(fate => fate.IsAtRisk).Select(fate => fate.Shard)],
             EmptyShards = [.. fates.Where(fate => fate.Group is null).Select(fate => fate.Shard)],
+            IncompleteShards = [.. fates.Where(fate => fate.IsIncomplete).Select(fate => fate.Shard)],
         };
         if (RecoveryPlanner.Excess(done, confirmed) is { } excess)
         {
             return End(new RecoveryAnswer.Unfinished(excess));
         }
 
-        var first = survivors.Names[0];
+        var first = survivors.Voters[0];
         return survivors.DataGroups.Values.Any(group => group.Leader is not null)
             ? Wait($"{first} to save the new state", [new(first, [], RecoveredMeta.Of(survivors, fates, number))])
             : End(new RecoveryAnswer.Unfinished("no replica of a data group is left"));

@@ -1,4 +1,5 @@
 using System.Collections.Immutable;
+using ShardedKv.Core.Configurations;
 using ShardedKv.Raft;
 
 namespace ShardedKv.Engine.Recoveries;
@@ -6,13 +7,15 @@ namespace ShardedKv.Engine.Recoveries;
 /// <summary>What the survivors have of one group.</summary>
 internal sealed class SurvivingGroup
 {
-    public SurvivingGroup(GroupId id, IEnumerable<ReplicaSurvey> hosted)
+    /// <param name="isReadOnly">Whether a survivor is a read-only node.</param>
+    public SurvivingGroup(GroupId id, IEnumerable<ReplicaSurvey> hosted, Func<NodeName, bool> isReadOnly)
     {
         Id = id;
         Hosted = [.. hosted];
         var running = Hosted.Where(replica => replica.State is not null)
             .OrderByDescending(replica => replica.State!.LastLog.Term)
             .ThenByDescending(replica => replica.State!.LastLog.Index)
+            .ThenBy(replica => isReadOnly(replica.Node))
             .ThenBy(replica => replica.Replica)
             .ToList();
         MostAdvanced = running.FirstOrDefault();
@@ -23,7 +26,8 @@ internal sealed class SurvivingGroup
             candidate.State!.Members.IsQuorum(voter => running.Any(other => other.Replica == voter
                 && (running.IndexOf(other) >= place || other.State!.LastLog == candidate.State.LastLog))))
             .ToList();
-        HasMajority = electable.Count > 0;
+        HasMajority = electable.Exists(
+            candidate => !isReadOnly(candidate.Node) || candidate.State!.Members.HasVoter(candidate.Replica));
         Leader = running.Where(replica => replica.State!.Leads && HasMajority)
             .Where(replica => replica.State!.Term == running.Max(other => other.State!.Term))
             .FirstOrDefault(
@@ -35,7 +39,7 @@ internal sealed class SurvivingGroup
     /// <summary>Its replicas on survivors, whether they run or not.</summary>
     public ImmutableArray<ReplicaSurvey> Hosted { get; }
 
-    /// <summary>The running replica with the newest log; null if none runs.</summary>
+    /// <summary>The running replica with the newest log, and a voter if several have it; null if none runs.</summary>
     public ReplicaSurvey? MostAdvanced { get; }
 
     /// <summary>The survivors can elect a leader, so they have every entry that was committed.</summary>

@@ -14,16 +14,19 @@ internal sealed class Survivors
     private Survivors(MetaState meta, ImmutableArray<NodeSurvey> nodes)
     {
         (Meta, Nodes) = (meta, nodes);
+        Promoted = ToPromote([.. nodes.Select(node => node.Node)]);
+        Voters = [.. Names.Where(node => !IsReadOnly(node) || Promoted.Contains(node))];
 
         // A replica that the newest state has removed is about to be deleted.
         var replicas = nodes.SelectMany(node => node.Replicas)
             .Where(replica =>
                 !ReplicaRemovals.IsOver(meta, new HostedReplica(replica.Group, replica.Replica, replica.Founders)))
             .ToLookup(replica => replica.Group);
-        MetaGroup = new SurvivingGroup(MetaState.MetaGroup, replicas[MetaState.MetaGroup]);
+        MetaGroup = new SurvivingGroup(MetaState.MetaGroup, replicas[MetaState.MetaGroup], IsReadOnly);
         DataGroups = meta.Placements.Keys.Union(replicas.Select(group => group.Key))
             .Where(group => group != MetaState.MetaGroup)
-            .ToImmutableSortedDictionary(group => group, group => new SurvivingGroup(group, replicas[group]));
+            .ToImmutableSortedDictionary(
+                group => group, group => new SurvivingGroup(group, replicas[group], IsReadOnly));
     }
 
     /// <summary>The newest state of the meta group that any of them follows. The lost nodes may have had newer ones.
@@ -32,6 +35,12 @@ internal sealed class Survivors
 
     /// <summary>In the order of their names.</summary>
     public ImmutableArray<NodeSurvey> Nodes { get; }
+
+    /// <summary>The read-only nodes that a recovery makes voters. There are none if a voter survives.</summary>
+    public ImmutableArray<NodeName> Promoted { get; }
+
+    /// <summary>The survivors that vote after a recovery. The first founds the new meta group.</summary>
+    public ImmutableArray<NodeName> Voters { get; }
 
     public SurvivingGroup MetaGroup { get; }
 
@@ -54,8 +63,39 @@ internal sealed class Survivors
     {
         var members = surveys.Where(survey => survey.Cluster == cluster).OrderBy(survey => survey.Node.Name).ToList();
         var newest = members.Select(survey => survey.Meta).MaxBy(meta => meta?.Version);
-        return newest is { Configurations.IsEmpty: false }
-            ? new Survivors(newest, [.. members.Where(survey => Registration.Refusal(newest, survey.Node) is null)])
-            : null;
+        if (newest is not { Configurations.IsEmpty: false })
+        {
+            return null;
+        }
+
+        var admitted = members.Select(survey => WithRole(survey, newest))
+            .Where(survey => Registration.Refusal(newest, survey.Node) is null);
+        return new Survivors(newest, [.. admitted]);
+    }
+
+    /// <summary>Whether a survivor is a read-only node now, before any promotion.</summary>
+    public bool IsReadOnly(NodeName name) => Nodes.Any(node => node.Node.Name == name && node.Node.IsReadOnly);
+
+    /// <summary>A node's settings may have changed since the loss, so the meta group's record decides.</summary>
+    private static NodeSurvey WithRole(NodeSurvey survey, MetaState meta)
+    {
+        var node = meta.Nodes.TryGetValue(survey.Node.Name, out var known)
+            && known.Incarnation == survey.Node.Incarnation
+            ? survey.Node with { IsReadOnly = known.IsReadOnly, IsTemporary = known.IsTemporary }
+            : survey.Node with { IsReadOnly = survey.IsReadOnly };
+        return survey with { Node = node };
+    }
+
+    /// <summary>A temporary host would soon take its vote away again, so it gets one only if no other survives.
+    /// </summary>
+    private static ImmutableArray<NodeName> ToPromote(List<NodeRecord> nodes)
+    {
+        if (nodes.Exists(node => !node.IsReadOnly))
+        {
+            return [];
+        }
+
+        var lasting = nodes.FindAll(node => !node.IsTemporary);
+        return [.. (lasting.Count > 0 ? lasting : nodes).Select(node => node.Name)];
     }
 }

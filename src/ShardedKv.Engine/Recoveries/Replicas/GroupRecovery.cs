@@ -18,10 +18,25 @@ internal sealed class GroupRecovery(GroupId group, ReplicaLife life, Action<Read
 
     private MonotonicTime? proposedAt;
 
+    /// <summary>The highest index that a leader has called committed since this replica started. It can lie beyond the
+    /// replica's own log, which shows how much that lacks.</summary>
+    public LogIndex KnownCommit { get; private set; }
+
     /// <summary>Whether the group may change its configuration, its shards and its members as a state of the meta group
     /// says. A state from before the group's last recovery says nothing about it.</summary>
     public static bool MayFollow(RecoveryMark mark, MetaState? cluster) =>
         !mark.IsHalted && mark.ResumedBy <= (cluster?.Recovery?.Number ?? 0);
+
+    public void Hear(Message message)
+    {
+        var commit = message switch
+        {
+            AppendEntries append => append.Commit,
+            InstallSnapshot install => install.Snapshot.Position.Index,
+            _ => LogIndex.Zero,
+        };
+        KnownCommit = commit > KnownCommit ? commit : KnownCommit;
+    }
 
     public void Halt(HaltOrder order)
     {
@@ -55,6 +70,10 @@ internal sealed class GroupRecovery(GroupId group, ReplicaLife life, Action<Read
 
         proposedAt = now;
         var next = new ApplyConfiguration(cluster.ConfigurationOf(recovery.Configuration)!, cluster.Limits);
-        propose(new ResumeGroup(recovery.Number, next, recovery.ShardsAtRisk, recovery.RevisionFloor).Encode());
+        var resume = new ResumeGroup(recovery.Number, next, recovery.ShardsAtRisk, recovery.RevisionFloor)
+        {
+            IncompleteShards = recovery.IncompleteShards,
+        };
+        propose(resume.Encode());
     }
 }

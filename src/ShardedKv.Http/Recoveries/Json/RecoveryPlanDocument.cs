@@ -34,6 +34,15 @@ internal sealed class RecoveryPlanDocument
     [JsonRequired]
     public int[] EmptyShards { get; set; } = [];
 
+    [Field(
+        "The shards at risk of which a read-only node has only the part that a move had copied. They keep that part. "
+        + "Absent if there are none.",
+        Minimum = 0)]
+    public int[]? IncompleteShards { get; set; }
+
+    [Field("The survivors that are read-only nodes. Absent if there are none.")]
+    public ReadOnlySurvivorDocument[]? ReadOnlyNodes { get; set; }
+
     public static RecoveryPlanDocument Of(RecoveryPlan plan) => new()
     {
         Cluster = plan.Cluster.ToString(),
@@ -46,12 +55,14 @@ internal sealed class RecoveryPlanDocument
         ],
         ShardsAtRisk = [.. plan.ShardsAtRisk.Select(shard => shard.Value)],
         EmptyShards = [.. plan.EmptyShards.Select(shard => shard.Value)],
+        IncompleteShards = plan.IncompleteShards.IsEmpty ? null : [.. plan.IncompleteShards.Select(one => one.Value)],
+        ReadOnlyNodes = plan.ReadOnlyNodes.IsEmpty ? null : [.. plan.ReadOnlyNodes.Select(ReadOnlySurvivorDocument.Of)],
     };
 
     /// <returns>Null if a member or an item is null, or if the cluster's id is not one.</returns>
     public RecoveryPlan? ToPlan() =>
         Guid.TryParse(Cluster, out var cluster) && IsWhole(Survivors) && IsWhole(LostNodes) && IsWhole(RebuiltGroups)
-        && IsWhole(ShardsAtRisk) && IsWhole(EmptyShards)
+        && IsWhole(ShardsAtRisk) && IsWhole(EmptyShards) && IsWhole(ReadOnlyNodes ?? [])
             ? new RecoveryPlan(
                 new ClusterId(cluster),
                 [.. Survivors.Select(node => new NodeName(node))],
@@ -59,6 +70,10 @@ internal sealed class RecoveryPlanDocument
                 [.. RebuiltGroups.Select(group => group.ToGroup())],
                 [.. ShardsAtRisk.Select(shard => new ShardId(shard))],
                 [.. EmptyShards.Select(shard => new ShardId(shard))])
+            {
+                IncompleteShards = [.. (IncompleteShards ?? []).Select(shard => new ShardId(shard))],
+                ReadOnlyNodes = [.. (ReadOnlyNodes ?? []).Select(node => node.ToSurvivor())],
+            }
             : null;
 
     private static bool IsWhole<T>(T[]? items) => items is not null && items.All(item => item is not null);
@@ -75,4 +90,42 @@ internal sealed class RebuiltGroupDocument
     public string? Node { get; set; }
 
     public RebuiltGroup ToGroup() => new(new GroupId(Group), Node is null ? null : new NodeName(Node));
+}
+
+[Document("ReadOnlySurvivor", "A read-only node that takes part in a recovery, and how far behind it was.")]
+internal sealed class ReadOnlySurvivorDocument
+{
+    [Field("The node's name.")]
+    [JsonRequired]
+    public string Node { get; set; } = "";
+
+    [Field("True if the recovery makes it a voter for good, because no voter survives.")]
+    [JsonRequired]
+    public bool BecomesVoter { get; set; }
+
+    [Field("When it last heard from one of the lost voters, by its own clock. Absent if it has no record of them.")]
+    public DateTimeOffset? LastContact { get; set; }
+
+    [Field(
+        "The committed log entries that it is known to lack. More may be missing, and a node that restarts forgets "
+        + "which entries it has heard of.",
+        Minimum = 0)]
+    [JsonRequired]
+    public long MissingEntries { get; set; }
+
+    public static ReadOnlySurvivorDocument Of(ReadOnlySurvivor survivor) => new()
+    {
+        Node = survivor.Node.Value,
+        BecomesVoter = survivor.BecomesVoter,
+        LastContact = survivor.LastContact,
+        MissingEntries = survivor.MissingEntries,
+    };
+
+    public ReadOnlySurvivor ToSurvivor() => new()
+    {
+        Node = new NodeName(Node),
+        BecomesVoter = BecomesVoter,
+        LastContact = LastContact,
+        MissingEntries = MissingEntries,
+    };
 }
