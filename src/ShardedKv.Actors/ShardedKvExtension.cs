@@ -106,7 +106,7 @@ public sealed class ShardedKvExtension : IExtension
             NodesFound = search is null ? Task.CompletedTask : found.Task;
             _node = search is { } gathering
                 ? system.SystemActorOf(
-                    GatheringActor.Of(gathering, settings.Node, directory, clock, region, end, Probe(), StartWith),
+                    GatheringActor.Of(gathering, settings, directory, clock, region, end, Probe(), StartWith),
                     GatheringActor.ActorName)
                 : Start(settings);
             Access = new ReplicatedAccess(this, _node, condition.Access, calls);

@@ -9,7 +9,6 @@ using ShardedKv.Actors.Peers;
 using ShardedKv.Actors.Settings;
 using ShardedKv.Actors.Status;
 using ShardedKv.Actors.Time;
-using ShardedKv.Core.Configurations;
 using ShardedKv.Engine.Bootstrap;
 using ShardedKv.Storage;
 
@@ -21,8 +20,8 @@ namespace ShardedKv.Actors.Gatherings;
 /// <param name="start">The node with these first nodes.</param>
 #pragma warning disable CA1001 // What an actor holds is disposed of in PostStop.
 internal sealed class GatheringActor(
-    GatheringOptions options, NodeName node, DataDirectory directory, NodeClock clock, IActorRef region, NodeEnd end,
-    LinkProbe? probe, Func<ImmutableArray<FirstNode>, IActorRef> start)
+    GatheringOptions options, ShardedKvSettings settings, DataDirectory directory, NodeClock clock, IActorRef region,
+    NodeEnd end, LinkProbe? probe, Func<ImmutableArray<FirstNode>, IActorRef> start)
     : UntypedActor, IWithTimers
 #pragma warning restore CA1001
 {
@@ -34,7 +33,8 @@ internal sealed class GatheringActor(
     private static readonly TimeSpan ProbeInterval = TimeSpan.FromSeconds(1);
 
     private readonly ILoggingAdapter _log = Context.GetLogger();
-    private readonly FirstNode _self = new(node, directory.Incarnation, GatheringPost.AddressOf(Context.System));
+    private readonly FirstNode _self =
+        new(settings.Node, directory.Incarnation, GatheringPost.AddressOf(Context.System));
     private readonly HeldQueries _queries = new(clock);
     private Gathering _gathering = null!;
     private GatheringPost _post = null!;
@@ -50,15 +50,18 @@ internal sealed class GatheringActor(
     private string NotReady => $"this node is not ready: {Waiting}";
 
     public static Props Of(
-        GatheringOptions options, NodeName node, DataDirectory directory, NodeClock clock, IActorRef region,
-        NodeEnd end, LinkProbe? probe, Func<ImmutableArray<FirstNode>, IActorRef> start) =>
-        Props.Create(() => new GatheringActor(options, node, directory, clock, region, end, probe, start))
+        GatheringOptions options, ShardedKvSettings settings, DataDirectory directory, NodeClock clock,
+        IActorRef region, NodeEnd end, LinkProbe? probe, Func<ImmutableArray<FirstNode>, IActorRef> start) =>
+        Props.Create(() => new GatheringActor(options, settings, directory, clock, region, end, probe, start))
             .WithDispatcher(NodeActor.Dispatcher);
 
     protected override void PreStart()
     {
         _post = new GatheringPost(Context, options, _self, _log);
-        _gathering = new Gathering(_self, options.Total, Kept(), directory.Bootstrap is not null, clock.Now);
+        _gathering = new Gathering(_self, options.Total, Kept(), directory.Bootstrap is not null, clock.Now)
+        {
+            IsReadOnly = settings.IsReadOnly,
+        };
         Timers.StartPeriodicTimer(Due.Look, Due.Look, TimeSpan.Zero, LookInterval);
         if (!options.MayListOtherStores)
         {

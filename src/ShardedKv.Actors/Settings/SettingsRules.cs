@@ -27,6 +27,14 @@ internal static class SettingsRules
             throw new SettingsException(read.Path("bootstrap.nodes"), "names a node twice");
         }
 
+        if (settings.IsReadOnly && settings.BootstrapNodes.Any(node => node.Name == settings.Node))
+        {
+            throw new SettingsException(
+                read.Path("bootstrap.nodes"),
+                $"names this node, {settings.Node}, but a node with {read.Path("node.read-only")} = on cannot found a "
+                + "cluster; list only the voting nodes of the cluster that it is to join");
+        }
+
         if (settings.RefusesWrites && !settings.IsReadOnly)
         {
             throw new SettingsException(

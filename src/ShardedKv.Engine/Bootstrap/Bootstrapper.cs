@@ -201,6 +201,15 @@ public sealed class Bootstrapper
                     return;
                 }
 
+                if (hello.Node.IsReadOnly)
+                {
+                    Refuse(
+                        name,
+                        $"{name} is a read-only node, which cannot found a cluster; "
+                        + "remove it from sharded-kv.bootstrap.nodes on all nodes");
+                    return;
+                }
+
                 node = hello.Node;
                 restores |= hello.RestoresOnStart;
             }

@@ -36,7 +36,7 @@ internal sealed class ClusterEntry
     {
         (this.self, this.first, this.candidate) = (self, first, candidate);
         (this.directory, this.restoresOnStart) = (directory, restoresOnStart);
-        var isNamed = first.Contains(self.Name);
+        var isNamed = first.Contains(self.Name) && !(self.IsReadOnly && kept is null);
         WaitingFor = isNamed
             ? "the other bootstrap nodes"
             : $"the cluster of {string.Join(", ", first)} to admit this node";

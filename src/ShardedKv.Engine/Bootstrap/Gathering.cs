@@ -57,6 +57,12 @@ internal sealed class Gathering
     /// fixed list answers no greeting.</summary>
     public IEnumerable<string> Unanswered => _record.Decided.IsEmpty ? _sight.Unanswered : [];
 
+    /// <summary>The node takes no part in founding a cluster. It asks around until there is one.</summary>
+    public bool IsReadOnly { get; init; }
+
+    /// <summary>Such a node sends no greeting, because whoever hears one counts its sender as a founder.</summary>
+    private bool OnlyAsks => IsReadOnly && _record.Decided.IsEmpty;
+
     private bool IsFormed => _isMember || _hasEntered || _record.IsFormed;
 
     /// <summary>Call now and then once the node runs.</summary>
@@ -84,9 +90,18 @@ internal sealed class Gathering
 
     public void Read(FirstNode from, GatheringMessage message, MonotonicTime now)
     {
-        if (message is GatheringMessage.Question)
+        if (message is GatheringMessage.Question question)
         {
-            Tell(from, Greeting(isAnswer: true), now);
+            if (question.IsReadOnly)
+            {
+                _sight.HearReadOnly(from, now);
+            }
+
+            if (!OnlyAsks)
+            {
+                Tell(from, Greeting(isAnswer: true), now);
+            }
+
             return;
         }
 
@@ -104,7 +119,7 @@ internal sealed class Gathering
         {
             Tell(from, Greeting(isAnswer: true), now);
         }
-        else
+        else if (!IsReadOnly)
         {
             Vote(from, message, now);
         }
@@ -119,9 +134,10 @@ internal sealed class Gathering
 
     /// <remarks>Only the first node of a list founds a cluster. The sender comes first, so not even a receiver of an
     /// earlier release takes the list for a reason to found one.</remarks>
-    private GatheringMessage.Greeting Greeting(bool isAnswer) => IsFormed
-        ? new(_total, [_self, .. _peers], isAnswer) { IsFormed = true }
-        : new(_total, _record.Decided, isAnswer);
+    private GatheringMessage Greeting(bool isAnswer) =>
+        OnlyAsks ? new GatheringMessage.Question { IsReadOnly = true }
+        : IsFormed ? new GatheringMessage.Greeting(_total, [_self, .. _peers], isAnswer) { IsFormed = true }
+        : new GatheringMessage.Greeting(_total, _record.Decided, isAnswer);
 
     /// <summary>A node of an earlier release may name a sole founder whose data directory this node has lost.</summary>
     private bool TellsOfFormedCluster(GatheringMessage.Greeting greeting) => greeting.IsFormed
@@ -160,6 +176,12 @@ internal sealed class Gathering
         if (!_record.Decided.IsEmpty)
         {
             Return(now);
+            return;
+        }
+
+        if (IsReadOnly)
+        {
+            WaitingFor = "the voting nodes to found a cluster, which a read-only node can only join";
             return;
         }
 

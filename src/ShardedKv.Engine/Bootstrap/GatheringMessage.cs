@@ -18,7 +18,13 @@ internal abstract record GatheringMessage
     }
 
     /// <summary>A client, which has no part in the gathering, asks whether there is a cluster. Answered with a <see cref="Greeting"/>.</summary>
-    public sealed record Question : GatheringMessage;
+    public sealed record Question : GatheringMessage
+    {
+        /// <summary>The sender is a read-only node that knows of no cluster, so the founders need not wait for its
+        /// greeting. Earlier releases take it for a client.</summary>
+        [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+        public bool IsReadOnly { get; init; }
+    }
 
     /// <summary>The sender is there.</summary>
     /// <param name="Total">The nodes that there are at the first start, as the sender's settings have it.</param>

@@ -14,6 +14,7 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
     private const int HeardMax = 1_024;
 
     private readonly SortedDictionary<NodeName, Heard> _heard = [];
+    private readonly Dictionary<string, Heard> _readOnly = [];
     private MonotonicTime _changed = now;
     private Heard? _namesake;
 
@@ -22,7 +23,8 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
 
     /// <summary>Where nodes may be that have not answered. They could know of a cluster.</summary>
     public IEnumerable<string> Unanswered => Contacts
-        .Where(address => address != self.Address && _heard.Values.All(heard => heard.Node.Address != address));
+        .Where(address => address != self.Address && _heard.Values.All(heard => heard.Node.Address != address))
+        .Where(address => !_readOnly.ContainsKey(address));
 
     /// <summary>Who has been heard, in the order of their names.</summary>
     public IEnumerable<FirstNode> Others => _heard.Values.Select(heard => heard.Node);
@@ -54,6 +56,15 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
         }
     }
 
+    /// <summary>A read-only node knows of no cluster. It has answered, but is not counted.</summary>
+    public void HearReadOnly(FirstNode node, MonotonicTime now)
+    {
+        if (_readOnly.Count < HeardMax || _readOnly.ContainsKey(node.Address))
+        {
+            _readOnly[node.Address] = new Heard(node, now, 0);
+        }
+    }
+
     /// <summary>Another node has this one's name.</summary>
     public void HearNamesake(FirstNode node, MonotonicTime now) => _namesake = new Heard(node, now, 0);
 
@@ -64,6 +75,11 @@ internal sealed class GatheringSight(FirstNode self, int total, MonotonicTime no
         {
             _heard.Remove(silent);
             _changed = now;
+        }
+
+        foreach (var silent in _readOnly.Values.Where(heard => IsSilent(heard, now)).ToList())
+        {
+            _readOnly.Remove(silent.Node.Address);
         }
     }
 

@@ -35,7 +35,9 @@ public sealed class Joiner
             return null;
         }
 
-        Refusal = Registration.Refusal(state, self) is not { } reason ? null
+        // A voter that is restarted as a read-only node goes on following the cluster, because its groups need it.
+        var ofNewcomer = Record is null ? Registration.Refusal(state, self) : null;
+        Refusal = Registration.Refusal(state, self with { IsReadOnly = false }) is not { } reason ? ofNewcomer
             : Registration.IsDrained(state, self) ? reason
             : $"{reason}: its data directory was lost; remove it from the cluster, then let it join as a new node";
         return Record is null && Refusal is null && !Registration.IsDue(state, self) ? RecordOf(state) : null;

@@ -57,6 +57,12 @@ internal sealed class MetaFollower(NodeRecord self, Queue<ClusterEffect> effects
             return;
         }
 
+        // A read-only node first learns the feature level: an older program could not apply its registration.
+        if (self.IsReadOnly && (known is null || Registration.ReadOnlyRefusal(known, self) is not null))
+        {
+            return;
+        }
+
         if (known is null ? view.Local is null : Registration.IsDue(known, self) && !Registration.IsDrained(known, self))
         {
             proposals.Propose(new RegisterNode(newRequest(), self), view.Local, next);

@@ -52,7 +52,8 @@ public static class Registration
             : null;
     }
 
-    private static string? ReadOnlyRefusal(MetaState state, NodeRecord node)
+    /// <returns>Why the node cannot be a read-only node of this cluster; null if it can.</returns>
+    internal static string? ReadOnlyRefusal(MetaState state, NodeRecord node)
     {
         if (state.FeatureLevel < FeatureLevels.ReadOnlyNodes)
         {

@@ -216,6 +216,48 @@ public sealed class ClusterEntryTests
         Assert.Equal((reason, null, reason), (entry.IsOver, entry.Refusal(isAlone: false), entry.Refusal(isAlone: true)));
     }
 
+    [Fact]
+    public void A_read_only_node_founds_no_cluster_although_it_is_the_only_first_node()
+    {
+        var entry = Entry(MetaUnderTest.Node(1) with { IsReadOnly = true }, kept: null, nodes: 1);
+
+        Assert.Empty(Drain(entry));
+    }
+
+    [Fact]
+    public void A_first_node_refuses_to_found_a_cluster_with_a_read_only_node()
+    {
+        var entry = Entry(MetaUnderTest.Node(1), kept: null, nodes: 2);
+
+        entry.PeerSeen(new NodeHello(MetaUnderTest.Node(2) with { IsReadOnly = true }, null));
+
+        var reason = "n2 is a read-only node, which cannot found a cluster; "
+            + "remove it from sharded-kv.bootstrap.nodes on all nodes";
+        Assert.Equal([new RefuseBootstrap(reason)], Drain(entry));
+    }
+
+    [Fact]
+    public void A_read_only_node_says_why_it_waits_until_the_cluster_has_its_feature_level()
+    {
+        var entry = Entry(Newcomer with { IsReadOnly = true }, kept: null);
+
+        Assert.False(entry.MetaSeen(State() with { FeatureLevel = FeatureLevels.ReadOnlyNodes - 1 }));
+
+        var reason = "the cluster is at feature level 47, and read-only nodes need level 48; "
+            + "upgrade all its nodes first";
+        Assert.Equal([new RefuseBootstrap(reason)], Drain(entry));
+        Assert.True(entry.MetaSeen(State()));
+    }
+
+    [Fact]
+    public void A_voter_that_is_restarted_as_a_read_only_node_still_follows_the_cluster()
+    {
+        var joined = Founded with { Members = Founded.Members.RemoveAt(2) };
+        var entry = Entry(MetaUnderTest.Node(3) with { IsReadOnly = true }, joined, nodes: 2);
+
+        Assert.True(entry.MetaSeen(State()));
+    }
+
     private static ClusterEntry Entry(NodeRecord self, BootstrapRecord? kept, int nodes = 3) =>
         new(self, [.. MetaUnderTest.Bootstrap(nodes).Members.Select(member => member.Name)], kept, Candidate, Directory);
 

@@ -34,6 +34,27 @@ public sealed class GatheringTests
     }
 
     [Fact]
+    public void The_founders_neither_count_a_read_only_node_nor_wait_for_it_and_it_learns_who_they_are()
+    {
+        var world = new GatheringWorld(seed: 1, total: 3, nodes: 4, readOnly: 1) { IsCalm = true };
+
+        world.RunUntil(() => world.Decided.Count() == 4, seconds: 3);
+
+        Assert.All(world.Decided, decided => Assert.Equal("n2 n3 n4", decided));
+    }
+
+    [Theory, InlineData(1, 1, 1), InlineData(3, 3, 3), InlineData(3, 3, 2)]
+    public void Read_only_nodes_make_up_no_majority_of_founders(int total, int nodes, int readOnly)
+    {
+        var world = new GatheringWorld(seed: 1, total, nodes, readOnly) { IsCalm = true };
+
+        world.RunFor(seconds: 60);
+
+        Assert.Empty(world.Decided);
+        Assert.Equal("the voting nodes to found a cluster, which a read-only node can only join", world[0].WaitingFor);
+    }
+
+    [Fact]
     public void A_minority_waits_for_ever_and_says_for_what()
     {
         var world = new GatheringWorld(seed: 1, total: 5, nodes: 2) { IsCalm = true };

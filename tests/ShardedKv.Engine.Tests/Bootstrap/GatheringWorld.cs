@@ -12,13 +12,16 @@ internal sealed class GatheringWorld
 
     private readonly Random _chance;
     private readonly int _total;
+    private readonly int _readOnly;
     private readonly Member[] _members;
     private readonly Dictionary<Ballot, HashSet<Member>> _acceptors = [];
     private readonly List<(long Due, string To, FirstNode From, GatheringMessage Message)> _letters = [];
     private long _now;
 
-    public GatheringWorld(int seed, int total, int nodes)
+    /// <param name="readOnly">So many of the nodes, from the first on, are read-only.</param>
+    public GatheringWorld(int seed, int total, int nodes, int readOnly = 0)
     {
+        _readOnly = readOnly;
         _chance = new Random(seed);
         _total = total;
         _members = [.. Enumerable.Range(1, nodes).Select(number => new Member(
@@ -51,7 +54,10 @@ internal sealed class GatheringWorld
     {
         var member = _members[node];
         (member.Found, member.Sees) = (default, []);
-        member.Gathering = new Gathering(member.Self, _total, member.Kept, isMember: false, new MonotonicTime(_now));
+        member.Gathering = new Gathering(member.Self, _total, member.Kept, isMember: false, new MonotonicTime(_now))
+        {
+            IsReadOnly = node < _readOnly,
+        };
     }
 
     /// <summary>From now on all run and see each other.</summary>
